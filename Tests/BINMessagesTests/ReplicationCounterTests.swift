@@ -39,7 +39,7 @@ import Testing
         let profiles = (0..<Int.random(in: 0...200, using: &random)).map { _ in
             ProfileCount(
                 profile: RandomContact.text(1...20, &random),
-                value: Bool.random(using: &random) ? RandomContact.text(0...20, &random) : nil,
+                value: Bool.random(using: &random) ? RandomContact.text(1...20, &random) : nil,
                 count: Int32(truncatingIfNeeded: random.next()))
         }
         let events = try Self.changes(try producer.profileCounts(profiles), release)

@@ -98,9 +98,12 @@ extension CounterRun where M.Layout == PipeLayout {
 extension ProfileCounter {
     init(_ count: ProfileCount, _ arena: inout TextArena) throws(ProductionFailure) {
         self.init()
-        guard !count.profile.isEmpty else { throw .empty(field: "profileName") }
-        profile = arena.add(count.profile)
+        let name = count.profile.withoutReplicationSuffix
+        guard !name.isEmpty else { throw .empty(field: "profileName") }
+        profile = arena.add(name)
         if let value = count.value {
+            // An empty value crashes servers (DL-36).
+            guard !value.isEmpty else { throw .empty(field: "value") }
             hasValue = 1
             self.value = arena.add(value)
         }

@@ -59,6 +59,7 @@ extension ReplicationProducer {
     public mutating func pipeCounts(_ pipes: [PipeCount], _ body: (RawSpan) -> Void) throws(ProductionFailure) {
         guard let layout = layouts.pipe else { throw .notInRelease("rate-limit pipes", release) }
         var sent = pipes.filter { layout.hasFlags ? $0.flags.contains(.bin) : !$0.flags.contains(.cachedb) }
+        for index in sent.indices where layout.hasFlags { sent[index].name = sent[index].name.withoutReplicationSuffix }
         if release >= Release(3, 6, 0) { sent = pipeZeros.run(over: sent) }
         var empty = PipeCounters()
         empty.serverID = routing.source

@@ -1,8 +1,10 @@
 /// The number of dialogs that one node has in a profile, or in a profile with a certain value (Spec/dialog.md).
 public struct ProfileCount: Hashable, Sendable {
-    /// The name of the profile without the suffix `/b`. Never empty.
+    /// The name of the profile without the suffix `/b`, which producers remove. Never empty.
     public var profile: String
-    /// The counted value; nil for profiles without values. Receivers ignore counts that violate this (DL-32).
+    /// The counted value; nil for profiles without values. Never empty.
+    ///
+    /// - Warning: A count without a value crashes servers if the profile has values (DL-36).
     public var value: String?
     /// The sender's current count, which replaces its previous one. 0 removes the value (DL-29).
     public var count: Int32
@@ -83,4 +85,9 @@ public struct BridgeAggregate: Hashable, Sendable {
         self.sourceCluster = sourceCluster
         self.pipes = pipes
     }
+}
+
+extension String {
+    /// The name of a profile or pipe as packets have it. Scripts add `/b` to the names of replicated ones.
+    package var withoutReplicationSuffix: String { hasSuffix("/b") ? String(dropLast(2)) : self }
 }
