@@ -7,11 +7,11 @@ extension ClusterMember {
     /// Sends a neighbour the capabilities of all known nodes, those of this node first (CL-9).
     mutating func sendCapabilities(to index: Int, requiresReply: Bool) {
         var texts = TextArena()
-        let own = capabilities.filter(\.configuration.isAnnounced).map { ($0.name, $0.announcedState) }
+        let own = announcement
         let ownOnly = own.isEmpty ? [] : [record(of: configuration.node, own, &texts)]
         var nodes = ownOnly
         for node in table.nodes
-        where node.id != table[index].id && !node.capabilities.isEmpty && node.hasCurrentCapabilities {
+        where reportsLinks && node.id != table[index].id && !node.capabilities.isEmpty && node.hasCurrentCapabilities {
             nodes.append(record(of: node.id, node.capabilities.map { ($0.name, $0.isSynced) }, &texts))
         }
         guard !nodes.isEmpty || requiresReply, table[index].dialect.layout != .a else { return }
@@ -25,11 +25,17 @@ extension ClusterMember {
     /// Tells all neighbours whether this node can provide the data of a capability.
     mutating func announce(_ capability: Int) {
         let own = capabilities[capability]
-        guard own.configuration.isAnnounced, dialect.layout != .a, dialect.layout != nil else { return }
+        guard own.configuration.isAnnounced else { return }
+        if !configuration.takesPings, own.name == GuestMark.contacts { return announceAll() }
+        announce([(own.name, own.announcedState)])
+    }
+
+    mutating func announce(_ states: [(name: WireName, isSynced: Bool)]) {
+        guard dialect.layout != .a, dialect.layout != nil else { return }
         let neighbours = table.indices.filter { table[$0].isNeighbour }
         guard !neighbours.isEmpty else { return }
         var texts = TextArena()
-        let update = capabilityUpdate([record(of: configuration.node, [(own.name, own.announcedState)], &texts)])
+        let update = capabilityUpdate([record(of: configuration.node, states, &texts)])
         for index in neighbours { send(update, texts: texts.bytes, to: index) }
     }
 
@@ -103,6 +109,7 @@ extension ClusterMember {
             case nil: note(Refusal(.tooManyCapabilities, node: source))
             }
         }
+        updateAnnouncement()
         replyIfAsked(update, index)
         requestPendingSyncs()
         // Like OpenSIPS, does not forward an update that names an unknown node.

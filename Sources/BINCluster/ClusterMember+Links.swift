@@ -66,6 +66,7 @@ extension ClusterMember {
         table[index].topologyRule.linkCameUp(at: now)
         table[index].capabilityRule.linkCameUp(at: now)
         guard dialect.layout != nil else { return }
+        guard configuration.comesUp else { return sendCapabilities(to: index, requiresReply: false) }
         announceLink(index, isUp: true)
         sendTopology(to: index, knows: listed)
         sendCapabilities(to: index, requiresReply: true)
@@ -107,15 +108,23 @@ extension ClusterMember {
         self.now = now
         defer { isStarted = false }
         guard isStarted, isEnabled, dialect.layout != nil, dialect.layout != .a else { return }
+        // Servers would keep an offer of contacts for the next member with this id (CL-86).
+        isStarted = false
+        updateAnnouncement()
         for index in table.indices where table[index].isEnabled {
             // Each end of a link has its own state. Informs the node if either end considers the link up.
             guard table[index].link.state == .up || table[index].linksBack else { continue }
-            // The path names the other nodes, so that the receiver does not forward this update to them. Each neighbour
-            // gets an update of its own, and would ignore it if a later one arrived first through another neighbour.
-            var path = ownPath
-            path.nodes += table.nodes.map(\.id).filter { $0 != table[index].id }.prefix(Int(ClustererLimits.path) - 1)
-            announceLink(index, isUp: false, to: [index], path: path)
+            reportLinkDown(to: index)
         }
+    }
+
+    /// Makes one neighbour reset its link to this node (CL-43).
+    mutating func reportLinkDown(to index: Int) {
+        // The path names the other nodes, so that the receiver does not forward this update to them. Each neighbour
+        // gets an update of its own, and would ignore it if a later one arrived first through another neighbour.
+        var path = ownPath
+        path.nodes += table.nodes.map(\.id).filter { $0 != table[index].id }.prefix(Int(ClustererLimits.path) - 1)
+        announceLink(index, isUp: false, to: [index], path: path)
     }
 
     // MARK: Reports from the transport
@@ -185,6 +194,8 @@ extension ClusterMember {
     // MARK: Messages about links
 
     mutating func takePing(_ ping: Ping, _ index: Int, _ source: PacketSource) {
+        table[index].knowsThisRun = true
+        guard configuration.comesUp else { return pingFailedNode(index) }
         var pong = Pong()
         pong.origin = origin
         if ping.requestsNodeList != 0 {
@@ -224,7 +235,8 @@ extension ClusterMember {
         let number = changeLink(index, listed: pong.nodes) { $0.pong(at: $1) }
         guard let number else { return }
         let patience = configuration.timing.pingInterval.wholeNanoseconds.multiplied(by: 3)
-        if !table[index].linksBack, table[index].oneWaySince.adding(patience) <= now.nanoseconds {
+        if configuration.comesUp, !table[index].linksBack, table[index].oneWaySince.adding(patience) <= now.nanoseconds
+        {
             noteIgnored(index)
             table[index].oneWaySince = .max
         }

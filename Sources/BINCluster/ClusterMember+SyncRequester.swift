@@ -42,7 +42,7 @@ extension ClusterMember {
     private func donor(for capability: OwnCapability) -> Int32? {
         let ownSite = Array(configuration.sipAddress.utf8)
         let donors = table.nodes.filter {
-            $0.isReachable && $0.isEnabled && $0.hasSynced(capability.name)
+            $0.isReachable && $0.isEnabled && $0.canDonate(capability.name)
                 && (capability.chosenDonor ?? $0.id) == $0.id
                 && capability.configuration.donors?.contains($0.id) != false
                 && (!capability.configuration.syncsFromOwnSiteOnly || $0.sipAddress == ownSite)

@@ -5,6 +5,7 @@ import BINWire
 
 extension ClusterMember {
     mutating func announceLink(_ index: Int, isUp: Bool) {
+        guard reportsLinks else { return }
         announceLink(index, isUp: isUp, to: table.indices.filter { $0 != index && table[$0].isNeighbour })
     }
 
@@ -34,13 +35,16 @@ extension ClusterMember {
         var own = TopologyNode()
         own.node = configuration.node
         own.sequence = linkSequence
-        own.neighbours = table.nodes.filter(\.isNeighbour).map(\.id)
+        // A node with a single peer is a dead end, so that link attracts no route.
+        if reportsLinks || (table.count == 1 && !configuration.discoversNodes) {
+            own.neighbours = table.nodes.filter(\.isNeighbour).map(\.id)
+        }
         update.nodes = [own]
         let ownOnly = update
         let known = SortedIDs(knows)
         var texts = TextArena()
         // A brief observer knows less than the servers. They would store its mistakes, such as a wrong node ID.
-        for node in table.nodes where configuration.relays && node.id != table[index].id {
+        for node in table.nodes where reportsLinks && node.id != table[index].id {
             var record = TopologyNode()
             record.node = node.id
             record.hasDescription = known.contains(node.id) ? 0 : 1

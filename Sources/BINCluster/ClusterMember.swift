@@ -30,6 +30,9 @@ public struct ClusterMember: MemberStateMachine {
     var capabilitySequence: Int32 = -1
 
     var capabilities: [OwnCapability]
+    /// Whether this node last announced its contacts as synced although it takes no pings, and when, in nanoseconds.
+    var stoodIn = false
+    var announcedAt = Int64.min
     var tags = SharingTags()
     var served: [SyncService] = []
     var relayed: RecentPackets
@@ -107,9 +110,9 @@ public struct ClusterMember: MemberStateMachine {
 
     public var nextTick: Int64? {
         guard isStarted, isEnabled else { return nil }
-        var next = tags.repeatAt
+        var next = Swift.min(tags.repeatAt, announcementDueAt)
         for index in table.indices where table[index].isEnabled {
-            next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt)
+            next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt, restartNoticeDueAt(index))
         }
         for capability in capabilities {
             next = Swift.min(next, syncDueAt(capability))
@@ -126,10 +129,12 @@ public struct ClusterMember: MemberStateMachine {
                 actions.append(.resolve(table[index].id, table[index].url))
             }
             tickLink(index)
+            sendRestartNoticeIfDue(to: index)
         }
         for index in capabilities.indices { tickSync(index) }
         repeatTags()
         settle()
+        updateAnnouncement()
     }
 
     /// Updates the routes after links changed, and reports nodes that became reachable or unreachable.
@@ -146,6 +151,7 @@ public struct ClusterMember: MemberStateMachine {
             if isReachable { up.append(index) } else { nodeWentDown(index) }
         }
         for index in up { nodeCameUp(index) }
+        updateAnnouncement()
     }
 
     mutating func nodeCameUp(_ index: Int) {

@@ -82,7 +82,8 @@ extension ClusterMember {
             priority: node.priority, release: node.dialect.release, isConfigured: node.isConfigured,
             isEnabled: node.isEnabled, link: node.link.state, ignoresMember: node.ignoresMember,
             roundTrip: node.link.roundTrip,
-            nextHop: routes.hop(at: index), neighbours: neighbours.ids, capabilities: node.capabilities)
+            nextHop: routes.hop(at: index), neighbours: neighbours.ids,
+            capabilities: GuestMark.resolved(node.capabilities))
     }
 
     private func view(_ own: OwnCapability) -> ClusterSnapshot.CapabilityView {

@@ -21,8 +21,16 @@ public struct MemberConfiguration: Hashable, Sendable {
     public var nodes: [NodeConfiguration] = []
     /// Whether unknown nodes may join by introducing themselves, as with servers that have no database (CL-16).
     public var discoversNodes = false
-    /// Whether this node relays packets for other nodes (CL-36).
+    /// Whether this node relays packets for other nodes (CL-36). If not, it also reports no links.
     public var relays = true
+    /// Whether this node reports its links, so that other nodes route packets through it (CL-83).
+    public var attractsRoutes = true
+    /// Whether servers may count this node when they divide the NAT pings (UL-41). Set it to false unless the program
+    /// pings phones. The node then offers its contacts to servers only while none of them has any (GU-2).
+    public var takesPings = true
+    /// Whether servers see this node come up, which makes them sync their dialogs (DL-35). If not, they send it no data,
+    /// but accept its packets (GU-4).
+    package var comesUp = true
     public var capabilities: [CapabilityConfiguration] = []
     /// Whether this node declares itself synced if it finds no donor within ``ClusterTiming/seedFallback`` (CL-51).
     public var isSeed = false

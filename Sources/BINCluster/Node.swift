@@ -31,6 +31,8 @@ struct Node: Hashable, Sendable {
     /// When the local member began to wait for a link back from the node, in nanoseconds. `Int64.max` before that, and
     /// after the missing link was reported.
     var oneWaySince = Int64.max
+    /// Whether the node has sent a PING since the local member started, or was told about that start.
+    var knowsThisRun = false
     /// Whether the last attempt to connect to the node succeeded.
     var acceptsConnections = false
     /// Whether the node ignores the local member (``ClusterEvent/ignored(by:)``).
@@ -108,6 +110,11 @@ struct Node: Hashable, Sendable {
 
     func hasSynced(_ name: WireName) -> Bool {
         hasCurrentCapabilities && capabilities.contains { $0.name == name && $0.isSynced }
+    }
+
+    /// Returns whether the node answers a request for its data. A standby does, although it shares no work.
+    func canDonate(_ name: WireName) -> Bool {
+        hasCurrentCapabilities && GuestMark.resolved(capabilities).contains { $0.name == name && $0.isSynced }
     }
 
     /// Forgets the capabilities of the node, because it may have restarted without data.

@@ -98,7 +98,9 @@ final class Conversation: Sendable {
     /// Returns the capabilities that the target announced with this state, except those without a sync.
     func syncable(state: Int32) -> [String] {
         capabilities.filter { capability, announced in
-            announced == state && Catalogue.declared.hasSync(capability: capability, in: target.release) != false
+            // No extension has a sync (RY-2, GU-2).
+            announced == state && !capability.hasPrefix("ext-")
+                && Catalogue.declared.hasSync(capability: capability, in: target.release) != false
         }.keys.sorted()
     }
 

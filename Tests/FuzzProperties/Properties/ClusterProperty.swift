@@ -70,7 +70,12 @@ private struct FuzzedMember {
         served.isAnnounced = true
         served.servesSync = flags & 8 != 0
         served.syncsAtStart = flags & 16 != 0
-        configuration.capabilities = [served, CapabilityConfiguration(Self.received)]
+        configuration.takesPings = release & 128 == 0
+        configuration.comesUp = release & 96 != 96
+        var received = CapabilityConfiguration(Self.received)
+        received.isAnnounced = !configuration.takesPings && release & 16 != 0
+        received.servesSync = received.isAnnounced
+        configuration.capabilities = [served, received]
         configuration.tags = [TagConfiguration(Self.tag, isActive: flags & 32 != 0)]
         configuration.bridgesIn = [
             InwardBridge(from: 2, addresses: [Self.address(6)], capabilities: [Self.received])

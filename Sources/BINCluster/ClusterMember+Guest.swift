@@ -1,0 +1,76 @@
+import BINMessages
+
+// What keeps a member that is not a server from harming servers (Spec/extensions/guest.md).
+
+extension ClusterMember {
+    /// The time after which a guest repeats its announcement, in nanoseconds.
+    private static let announcementInterval: Int64 = 10_000_000_000
+
+    /// Whether this node tells others its links.
+    var reportsLinks: Bool { configuration.relays && configuration.attractsRoutes && configuration.comesUp }
+
+    /// The contacts of this node, if it serves them without taking pings.
+    private var standbyContacts: OwnCapability? {
+        guard !configuration.takesPings else { return nil }
+        return capabilities.first {
+            $0.name == GuestMark.contacts && $0.configuration.servesSync && $0.configuration.isAnnounced
+        }
+    }
+
+    /// Whether servers need the contacts of this node, because none of them has any (GU-2).
+    private var standsIn: Bool {
+        isStarted && standbyContacts?.announcedState == true
+            && !table.nodes.contains { $0.isReachable && $0.isEnabled && $0.pingsPhones }
+    }
+
+    /// The capabilities of this node as it announces them.
+    var announcement: [(name: WireName, isSynced: Bool)] {
+        let own = capabilities.filter(\.configuration.isAnnounced).map { (name: $0.name, isSynced: $0.announcedState) }
+        if let contacts = standbyContacts {
+            return own.filter { $0.name != contacts.name }
+                + [(contacts.name, standsIn), (GuestMark.standby, contacts.announcedState)]
+        }
+        guard !configuration.takesPings, !own.contains(where: { $0.name == GuestMark.contacts }) else { return own }
+        return own + [(GuestMark.contacts, false), (GuestMark.observer, false)]
+    }
+
+    /// The time of the next repetition. It corrects outdated states that servers pass on to each other (GU-5).
+    var announcementDueAt: Int64 {
+        guard !configuration.comesUp || standbyContacts != nil else { return .max }
+        return announcedAt.adding(Self.announcementInterval)
+    }
+
+    /// Announces the capabilities if this node begins or ceases to stand in, or if a repetition is due.
+    mutating func updateAnnouncement() {
+        if standsIn != stoodIn || announcementDueAt <= now.nanoseconds { announceAll() }
+    }
+
+    mutating func announceAll() {
+        (stoodIn, announcedAt) = (standsIn, now.nanoseconds)
+        announce(announcement)
+    }
+
+    /// Returns when to tell a node that this member has restarted (CL-84).
+    func restartNoticeDueAt(_ index: Int) -> Int64 {
+        // The node sends its capabilities to the address that it has for this id. So no other node has the id.
+        guard configuration.comesUp, !table[index].knowsThisRun, !table[index].linksBack, table[index].isNeighbour,
+            table[index].announcesItself
+        else { return .max }
+        return table[index].oneWaySince.adding(configuration.timing.restartDelay.wholeNanoseconds)
+    }
+
+    /// Resets the link of a node that has missed the end of an earlier run. The node then sends its topology.
+    mutating func sendRestartNoticeIfDue(to index: Int) {
+        guard restartNoticeDueAt(index) <= now.nanoseconds else { return }
+        table[index].knowsThisRun = true
+        reportLinkDown(to: index)
+    }
+}
+
+extension Node {
+    /// Whether the node is a server with all contacts. Reports of other nodes count, because they arrive first.
+    fileprivate var pingsPhones: Bool {
+        capabilities.contains { $0.name == GuestMark.contacts && $0.isSynced }
+            && !capabilities.contains { $0.name == GuestMark.standby }
+    }
+}

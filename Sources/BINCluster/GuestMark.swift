@@ -1,0 +1,35 @@
+package import BINMessages
+import BINWire
+
+/// The capabilities by which a member says that it is not a server (Spec/extensions/guest.md).
+package enum GuestMark {
+    package static let contacts = WireName("usrloc-contact-repl")
+    /// The member serves contacts. The state tells whether it has them all.
+    package static let standby = WireName("ext-standby")
+    /// The member has no contacts. It announces them only to withdraw an earlier announcement of its id.
+    package static let observer = WireName("ext-observer")
+
+    /// Returns the capabilities that a node has in effect, without the marks.
+    package static func resolved(_ announced: [AnnouncedCapability]) -> [AnnouncedCapability] {
+        let hasContacts = announced.first { $0.name == standby }?.isSynced
+        let isObserver = announced.contains { $0.name == observer }
+        return announced.compactMap { capability in
+            guard capability.name != standby, capability.name != observer else { return nil }
+            guard capability.name == contacts, !capability.isSynced else { return capability }
+            if let hasContacts { return AnnouncedCapability(name: contacts, isSynced: hasContacts) }
+            return isObserver ? nil : capability
+        }
+    }
+}
+
+extension NodeCapabilities {
+    /// Returns the capabilities that the node has in effect.
+    package func resolved(in packet: RawSpan) -> [AnnouncedCapability] {
+        GuestMark.resolved(
+            capabilities.compactMap { state in
+                guard state.capability.length <= WireName.maximumLength, let name = state.capability.string(in: packet)
+                else { return nil }
+                return AnnouncedCapability(name: WireName(name), isSynced: state.state == 1)
+            })
+    }
+}

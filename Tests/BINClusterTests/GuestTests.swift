@@ -1,0 +1,81 @@
+import BINCluster
+import BINMessages
+import BINWire
+import Testing
+
+/// Members that are not servers (Spec/extensions/guest.md). Nodes 1 and 2 stand for servers.
+@Suite struct GuestTests {
+    private var simulation = Simulation(seed: 1)
+    private let contacts = GuestMark.contacts
+
+    private func holder(_ id: Int32, isSynced: Bool = true) -> MemberConfiguration {
+        var member = Simulation.configuration(id, knows: [1, 2, 9].filter { $0 != id })
+        var capability = CapabilityConfiguration(contacts)
+        (capability.isAnnounced, capability.servesSync, capability.syncsAtStart) = (true, true, !isSynced)
+        member.capabilities = [capability]
+        return member
+    }
+
+    private mutating func add(_ member: MemberConfiguration, _ change: (inout MemberConfiguration) -> Void = { _ in })
+        throws
+    {
+        var member = member
+        change(&member)
+        try simulation.add(member)
+        simulation.run(for: .seconds(2))
+    }
+
+    private func view(of node: Int32) -> ClusterSnapshot.NodeView? {
+        simulation.members[1]?.snapshot.nodes.first { $0.node == node }
+    }
+
+    @Test(arguments: [(true, true, true), (false, true, false), (true, false, false)])
+    mutating func `only a member that forwards and wants routes gets them`(relays: Bool, attracts: Bool, isUsed: Bool)
+        throws
+    {
+        simulation.connects = { $0 == 9 || $1 == 9 }
+        for id: Int32 in [1, 2] { try add(holder(id)) }
+        try add(holder(9)) { ($0.relays, $0.attractsRoutes) = (relays, attracts) }
+        #expect(view(of: 9)?.link == .up && view(of: 2)?.nextHop == (isUsed ? 9 : nil))
+    }
+
+    @Test mutating func `a standby counts for pings only while no server has contacts`() throws {
+        try add(holder(1))
+        try add(holder(9)) { $0.takesPings = false }
+        #expect(simulation.members[1]?.workIndex(contacts).count == 1)
+        #expect(view(of: 9)?.capabilities.map(\.isSynced) == [true], "tools can still fetch its contacts")
+        simulation.kill(1)
+        simulation.run(for: .seconds(10))
+        try add(holder(1, isSynced: false))
+        #expect(simulation.members[1]?.workIndex(contacts).count == 2)
+        let offer = try #require(simulation.offers[9]?.first)
+        simulation.act(9) { try? $0.endSync(offer, at: $1) }
+        simulation.run(for: .milliseconds(20))
+        #expect(simulation.members[1]?.workIndex(contacts).count == 1)
+    }
+
+    @Test mutating func `an observer withdraws the contacts of its id`() throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) { $0.takesPings = false }
+        #expect(simulation.events[1]?.contains(.capabilityChanged(node: 9, contacts, isSynced: false)) == true)
+        #expect(view(of: 9)?.capabilities == [])
+    }
+
+    @Test mutating func `a killed member joins again although the server sends no PINGs`() throws {
+        try add(holder(1)) { $0.timing.pingInterval = .seconds(1000) }
+        try add(Simulation.configuration(9, knows: [1]))
+        simulation.kill(9)
+        try add(Simulation.configuration(9, knows: [1]))
+        #expect(simulation.members[9]?.isLinkedBack(1) == true)
+    }
+
+    @Test mutating func `a member that stays down is heard all the same`() throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) { $0.comesUp = false }
+        simulation.run(for: .seconds(100))
+        simulation.act(9) { member, _ in try? member.deactivate("other", on: 1) }
+        simulation.run(for: .seconds(1))
+        #expect(simulation.events[1]?.contains(.tag("other", .announced(by: 9))) == true)
+        #expect(simulation.events[1]?.contains(.nodeUp(9)) == false)
+    }
+}
