@@ -26,6 +26,7 @@ let package = Package(
         .library(name: "BINCapture", targets: ["BINCapture"]),
         .library(name: "BINAnalysis", targets: ["BINAnalysis"]),
         .library(name: "BINTransport", targets: ["BINTransport"]),
+        .library(name: "BINManagement", targets: ["BINManagement"]),
         .library(name: "BINNode", targets: ["BINNode"]),
         .library(name: "BINWeb", targets: ["BINWeb"]),
         .library(name: "BINStore", targets: ["BINStore"]),
@@ -94,10 +95,40 @@ let package = Package(
             swiftSettings: commonSettings
         ),
         .target(
+            name: "BINHTTPClient",
+            dependencies: [
+                "BINWire", "BINTransport",
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
+            name: "ManagementProtocol", dependencies: ["BINWire", "BINMessages", "BINReplica", "BINText"],
+            swiftSettings: commonSettings),
+        .target(
+            name: "BINManagement",
+            dependencies: [
+                "ManagementProtocol", "BINWire", "BINMessages", "BINReplica", "BINCapture", "BINText", "BINTransport",
+                "BINHTTPClient", "LibC",
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
+            name: "BINLive",
+            dependencies: [
+                "BINWire", "BINMessages", "BINCluster", "BINReplica", "BINCapture", "BINAnalysis", "BINTransport",
+                "BINNode", "BINManagement", "ManagementProtocol", "LibC",
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
             name: "BINNode",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover",
-                "BINTransport", "LibC",
+                "BINTransport", "BINManagement", "LibC",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "Logging", package: "swift-log"),
@@ -124,7 +155,7 @@ let package = Package(
         .target(
             name: "BINProvisioning",
             dependencies: [
-                "BINWire", "BINMessages", "BINCluster", "BINGossip", "CYAML", "LibC",
+                "BINWire", "BINMessages", "BINCluster", "BINGossip", "ManagementProtocol", "CYAML", "LibC",
                 .target(name: "SQLiteFile", condition: .when(traits: ["SQLite"])),
             ],
             swiftSettings: commonSettings),
@@ -132,7 +163,8 @@ let package = Package(
             name: "BINWeb",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover", "BINNode",
-                "BINText", "BINCapture", "BINAnalysis", "BINStore", "BINTransport",
+                "BINText", "BINCapture", "BINAnalysis", "BINStore", "BINTransport", "BINHTTPClient", "BINManagement",
+                "BINLive",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -171,7 +203,7 @@ let package = Package(
             dependencies: [
                 "BINWire", "BINMessages", "BINCapture", "BINText", "BINTransport", "BINCluster", "BINGossip",
                 "BINReplica", "BINRelay", "BINFailover", "BINAnalysis", "BINNode", "BINProvisioning", "BINStore",
-                "BINWeb", "BINConformance", "LibC",
+                "BINWeb", "BINConformance", "BINManagement", "ManagementProtocol", "BINLive", "LibC",
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -204,7 +236,7 @@ let package = Package(
             name: "FuzzProperties",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINFailover", "BINReplica", "BINProvisioning",
-                "BINCapture", "BINText", "TestSupport",
+                "BINCapture", "BINText", "ManagementProtocol", "TestSupport",
             ],
             path: "Tests/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
         .testTarget(
@@ -243,7 +275,7 @@ let package = Package(
             name: "CommandLineTests",
             dependencies: [
                 "opensips-bin", "bin-dev", "BINConformance", "BINWire", "BINMessages", "BINCapture", "BINText",
-                "TestSupport",
+                "BINManagement", "BINWeb", "TestSupport",
             ],
             swiftSettings: commonSettings),
         .testTarget(
@@ -285,6 +317,9 @@ let package = Package(
                 .target(name: "SQLiteFile", condition: .when(traits: ["SQLite"])),
             ],
             swiftSettings: commonSettings),
+        .testTarget(
+            name: "ManagementProtocolTests", dependencies: ["ManagementProtocol", "BINMessages", "BINText", "BINWire"],
+            swiftSettings: commonSettings),
         .testTarget(name: "BINWireTests", dependencies: ["BINWire", "TestSupport"], swiftSettings: commonSettings),
         .testTarget(
             name: "BINCaptureTests", dependencies: ["BINCapture", "BINWire", "TestSupport"],
@@ -315,7 +350,8 @@ let package = Package(
             name: "TutorialTests",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover",
-                "BINCapture", "BINAnalysis", "BINTransport", "BINNode", "BINWeb", "BINStore", "TestSupport",
+                "BINCapture", "BINAnalysis", "BINTransport", "BINNode", "BINWeb", "BINStore", "BINManagement",
+                "TestSupport",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ],

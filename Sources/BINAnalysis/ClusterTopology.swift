@@ -85,9 +85,8 @@ public struct ClusterTopology: Hashable, Sendable {
             }
         case .capabilityUpdate:
             for node in try CapabilityUpdate(decoding: packet, in: layout).nodes {
-                for capability in node.capabilities {
-                    let name = capability.capability.string(in: bytes) ?? ""
-                    nodes[node.node, default: Node()].capabilities[name] = capability.state == 1
+                for capability in node.resolved(in: bytes) {
+                    nodes[node.node, default: Node()].capabilities["\(capability.name)"] = capability.isSynced
                 }
             }
         default: break

@@ -18,7 +18,7 @@ public struct ContactComparison: Sendable {
             return hasOwnIDs ? [.socket, .lastModified, .contactID] : [.socket, .lastModified]
         }
 
-        fileprivate func isEqual(_ first: Contact, _ second: Contact) -> Bool {
+        func isEqual(_ first: Contact, _ second: Contact) -> Bool {
             switch self {
             case .userAgent: first.userAgent == second.userAgent
             case .path: first.path == second.path
@@ -27,13 +27,17 @@ public struct ContactComparison: Sendable {
             case .expires: first.expires == second.expires
             case .q: first.q == second.q
             case .cseq: first.cseq == second.cseq
-            case .flags: first.flags == second.flags
+            // With `skip_replicated_db_ops`, each server marks the contacts of the others as memory-only.
+            case .flags: first.flags.subtracting(.memoryOnly) == second.flags.subtracting(.memoryOnly)
             case .methods: first.methods == second.methods
             case .lastModified: first.lastModified == second.lastModified
             case .contactID: first.id == second.id
             case .attributes: first.attributes == second.attributes
             case .socket: first.socket == second.socket
-            case .branchFlags: first.branchFlags == second.branchFlags
+            // The order of the names depends on the script of each server.
+            case .branchFlags:
+                first.branchFlags.bits == second.branchFlags.bits
+                    && Set(first.branchFlags.names) == Set(second.branchFlags.names)
             case .keyValues: first.keyValues == second.keyValues
             }
         }
@@ -51,7 +55,7 @@ public struct ContactComparison: Sendable {
     /// The differences, in the order of the first node's contacts. Contacts only on the second node come last.
     public private(set) var differences: [Difference] = []
 
-    private struct Key: Hashable {
+    struct Key: Hashable, Sendable {
         let aor: AddressOfRecord
         let uri: String
         let callID: String

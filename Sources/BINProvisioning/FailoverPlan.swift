@@ -1,6 +1,7 @@
 package import BINGossip
 package import BINMessages
 package import BINWire
+package import ManagementProtocol
 
 /// The servers and sharing tags of a cluster, as the command `failover` needs them. All nodes use the same file.
 ///
@@ -41,7 +42,7 @@ package struct FailoverPlan: Sendable {
         /// The address of the server in its cluster.
         package var url: BINEndpoint
         /// The management interface of the server.
-        package var management: (address: HostAndPort, path: String)
+        package var management: ManagementAddress
         /// The ID and the address by which the servers know this node as a member of their cluster.
         package var member: Int32
         package var memberURL: BINEndpoint
@@ -169,7 +170,7 @@ extension FailoverPlan.Node {
         var host: String?
         var port = Int32(FailoverPlan.defaultPort)
         var url: BINEndpoint?
-        var management: (HostAndPort, String)?
+        var management: ManagementAddress?
         var member: Int32?
         var memberPort: Int32?
         try YAMLMapping(item, "a node").forEach { (key, value) throws(ProvisioningError) in
@@ -178,7 +179,7 @@ extension FailoverPlan.Node {
             case "ip": host = try value.text()
             case "port": port = try value.number(1...65_535)
             case "bin": url = try value.url()
-            case "mi": management = try value.httpURL()
+            case "mi": management = try value.managementAddress()
             case "member": member = try value.id()
             case "member-port": memberPort = try value.number(1...65_535)
             // The address for SIP, which other programs use.

@@ -41,6 +41,9 @@ extension Provisioning {
             case "certificate": certificate = try value.text()
             case "key": self.key = try value.text()
             case "trust": trust = try value.text()
+            case "mi" where value.word != nil: management = [try value.managementAddress()]
+            case "mi": management = try value.list { (item) throws(ProvisioningError) in try item.managementAddress() }
+            case "join-warning": warnsBeforeJoining = try value.flag()
             case "self":
                 let own = try NodeConfiguration(value)
                 (node, url) = (own.node, own.url)

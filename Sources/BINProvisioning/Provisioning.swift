@@ -1,6 +1,7 @@
 package import BINCluster
 package import BINMessages
 package import BINWire
+package import ManagementProtocol
 
 /// The content of a provisioning file. Optional properties are nil if the file does not set them.
 package struct Provisioning: Sendable {
@@ -36,6 +37,10 @@ package struct Provisioning: Sendable {
     package var trust: String?
     /// The relays of the cluster. The list may include this node.
     package var relays: [NodeConfiguration] = []
+    /// The management interfaces that commands ask instead of joining.
+    package var management: [ManagementAddress] = []
+    /// Whether a command warns before it joins the cluster.
+    package var warnsBeforeJoining = true
 
     package init() {}
 

@@ -1,6 +1,7 @@
 import BINCluster
 import BINMessages
 import BINWire
+import ManagementProtocol
 
 /// A value in a YAML document. Errors about it contain its line number.
 struct YAMLValue {
@@ -20,7 +21,7 @@ struct YAMLValue {
 
     func unknownKey(_ key: String) -> ProvisioningError { error("unknown key '\(key)'") }
 
-    private var word: String? { if case .scalar(let text) = content { text } else { nil } }
+    var word: String? { if case .scalar(let text) = content { text } else { nil } }
 
     func text() throws(ProvisioningError) -> String {
         guard let word else { throw error("a text is expected") }
@@ -49,17 +50,11 @@ struct YAMLValue {
         return .seconds(seconds)
     }
 
-    /// Returns the address and the path of a URL such as `http://10.0.0.1:8888/mi`.
-    func httpURL() throws(ProvisioningError) -> (HostAndPort, String) {
-        guard let word, word.hasPrefix("http://") else {
-            throw error("a URL such as http://127.0.0.1:8888/mi is expected")
-        }
-        let rest = word.dropFirst(7)
-        let slash = rest.firstIndex(of: "/") ?? rest.endIndex
+    func managementAddress() throws(ProvisioningError) -> ManagementAddress {
         do {
-            return (try HostAndPort(parsing: String(rest[..<slash]), defaultPort: 80), String(rest[slash...]))
+            return try ManagementAddress(parsing: word ?? "")
         } catch {
-            throw self.error("\(word) is not a URL: \(error)")
+            throw self.error(error.description)
         }
     }
 

@@ -1,7 +1,7 @@
 import BINWire
 
 /// A JSON value. Numbers keep their text, so that 64-bit integers stay exact.
-package indirect enum JSONValue: Equatable {
+package indirect enum JSONValue: Equatable, Sendable {
     case null
     case bool(Bool)
     case number(String)

@@ -11,6 +11,8 @@ package struct ListedRecord: Sendable {
     package var node: String?
     /// The nodes that have the record; empty if only one node was asked.
     package var holders: [String] = []
+    /// The names of the fields whose values the source does not tell.
+    package var unknown: Set<String> = []
     /// The JSON object from which the record was parsed, if any. It is printed unchanged.
     package var json: [UInt8]?
 
@@ -39,7 +41,7 @@ package struct ListedRecord: Sendable {
             output.append(index == 0 ? "\"" : ",\"" as StaticString)
             output.append(field.name)
             output.append("\":" as StaticString)
-            values.value(field, source)
+            if isKnown(field) { values.value(field, source) } else { output.append("null" as StaticString) }
         }
         if let node {
             output.append(",\"node\":" as StaticString)
@@ -52,6 +54,8 @@ package struct ListedRecord: Sendable {
         output.append(UInt8(ascii: "}"))
     }
 
+    private func isKnown(_ field: FieldNode) -> Bool { unknown.isEmpty || !unknown.contains(field.name.description) }
+
     package var object: JSONValue {
         let output = OutputBuffer(descriptor: -1, flushThreshold: 1024)
         writeObject(to: output)
@@ -60,7 +64,7 @@ package struct ListedRecord: Sendable {
 
     /// Returns the value of a field as JSON; null if the record does not have the field.
     package func json(of name: String) -> JSONValue {
-        guard let field = fields.first(where: { $0.name.description == name }) else { return .null }
+        guard let field = fields.first(where: { $0.name.description == name }), isKnown(field) else { return .null }
         let output = OutputBuffer(descriptor: -1, flushThreshold: 512)
         FieldJSON(output).value(field, bytes.span.bytes)
         return .verbatim(output.string)
@@ -70,7 +74,7 @@ package struct ListedRecord: Sendable {
     package func cell(_ name: String) -> String {
         if name == "node" { return node ?? "-" }
         if name == "on" { return holders.joined(separator: ", ") }
-        guard let field = fields.first(where: { $0.name.description == name }) else { return "-" }
+        guard let field = fields.first(where: { $0.name.description == name }), isKnown(field) else { return "-" }
         switch field.kind {
         case .text:
             let source = bytes.span.bytes

@@ -88,7 +88,7 @@
             return { _ in NIOSSLServerHandler(context: context, customVerificationCallback: check) }
         }
 
-        func clientHandlers(host: String) throws -> @Sendable (any Channel) throws -> any ChannelHandler {
+        package func clientHandlers(host: String) throws -> @Sendable (any Channel) throws -> any ChannelHandler {
             let context = try makeContext()
             let isAddress = (try? SocketAddress(ipAddress: host, port: 0)) != nil
             let name = verification == .chainAndHost && !isAddress ? host : nil

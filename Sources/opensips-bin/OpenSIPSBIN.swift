@@ -9,17 +9,17 @@ struct OpenSIPSBIN: AsyncParsableCommand {
         commandName: "opensips-bin",
         abstract: "Speak, inspect and test BIN, the replication protocol of OpenSIPS servers.",
         discussion: """
-            Is the cluster healthy?       opensips-bin doctor x.pcap
-            Which releases run?           opensips-bin topology x.pcap
-            Which node has the duty?      opensips-bin tag x.pcap
+            Is the cluster healthy?       sudo opensips-bin doctor
+            Which releases run?           sudo opensips-bin topology
+            Which node has the duty?      sudo opensips-bin tag
             Why is a contact missing?     opensips-bin timeline x.pcap --aor alice
             How did a call go?            opensips-bin timeline x.pcap --call-id ID
             Who was registered then?      opensips-bin contacts x.pcap --at 12:01:56
             How large are the syncs?      opensips-bin inspect x.pcap --stats
             How do I record x.pcap?       opensips-bin record x.pcap
 
-            Without x.pcap, doctor, topology, tag and contacts join the live cluster that \
-            ~/.config/opensips-bin.yaml describes: see help join.
+            Without a capture such as x.pcap, commands ask the server of this machine. If ~/.config/opensips-bin.yaml lists \
+            nodes, they join that cluster instead: see help join.
 
             Times are in local time, on the command line and in the output. With --utc, every command uses UTC. In JSON, \
             times are seconds since 1970.
@@ -75,6 +75,9 @@ struct OpenSIPSBIN: AsyncParsableCommand {
             var command = try parseAsRoot(arguments)
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
+            } else if let command = command as? any CapturesLocally {
+                var prepared = try await command.withServerPorts()
+                try prepared.run()
             } else {
                 try command.run()
             }
@@ -82,10 +85,10 @@ struct OpenSIPSBIN: AsyncParsableCommand {
             switch exitCode(for: error) {
             case .validationFailure:
                 // The help of every command promises status 2 for wrong usage.
-                Terminal.write(fullMessage(for: error) + "\n", to: 2)
+                Terminal.write(withoutLogins(fullMessage(for: error)) + "\n", to: 2)
                 endProcess(2)
             case .failure where !(error is ExitCode):
-                Terminal.complain(message(for: error))
+                Terminal.complain(withoutLogins(message(for: error)))
                 endProcess(1)
             default: exit(withError: error)
             }
@@ -94,6 +97,16 @@ struct OpenSIPSBIN: AsyncParsableCommand {
 }
 
 extension OpenSIPSBIN {
+    /// Hides the logins of URLs on the command line. Messages about a misplaced argument repeat it.
+    private static func withoutLogins(_ message: String) -> String {
+        CommandLine.arguments.reduce(message) { message, argument in
+            guard let start = argument.firstRange(of: "://")?.upperBound, let end = argument.lastIndex(of: "@"),
+                start < end
+            else { return message }
+            return message.replacing(argument[start...end], with: "…@")
+        }
+    }
+
     /// Returns an error message for an unknown command, with the command that was probably meant; nil if the command
     /// exists.
     static func complaint(aboutCommand name: String) -> String? {

@@ -24,8 +24,9 @@ import Testing
             \(Self.nodes)
             """)
         let server = try #require(plan.nodes[0].server)
-        #expect(server.memberURL.description == "bin:10.0.0.1:5556" && server.management.path == "/mi")
-        #expect(plan.nodes[1].server?.management.address == HostAndPort("::1", 8888))
+        #expect(server.memberURL.description == "bin:10.0.0.1:5556")
+        #expect("\(server.management)".hasSuffix(":8888/mi"))
+        #expect(plan.nodes[1].server.map { "\($0.management)" } == "http://[::1]:8888/mi")
         #expect(plan.nodes[1].server?.memberURL.description == "bin:10.0.0.12:5555")
         #expect(plan.nodes[2].server == nil && plan.nodes[2].gossip.port == FailoverPlan.defaultPort)
         #expect(plan.tags[0].handBack == .seconds(300) && plan.tags[0].ended == "ip addr del")
@@ -52,7 +53,10 @@ import Testing
             #"nodes: [{id: 1, bin: "bin:10.0.0.1:5555", mi: "http://a/mi", ip: 10.0.0.1, member: 11}]"#,
             "line 1: node 1 needs a member-port, because the server itself uses bin:10.0.0.1:5555"
         ),
-        (#"nodes: [{id: 1, mi: "10.0.0.1:8888"}]"#, "line 1: a URL such as http://127.0.0.1:8888/mi is expected"),
+        (
+            #"nodes: [{id: 1, mi: "10.0.0.1:8888"}]"#,
+            "line 1: the address of a management interface is expected: fifo:FILE, udp:HOST:PORT, unix:FILE, or a URL such as http://127.0.0.1:8888/mi"
+        ),
     ])
     func `a mistake is named`(text: String, sentence: String) {
         #expect(throws: ProvisioningError(sentence)) { try plan(text) }

@@ -58,7 +58,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (["x.pcap", "--node", "1", "--for", "3"], "--for can be used only with --from"),
+        (["x.pcap", "--node", "1", "--for", "3"], "--for can be used only with a live cluster"),
         (
             [
                 "--from", "1=bin:127.0.0.1:1", "--id", "3", "--listen", "bin:127.0.0.1:2", "--release", "4.0", "--for",

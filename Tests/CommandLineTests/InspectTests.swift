@@ -40,7 +40,9 @@ struct Tool {
         environment: [String: String] = ["OPENSIPS_BIN_CONFIG": ""]
     ) throws -> Result {
         let process = Process()
-        process.environment = ProcessInfo.processInfo.environment.merging(["TZ": "UTC"]) { $1 }.merging(environment) {
+        process.environment = ProcessInfo.processInfo.environment.merging([
+            "TZ": "UTC", "OPENSIPS_BIN_JOIN_WARNING": "false",
+        ]) { $1 }.merging(environment) {
             $1
         }
         process.executableURL = URL(fileURLWithPath: tool)

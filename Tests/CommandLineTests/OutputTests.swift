@@ -80,8 +80,8 @@ import Testing
         let contacts = [1_797_505_306, 1_797_502_306].map {
             Contact(AddressOfRecord("alice"), uri: "sip:alice@h", expires: $0)
         }
-        let comparison = ContactComparison([contacts[0]], [contacts[1]], ignoring: [])
-        let difference = PrintedDifference(try #require(comparison.differences.first), "node 1", "node 2")
+        let comparison = ContactSurvey([[contacts[0]], [contacts[1]]], ignoring: [], at: 0)
+        let difference = PrintedDifference(try #require(comparison.differences.first), ["node 1", "node 2"])
         #expect(
             difference.text.hasSuffix(
                 "expires: \(WallClock.local.text(secondsSinceEpoch: 1_797_505_306)) on node 1, "

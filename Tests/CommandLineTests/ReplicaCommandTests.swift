@@ -275,15 +275,15 @@ import Testing
 
     @Test(arguments: [
         (
-            ["contacts"],
-            "a source is needed: a capture file, a live node with --from, or a store with --store"
+            ["contacts", "x.pcap", "--local"],
+            "--mi and --local are for running servers, without a file"
         ),
         (["pipes", "x.pcap"], "--node is needed"),
         (["contacts", "--node", "1"], "--node can be used only with a capture"),
         (["contacts", "--from", "1=bin:127.0.0.1:5555"], "--from, --id and --listen"),
         (["contacts", "x.pcap", "--node", "1", "--at", "yesterday"], "--at"),
         (["timeline", "x.pcap"], "--aor or --call-id is needed"),
-        (["pipes"], "a capture file"),
+        (["pipes", "--mi", "nothing"], "fifo:FILE"),
     ])
     func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], sentence: String) throws {
         let result = try Tool.run(arguments)

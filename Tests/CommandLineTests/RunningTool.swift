@@ -7,14 +7,20 @@ final class RunningTool {
     private let process = Process()
     private let directory: URL
 
-    init(_ arguments: [String], tool: String = Tool.path, input: FileHandle = .nullDevice) throws {
+    init(
+        _ arguments: [String], tool: String = Tool.path, input: FileHandle = .nullDevice,
+        environment: [String: String] = [:]
+    ) throws {
         directory = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
         for name in ["output", "errors"] { try Data().write(to: directory.appendingPathComponent(name)) }
         process.executableURL = URL(fileURLWithPath: tool)
         process.arguments = arguments
         // The command reads no configuration file.
-        process.environment = ProcessInfo.processInfo.environment.merging(["OPENSIPS_BIN_CONFIG": ""]) { $1 }
+        process.environment = ProcessInfo.processInfo.environment
+            .merging(["OPENSIPS_BIN_CONFIG": "", "OPENSIPS_BIN_JOIN_WARNING": "false"]) { $1 }.merging(environment) {
+                $1
+            }
         process.standardInput = input
         process.standardOutput = try FileHandle(forWritingTo: directory.appendingPathComponent("output"))
         process.standardError = try FileHandle(forWritingTo: directory.appendingPathComponent("errors"))

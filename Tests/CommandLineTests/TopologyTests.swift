@@ -89,7 +89,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (["topology"], "--from"), (["topology", "x.pcap", "--from", "1=bin:127.0.0.1:1"], "--from"),
+        (["topology", "--id", "9"], "--from"), (["topology", "x.pcap", "--from", "1=bin:127.0.0.1:1"], "--from"),
         (["topology", "x.pcap", "--dot", "--json"], "--dot"),
         (["contacts", "--id", "9", "--listen", "bin:127.0.0.1:1", "--release", "4.0"], "--from"),
         (["contacts", "--from", "nobody", "--id", "9", "--listen", "bin:127.0.0.1:1", "--release", "4.0"], "nobody"),

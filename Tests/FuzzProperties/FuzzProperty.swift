@@ -57,7 +57,8 @@ extension FuzzProperty {
             .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .inflate, .envelope, .sync,
             .dialogText,
             .keyValues,
-            .captureFile, .reassembly, .cluster, .gossip, .failover, .address, .requestTarget, .provisioning, .text,
+            .captureFile, .reassembly, .cluster, .gossip, .failover, .address, .requestTarget, .provisioning,
+            .management, .text,
             .json,
             .jsonInput,
         ] + encrypted

@@ -27,6 +27,18 @@ import Testing
         }
     }
 
+    @Test func `phones are counted by their user agent`() async throws {
+        let contacts = #"[{"User-agent": "a"}, {"User-agent": "b"}, {"User-agent": "a"}]"#
+        let listener = try await HTTPListener.bind(.init(HostAndPort("127.0.0.1", 0))) { _ in
+            .text(.ok, #"{"result": {"Domains": [{"AORs": [{"AOR": "alice", "Contacts": \#(contacts)}]}]}}"#)
+        }
+        let server = try ManagementClient(address: "http://127.0.0.1:\(listener.localAddress.port ?? 0)/mi")
+        try await during(listener.run) {
+            let counts = try await userAgents(on: server)
+            #expect(counts == ["a": 2, "b": 1])
+        }
+    }
+
     /// Returns a replica with the registration of alice.
     private func replica() throws -> LiveReplica {
         let replica = LiveReplica(ReplicaConfiguration(release: Self.release, seed: 1))

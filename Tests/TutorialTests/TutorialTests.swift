@@ -10,6 +10,7 @@ import Testing
         ("BINCluster/BINCluster.docc/BINCluster.md", "ClusterRunner"),
         ("BINFailover/BINFailover.docc/BINFailover.md", "LockedTag"),
         ("BINGossip/BINGossip.docc/BINGossip.md", "GossipRunner"),
+        ("BINManagement/BINManagement.docc/BINManagement.md", "UserAgents"),
         ("BINMessages/BINMessages.docc/ReceiveRegistrations.md", "ReceiveRegistrations"),
         ("BINNode/BINNode.docc/BINNode.md", "LiveRegistrations"),
         ("BINRelay/BINRelay.docc/BINRelay.md", "UpgradeSteps"),

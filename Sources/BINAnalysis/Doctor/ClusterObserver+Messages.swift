@@ -1,4 +1,5 @@
 import BINCapture
+import BINCluster
 import BINMessages
 import BINWire
 
@@ -125,18 +126,22 @@ extension ClusterObserver {
     private mutating func readCapabilities(_ message: CapabilityUpdate, _ packet: OpenedPacket, _ context: Context) {
         // Nodes also list the capabilities of nodes that have stopped.
         for record in message.nodes where !record.capabilities.isEmpty {
-            note(record.capabilities.contains { $0.state == 1 } ? .server : .requester, of: record.node)
+            let capabilities = record.resolved(in: packet.bytes)
+            note(
+                capabilities.isEmpty ? .observer : capabilities.contains(where: \.isSynced) ? .server : .requester,
+                of: record.node)
         }
         for record in message.nodes where record.node == context.node {
             let isComplete = message.isComplete(record)
-            let names = record.capabilities.map { $0.capability.name(in: packet.bytes) ?? "" }
+            let capabilities = record.resolved(in: packet.bytes)
+            let names = capabilities.map(\.name.description)
             update(context.node) { node in
                 if isComplete {
                     node.hasAnnouncedAll = true
                     node.capabilities = node.capabilities.filter { names.contains($0.key) }
                 }
-                for (name, capability) in zip(names, record.capabilities) {
-                    let isSynced = capability.state == 1
+                for (name, capability) in zip(names, capabilities) {
+                    let isSynced = capability.isSynced
                     if node.capabilities[name]?.isSynced != isSynced {
                         node.capabilities[name] = ObservedCluster.Capability(isSynced: isSynced, since: context.time)
                     }

@@ -106,6 +106,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
         }
         let route = ClusterRoute(
             cluster: cluster, route: Route(from: origin.source.address, to: origin.destination.address))
+        guard !isBesideLink(route, message.kind, origin) else { return }
         noteLink(route, message.kind, at: origin.time)
         broadcasts.noteNode(node, in: cluster)
         let source = located[origin.source.address]
@@ -115,7 +116,10 @@ public struct ClusterObserver: CollectingSink, Sendable {
             noteRouting(routing, to: destination, at: origin.time)
         }
         guard let packet = try? OpenedPacket(bytes, header) else { return }
-        if !packet.belongsToCluster { note(.server, of: node) }
+        if !packet.belongsToCluster {
+            note(.server, of: node)
+            links[route]?.data.add(origin.time)
+        }
         let context = Context(
             cluster: cluster, node: node, candidate: message, origin: origin, destination: destination)
         read(packet, message.kind, context)
@@ -168,6 +172,15 @@ public struct ClusterObserver: CollectingSink, Sendable {
     }
 
     // MARK: Links
+
+    /// Returns whether a PING goes to another port of the host than the data do. A failover node listens there, and
+    /// never answers (GU-4).
+    private mutating func isBesideLink(_ key: ClusterRoute, _ kind: MessageKind, _ origin: PacketOrigin) -> Bool {
+        guard origin.destination.port < origin.source.port else { return false }
+        if kind == .ping { return links[key]?.port.map { $0 != origin.destination.port } ?? false }
+        if kind != .pong, links[key]?.data != nil { links[key]?.port = origin.destination.port }
+        return false
+    }
 
     private mutating func noteLink(_ key: ClusterRoute, _ kind: MessageKind, at time: CaptureTime) {
         // New bytes show that the destination acknowledges.

@@ -22,6 +22,8 @@ public struct Finding: Hashable, Sendable {
         public var link: NodePair?
         public var capability: String?
         public var tag: String?
+        /// The id of the cluster, if several are observed.
+        package var cluster: Int32?
 
         public init(node: Int32? = nil, link: NodePair? = nil, capability: String? = nil, tag: String? = nil) {
             self.node = node

@@ -125,7 +125,7 @@ enum CapabilityRank {
 
 extension [String] {
     /// The elements as a list in a sentence, such as `a, b and c`.
-    var listed: String {
+    package var listed: String {
         count < 2 ? joined() : dropLast().joined(separator: ", ") + " and " + self[count - 1]
     }
 }

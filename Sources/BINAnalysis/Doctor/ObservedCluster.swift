@@ -212,6 +212,9 @@ public struct ObservedLink: Sendable {
     var asksForList = false
     /// The latest FULL_TOP_UPDATE.
     var lastTopology: CaptureTime?
+    /// The packets of modules, and the port to which the latest one went.
+    var data: Attempts?
+    var port: UInt16?
 
     init(at time: CaptureTime) {
         firstPacket = time

@@ -70,7 +70,7 @@ public struct ClusterPicture: Sendable {
         // No PING is answered if packets get lost in one direction, so the links alone do not show it.
         let oneWay = Set(findings.filter { $0.rule == "one-way-link" }.compactMap(\.place.link))
         let running = Set(nodes.filter(\.isRunning).map(\.id))
-        let isLive = snapshot != nil
+        let isLive = snapshot != nil || cluster.live.isPassive
         let unanswered = Set(cluster.unansweredLinks.map(\.pair))
         var pairs: Set<NodePair> = []
         if isLive {
@@ -96,10 +96,14 @@ public struct ClusterPicture: Sendable {
                     broken: areRunning && broken.count == 1 ? broken[0] : nil, roundTrip: trips.compactMap { $0 }.min())
             )
         }
-        if let snapshot {
-            tags = snapshot.tags.map { Tag(name: "\($0.name)", nodes: $0.holder.map { [$0] } ?? []) }
+        if isLive {
+            tags = (snapshot?.tags ?? []).map { Tag(name: "\($0.name)", nodes: $0.holder.map { [$0] } ?? []) }
             for (id, report) in cluster.live.servers.sorted(by: { $0.key < $1.key }) {
                 for (name, isActive) in report.tags { note(name, isActive ? id : nil) }
+            }
+            // A tag without a node reads as idle, but it may be active on a server that was not asked.
+            if snapshot == nil, !running.isSubset(of: cluster.live.servers.keys) {
+                tags.removeAll(where: \.nodes.isEmpty)
             }
             tags.sort { $0.name < $1.name }
         } else {
@@ -122,7 +126,7 @@ public struct ClusterPicture: Sendable {
 extension ObservedCluster {
     /// Returns whether a node reaches another one directly.
     fileprivate func works(_ pair: NodePair, isLive: Bool, _ unanswered: Set<NodePair>) -> Bool {
-        if isLive { return live.missingLinks[pair] == nil }
+        if isLive { return live.missingLinks[pair] == nil && !live.stalls.contains { $0.link == pair } }
         if refusals(pair) != nil || connections[pair]?.lost != nil { return false }
         return hasSent(pair) && !unanswered.contains(pair)
     }

@@ -14,6 +14,8 @@ final class MemberRoute: DeliveryRoute {
     /// The packets to send next. Passing them to the node together is much faster than one by one.
     private let kept = Mutex<[[UInt8]]>([])
     private let sent = Atomic<Int>(0)
+    private let crashGuard = SharedValue(CrashGuard())
+    private let hasListened = Atomic(false)
 
     init(_ delivery: PacketDelivery.Configuration, _ member: MemberConfiguration, framing: Framing) throws {
         guard let target = member.nodes.first?.node else { throw SendFailure.unknownNode }
@@ -25,6 +27,9 @@ final class MemberRoute: DeliveryRoute {
         configuration.window = delivery.window
         configuration.sendsDirectly = true
         configuration.logger = delivery.logger
+        configuration.observePacket = { [crashGuard] packet, header, _ in
+            crashGuard.act { $0.learn(from: packet, header) }
+        }
         #if TLS
             configuration.tls = delivery.tls
         #endif
@@ -67,6 +72,12 @@ final class MemberRoute: DeliveryRoute {
         } catch {
             throw .failed("\(error)")
         }
+    }
+
+    func informedGuard() async -> CrashGuard {
+        // By default, servers broadcast five times a second.
+        if !hasListened.exchange(true, ordering: .relaxed) { try? await Task.sleep(for: .seconds(1)) }
+        return crashGuard.act { $0 }
     }
 
     /// Returns the packet without its routing trailer, because the member appends a new one.

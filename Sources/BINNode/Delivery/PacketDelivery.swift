@@ -55,6 +55,8 @@ package final class PacketDelivery: Sendable {
         package var answerTimeout: Duration = .seconds(20)
         /// The maximum time for sending the remaining queued packets at the end.
         package var drainTimeout: Duration = .seconds(30)
+        /// Whether packets that crash servers are left out.
+        package var protectsServers = true
         package var logger = Logger(label: "bin.delivery")
         #if TLS
             package var tls: TLSOptions?
@@ -89,12 +91,12 @@ package final class PacketDelivery: Sendable {
     }
 
     /// Sends all packets of `supply`, unless ``stop()`` is called, and waits until they are delivered.
-    /// - Parameter report: called with the reason for each skipped packet.
+    /// - Parameter report: called with the reason for each skipped packet, and with warnings.
     /// - Throws: ``DeliveryFailure`` if sending cannot begin.
     package func send(
         _ supply: sending any PacketSupply, report: @escaping @Sendable (String) -> Void
     ) async throws -> Outcome {
-        let feed = PacketFeed(supply, report)
+        let feed = PacketFeed(supply, protectsServers: configuration.protectsServers, report)
         guard let framing = await feed.begin() else {
             let (leftOut, failure) = await feed.problems
             return Outcome(leftOut: leftOut, failure: failure, isEmpty: true)
@@ -153,90 +155,13 @@ protocol DeliveryRoute: Sendable {
 
     /// Sends the packets that were kept.
     nonisolated(nonsending) func flush() async throws(SendError)
+
+    /// Returns a guard that knows the profiles which the target broadcasts. Only a member hears them.
+    func informedGuard() async -> CrashGuard
 }
 
 extension DeliveryRoute {
+    func informedGuard() async -> CrashGuard { CrashGuard() }
+
     nonisolated(nonsending) func flush() async throws(SendError) {}
-}
-
-/// Sends the packets of a ``PacketSupply`` over a ``DeliveryRoute``, each when it is due.
-private actor PacketFeed {
-    private var supply: any PacketSupply
-    private let report: @Sendable (String) -> Void
-    private var upcoming: OutgoingPacket?
-    private(set) var problems: (leftOut: Int, failure: String?) = (0, nil)
-
-    init(_ supply: sending any PacketSupply, _ report: @escaping @Sendable (String) -> Void) {
-        self.supply = supply
-        self.report = report
-    }
-
-    /// Fetches the first packet and returns its framing; nil if there are no packets.
-    func begin() -> Framing? {
-        advance()
-        return upcoming?.framing
-    }
-
-    private func advance() {
-        upcoming = nil
-        while problems.failure == nil {
-            do {
-                upcoming = try supply.next()
-                return
-            } catch let error as UnusablePacket {
-                leaveOut(error.description)
-            } catch {
-                problems.failure = "\(error)"
-            }
-        }
-    }
-
-    /// Sends all packets. Returns false if sending failed.
-    func send(to route: any DeliveryRoute) async -> Bool {
-        do throws(SendError) {
-            let start = ContinuousClock.now
-            while let packet = upcoming {
-                if let due = packet.due, start + due > .now {
-                    try await route.flush()
-                    try? await Task.sleep(until: start + due, tolerance: .zero, clock: .continuous)
-                }
-                if Task.isCancelled { return true }
-                try await send(packet, to: route)
-                if !supply.isImmediate { try await route.flush() }
-                advance()
-            }
-            try await route.flush()
-            return true
-        } catch {
-            if Task.isCancelled { return true }
-            // The outcome of ``DeliveryRoute/run(_:)`` contains the reason why the route is closed.
-            if error != .closed { problems.failure = "\(error)" }
-            return false
-        }
-    }
-
-    /// Sends a packet, or leaves it out if the target cannot receive it.
-    private func send(_ packet: OutgoingPacket, to route: any DeliveryRoute) async throws(SendError) {
-        guard packet.framing == route.framing else {
-            return leaveOut(
-                packet, "its framing is \(packet.framing), that of the first packet is \(route.framing)")
-        }
-        do throws(SendError) {
-            try await route.send(packet.bytes)
-        } catch {
-            switch error {
-            case .tooLong, .refused: leaveOut(packet, "\(error)")
-            case .closed, .cancelled, .queueFull, .failed: throw error
-            }
-        }
-    }
-
-    private func leaveOut(_ packet: OutgoingPacket, _ reason: String) {
-        leaveOut("a packet of \(packet.bytes.count) bytes is left out: \(reason)")
-    }
-
-    private func leaveOut(_ sentence: String) {
-        problems.leftOut += 1
-        report(sentence)
-    }
 }

@@ -18,38 +18,31 @@ extension ClusterSession {
         _ capability: String, from donor: Int32, within timeout: Duration,
         detectingRelease detectsRelease: Bool = false, _ configuration: ClusterNode.Configuration
     ) async throws -> Replica {
+        try await fetching(capability, within: timeout, detectingRelease: detectsRelease, configuration) { fetch in
+            try await fetch(donor)
+        }
+    }
+
+    /// Joins a cluster once, and lets `task` fetch the data of a capability from any nodes, one after the other.
+    package static func fetching<Result: Sendable>(
+        _ capability: String, within timeout: Duration, detectingRelease detectsRelease: Bool,
+        _ configuration: ClusterNode.Configuration,
+        _ task: @escaping @Sendable (_ fetch: (_ donor: Int32) async throws -> Replica) async throws -> Result
+    ) async throws -> Result {
         var configuration = configuration
         // Repeats the request after 5 s: a donor that missed the end of an earlier session may ignore the first one.
         configuration.member.timing.syncTimeout = .seconds(5)
         var wanted = CapabilityConfiguration(WireName(capability))
-        wanted.syncsAtStart = true
-        wanted.donors = [donor]
         // A donor that missed the end of an earlier session answers only after this node announces a capability.
         wanted.isAnnounced = true
         configuration.member.capabilities = [wanted]
+        // Fails before joining if the release has no such sync.
+        var requester = configuration.member
+        requester.capabilities[0].syncsAtStart = true
+        _ = try ClusterMember(requester)
         let data = SyncedData(capability, configuration.member.release, detectsRelease: detectsRelease)
-        let session = try ClusterSession(configuration, handlers: [data])
-        let events = session.node.events()
-        return try await session.run { node in
-            try await node.reach(donor, within: timeout)
-            return try await withThrowingTaskGroup(of: Replica.self) { group in
-                group.addTask {
-                    for await event in events {
-                        if case .sync(_, .finished) = event.event { return data.replica }
-                    }
-                    throw SessionError.ended
-                }
-                group.addTask {
-                    try await Task.sleep(for: timeout)
-                    throw SessionError.noData(
-                        from: donor, capability: capability,
-                        reason: data.failure.map { "\($0)" } ?? "its data are not complete")
-                }
-                group.addTask { throw await node.lack(of: capability, on: donor) }
-                defer { group.cancelAll() }
-                guard let replica = try await group.next() else { throw SessionError.ended }
-                return replica
-            }
+        return try await ClusterSession(configuration, handlers: [data]).run { node in
+            try await task { donor in try await data.fetch(from: donor, over: node, within: timeout) }
         }
     }
 
@@ -162,6 +155,30 @@ private final class SyncedData: CapabilityHandler {
 
     var replica: Replica { state.withLock { $0.replica } }
     var failure: WireError? { state.withLock { $0.failure } }
+
+    func fetch(from donor: Int32, over node: ClusterNode, within timeout: Duration) async throws -> Replica {
+        try await node.reach(donor, within: timeout)
+        let events = node.events()
+        await node.requestSync(WireName(capability), from: donor)
+        return try await withThrowingTaskGroup(of: Replica.self) { group in
+            group.addTask {
+                for await event in events {
+                    if case .sync(_, .finished) = event.event { return self.replica }
+                }
+                throw SessionError.ended
+            }
+            group.addTask {
+                try await Task.sleep(for: timeout)
+                throw SessionError.noData(
+                    from: donor, capability: self.capability,
+                    reason: self.failure.map { "\($0)" } ?? "its data are not complete")
+            }
+            group.addTask { throw await node.lack(of: self.capability, on: donor) }
+            defer { group.cancelAll() }
+            guard let replica = try await group.next() else { throw SessionError.ended }
+            return replica
+        }
+    }
 
     func syncRequested() { state.withLock { $0.replica = Replica($0.replica.configuration) } }
 

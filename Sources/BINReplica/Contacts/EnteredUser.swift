@@ -12,6 +12,9 @@ package struct EnteredUser: Sendable {
         user = EnteredUser.withoutDomain(names[1])
     }
 
+    /// The name as entered and, if that differs, in lower case.
+    package var spellings: [String] { Set(names).sorted() }
+
     package var hasDomain: Bool { names[0].contains("@") }
 
     /// The addresses of record that the user has in most clusters. Looking them up is faster than to compare all addresses

@@ -47,7 +47,7 @@ public struct Dialog: Sendable {
     /// Whether the current sync has confirmed the dialog.
     var isSynced = false
 
-    init(_ state: DialogState, texts: [UInt8], sender: Int32, bucket: UInt32) {
+    package init(_ state: DialogState, texts: [UInt8], sender: Int32, bucket: UInt32) {
         self.state = state
         self.texts = texts
         self.sender = sender

@@ -1,6 +1,7 @@
 package import BINAnalysis
 package import BINCapture
 import BINCluster
+package import BINLive
 import BINMessages
 import BINNode
 package import BINStore
@@ -48,7 +49,7 @@ package final class LiveSource: ConsoleSource {
         let history = SharedValue(past)
         let events = EventLog()
         configuration.readsSingleNode = true
-        configuration.member?.observePacket = { packet, header, source in
+        let receiver: PassiveLook.Receiver = { packet, header, source in
             let isWanted = events.isWanted
             let changes = history.act { history in
                 history.recordsChanges = isWanted
@@ -57,20 +58,23 @@ package final class LiveSource: ConsoleSource {
             }
             for change in changes { events.append(change) }
         }
+        configuration.member?.observePacket = receiver
+        configuration.receiver = receiver
         self.history = history
         self.file = file
         self.events = events
         doctor = try ClusterDoctor(configuration)
     }
 
-    /// Joins the cluster, and observes it until the task is cancelled.
+    /// Observes the cluster until the task is cancelled.
+    /// - Parameter report: called when a part of the cluster cannot be observed, with a phrase after "not checked".
     /// - Throws: ``BINNode/SessionError``.
-    package func run() async throws {
+    package func run(report: @escaping @Sendable (String) -> Void = { _ in }) async throws {
         try await doctor.run { [self] in
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await self.fetchData() }
+                group.addTask { try await self.fetchData(report) }
                 group.addTask { try await self.observe() }
-                group.addTask { await self.reportEvents() }
+                if let stream = doctor.events() { group.addTask { await self.reportEvents(stream) } }
                 if let file = self.file { group.addTask { try await self.save(to: file) } }
                 group.addTask {
                     while true {
@@ -85,13 +89,21 @@ package final class LiveSource: ConsoleSource {
     }
 
     /// Gets the data of all nodes now, of new nodes when they have data, and of all nodes again at times.
-    private func fetchData() async throws {
-        try await doctor.look(for: .seconds(1))
+    private func fetchData(_ report: (String) -> Void) async throws {
+        var cost = try await ContinuousClock().measure { try await doctor.look(for: .seconds(1)) }
+        var reported: Set<String> = []
         var last = ContinuousClock.now
         /// The nodes that had data at the latest sync.
-        var asked: Set<Int32> = []
+        var asked = doctor.passive == nil ? [] : Set(history.act { $0.data(at: nil, now: .now) }.nodes.map(\.id))
         while true {
             try await Task.sleep(for: .seconds(5))
+            let cluster = doctor.cluster
+            let spots = doctor.blindSpots(of: cluster, beside: cluster.findings())
+            for spot in spots where !reported.contains(spot) {
+                report(spot)
+                events.append("not_checked", [("text", .string("not checked: \(spot)"))], at: .now)
+            }
+            reported = Set(spots)
             let known = Set(history.act { $0.data(at: nil, now: .now) }.nodes.map(\.id))
             let running = await doctor.picture.nodes.filter { node in
                 node.isRunning && node.capabilities.contains { ClusterDoctor.capabilities.contains($0.key) && $0.value }
@@ -99,9 +111,11 @@ package final class LiveSource: ConsoleSource {
             let holders = Set(running.map(\.id))
             // A node that stopped is asked again after its return.
             asked.formIntersection(holders)
-            let pause = known.isSuperset(of: holders) ? LiveSource.syncPause : LiveSource.retryPause
+            var pause = known.isSuperset(of: holders) ? LiveSource.syncPause : LiveSource.retryPause
+            // Without the traffic, only lists show changes. They may take a twentieth of the server's time.
+            if let passive = doctor.passive { pause = max(passive.isCurrent ? pause : .seconds(10), cost * 20) }
             guard !asked.isSuperset(of: holders) || .now - last > pause else { continue }
-            try await doctor.compareData()
+            cost = try await ContinuousClock().measure { try await doctor.compareData() }
             asked = holders
             last = .now
         }
@@ -134,8 +148,7 @@ package final class LiveSource: ConsoleSource {
         }
     }
 
-    private func reportEvents() async {
-        guard let stream = doctor.events() else { return }
+    private func reportEvents(_ stream: AsyncStream<NodeEvent>) async {
         for await event in stream {
             // The steps between up and down change several times a second.
             if case .linkChanged(_, let state) = event.event, state != .up, state != .down { continue }

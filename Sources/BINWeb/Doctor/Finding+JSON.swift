@@ -15,6 +15,7 @@ extension Finding {
 extension Finding.Place {
     fileprivate var json: JSONValue {
         var members: [(name: String, value: JSONValue)] = []
+        if let cluster { members.append(("cluster", .of(cluster))) }
         if let node { members.append(("node", .of(node))) }
         if let link { members.append(("link", [.of(link.from), .of(link.to)])) }
         if let capability { members.append(("capability", .string(capability))) }

@@ -8,7 +8,7 @@ import BINWire
 struct TimeoutArguments: ParsableArguments {
     @Option(
         help: """
-            The timeout in seconds for the answers of a node (default: 20). If given, the command also waits for a node that \
+            The timeout in seconds for the answers of a node (default: 20; through MI 10, and 600 for lists). If given, the command also waits for a node that \
             accepts connections but does not answer yet, because it is starting.
             """)
     var timeout: Int?
@@ -60,8 +60,8 @@ struct BriefSession {
             member.discoversNodes = false
             member.nodes.removeAll { $0.node != target }
         }
-        member.relays = false
-        // The member passes nothing on, so it may misread some messages.
+        member.attractsRoutes = false
+        // No route leads through the member, so it may misread some messages.
         member.allowsMisreading = true
         member.isSeed = false
         member.capabilities = []

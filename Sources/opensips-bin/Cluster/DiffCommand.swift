@@ -1,81 +1,96 @@
 public import ArgumentParser
 public import BINAnalysis
 import BINCluster
+import BINLive
+import BINManagement
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINReplica
 import BINText
+import ManagementProtocol
 
 struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
     static let configuration = CommandConfiguration(
         commandName: "diff",
-        abstract: "Compare the contacts of two live nodes.",
+        abstract: "Compare the contacts of live nodes.",
         discussion: """
-            opensips-bin diff
+            opensips-bin diff --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --mi http://10.0.0.3:8888/mi
             opensips-bin diff --from 1=bin:127.0.0.1:5555 --from 2=bin:127.0.0.2:5555 --id 9 --listen bin:127.0.0.9:5599
 
-            Without --from, compares the first two nodes of the configuration file.
+            --mi asks the servers without joining. With --from, or with the nodes of the configuration file, the command joins.
 
-            Fetches all contacts of each node, one after the other. A contact that changes in between can show as a \
-            difference: run the command again. Contacts are the same if AoR, contact URI and Call-ID are equal. The fields \
-            that each node sets itself are not compared: sock and lastModified, and contactId before 2.4.3 and from 3.4.10, \
-            3.5.3 and 3.6 on.
+            Contacts are the same if AoR, contact URI and Call-ID are equal. Those that differ are read again, and left out if \
+            they changed meanwhile or have expired. What each node sets itself is not compared: sock, lastModified, the flag \
+            memoryOnly, and contactId before 2.4.3 and from 3.4.10, 3.5.3 and 3.6 on. With --mi, kv is not compared, and expires \
+            may differ by three seconds.
 
             Exit status: 0 no difference, 1 a node could not be asked, 2 wrong usage, 3 differences were printed.
             """)
+
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup var membership: MembershipArguments
 
     @OptionGroup var waiting: TimeoutArguments
 
-    @Flag(help: "Print one JSON object per difference.")
+    @Flag(help: "Print one JSON object per difference: aor, contact, callid, and onlyOn with missingOn, or fields.")
     var json = false
 
     @Option(help: "Do not compare this field; may be repeated.")
     var ignore: [ContactComparison.Field] = []
 
-    /// Returns the ids of the nodes to compare.
-    private func comparedNodes() throws -> [Int32] {
-        let nodes = try membership.provisioning().nodes.filter(\.isEnabled).map(\.node)
-        guard nodes.count == 2 || (nodes.count > 2 && membership.neighbours.isEmpty) else {
-            throw ValidationError("two nodes are needed: name each with --from, or list them in the configuration file")
-        }
-        return Array(nodes.prefix(2))
-    }
+    private var joins: Bool { get throws { try servers.source(membership, hasFile: false) == .member } }
+
+    private var nodes: [Int32] { get throws { try membership.provisioning().nodes.filter(\.isEnabled).map(\.node) } }
 
     func validate() throws {
-        _ = try comparedNodes()
-        try membership.check()
+        guard try (joins ? nodes.count : servers.interfaces(membership).count) > 1 else {
+            throw ValidationError(
+                "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
+        }
+        if try joins { try membership.check() }
     }
 
     func run() async throws {
-        let (session, ids) = (session, try comparedNodes())
-        let detectsRelease = try session.detectsRelease()
-        let timeout = Duration.seconds(session.timeout)
-        var nodes: [(name: String, contacts: [Contact])] = []
-        for id in ids {
-            let configuration = try session.configuration(knowing: id)
-            let replica = try await interruptible {
-                try await ClusterSession.fetch(
-                    "usrloc-contact-repl", from: id, within: timeout, detectingRelease: detectsRelease, configuration)
-            }
-            let contacts = replica.contacts.registered(at: 0).compactMap { replica.contacts.copy(of: $0) }
-            nodes.append(("node \(id)", contacts))
-        }
-        let ignored = ContactComparison.Field.local(to: try session.configuration().member.release).union(ignore)
-        let comparison = ContactComparison(nodes[0].contacts, nodes[1].contacts, ignoring: ignored)
+        let (survey, names) = try await interruptible { try await joins ? compareAsMember() : compareServers() }
         let output = OutputBuffer()
-        for difference in comparison.differences {
-            let difference = PrintedDifference(difference, nodes[0].name, nodes[1].name)
+        for difference in survey.differences {
+            let difference = PrintedDifference(difference, names)
             if json { output.append(line: difference.json) } else { output.append(line: difference.text) }
             output.flushIfFull()
         }
         output.flush()
+        let counts = zip(survey.counts, names).enumerated().map { "\($1.0)\($0 == 0 ? " contacts" : "") on \($1.1), " }
         Terminal.complain(
-            "\(nodes[0].contacts.count) contacts on \(nodes[0].name), \(nodes[1].contacts.count) on \(nodes[1].name), "
-                + "\(comparison.differences.count) differences")
-        if !comparison.differences.isEmpty { throw ExitCode(3) }
+            counts.joined() + "\(survey.differences.count) differences"
+                + (survey.changed > 0 ? "; \(survey.changed.counted("contact")) changed meanwhile" : ""))
+        if !survey.differences.isEmpty { throw ExitCode(3) }
+    }
+
+    private func compareServers() async throws -> (ContactSurvey, [String]) {
+        let group = try await servers.connectAll(membership, timeout: waiting.timeout)
+        try await group.announceLongList(\.contacts, "contacts", instead: "contacts --aor USER@DOMAIN")
+        return (try await group.compareContacts(ignoring: Set(ignore)), group.servers.map(\.name))
+    }
+
+    private func compareAsMember() async throws -> (ContactSurvey, [String]) {
+        let (ids, configuration) = (try nodes, try session.configuration())
+        let ignored = ContactComparison.Field.local(to: configuration.member.release).union(ignore)
+        let survey = try await ClusterSession.fetching(
+            "usrloc-contact-repl", within: .seconds(session.timeout), detectingRelease: try session.detectsRelease(),
+            configuration
+        ) { fetch in
+            try await ContactSurvey.take(ignoring: ignored) { _ in
+                var readings: [[Contact]] = []
+                for id in ids {
+                    let contacts = try await fetch(id).contacts
+                    readings.append(contacts.registered(at: 0).compactMap { contacts.copy(of: $0) })
+                }
+                return readings
+            }
+        }
+        return (survey, ids.map { "node \($0)" })
     }
 }
 
@@ -83,37 +98,41 @@ extension ContactComparison.Field: ExpressibleByArgument {}
 
 struct PrintedDifference {
     private let contact: Contact
-    /// The name of the only node that has the contact; nil if both nodes have it.
-    private var owner: String?
-    private var fields: [String] = []
-    private var records: [(node: String, record: ListedRecord)] = []
+    private let fields: [String]
+    private let records: [(node: String, record: ListedRecord)]
+    /// The nodes that lack the contact.
+    private let missing: [String]
 
-    init(_ difference: ContactComparison.Difference, _ first: String, _ second: String) {
-        switch difference {
-        case .onlyFirst(let contact): (self.contact, owner) = (contact, first)
-        case .onlySecond(let contact): (self.contact, owner) = (contact, second)
-        case .fields(let changed, let contact, let other):
-            self.contact = contact
-            fields = changed.map(\.rawValue)
-            records = [(first, ListedRecord(contact, node: nil)), (second, ListedRecord(other, node: nil))]
+    init(_ difference: ContactSurvey.Difference, _ names: [String]) {
+        contact = difference.contact
+        fields = difference.fields.map(\.rawValue)
+        records = zip(names, difference.versions).compactMap { name, contact in
+            contact.map { (name, ListedRecord($0, node: nil)) }
         }
+        missing = zip(names, difference.versions).filter { $1 == nil }.map(\.0)
     }
 
     var text: String {
         let values = fields.map { name in
             "\(name): " + records.map { "\($0.record.cell(name)) on \($0.node)" }.joined(separator: ", ")
         }
-        return "\(contact.aor.name)  \(contact.uri)  \(contact.callID)  "
-            + (owner.map { "only on \($0)" } ?? values.joined(separator: "; "))
+        let place = records.count == 1 ? "only on \(records[0].node)" : "missing on \(missing.listed)"
+        return FieldText.escaped(
+            "\(contact.aor.name)  \(contact.uri)  \(contact.callID)  "
+                + ((missing.isEmpty ? [] : [place]) + values).joined(separator: "; "))
     }
 
     var json: JSONValue {
-        let values = fields.map { name in
-            (name, JSONValue.object(records.map { ($0.node, $0.record.json(of: name)) }))
+        var members: [(name: String, value: JSONValue)] = [
+            ("aor", .string(contact.aor.name)), ("contact", .string(contact.uri)), ("callid", .string(contact.callID)),
+        ]
+        if !missing.isEmpty {
+            members += [
+                ("onlyOn", .string(records.map(\.node).listed)), ("missingOn", .array(missing.map { .string($0) })),
+            ]
         }
-        return .object([
-            ("aor", .string(contact.aor.name)), ("contact", .string(contact.uri)),
-            ("callid", .string(contact.callID)), owner.map { ("onlyOn", .string($0)) } ?? ("fields", .object(values)),
-        ])
+        let values = fields.map { name in (name, JSONValue.object(records.map { ($0.node, $0.record.json(of: name)) }))
+        }
+        return .object(values.isEmpty ? members : members + [("fields", .object(values))])
     }
 }

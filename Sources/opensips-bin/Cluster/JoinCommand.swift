@@ -20,8 +20,11 @@ struct JoinCommand: AsyncParsableCommand {
             accept new nodes: those without a database, and all before 3.2. Other servers need a row for this node in their \
             database.
 
+            Each node that comes up makes servers with a backup sharing tag sync their dialogs. On a busy cluster that loses \
+            calls, unless cluster_auto_sync of the module dialog is 0. doctor, contacts and others can look without joining.
+
             By default the command only observes. --sync fetches all data of a capability first. --serve also keeps the data \
-            in memory and sends them to nodes that ask. --tag activates a sharing tag, until another node activates it.
+            in memory and sends them to nodes that ask; servers get contacts only if none of them has any. --tag activates a sharing tag, until another node activates it.
 
             The configuration file describes the cluster and this node, so that commands need no options. Commands read the \
             file of --config, otherwise the file that OPENSIPS_BIN_CONFIG names, ~/.config/opensips-bin.yaml \
@@ -35,7 +38,8 @@ struct JoinCommand: AsyncParsableCommand {
                 - {id: 1, url: "bin:10.0.0.1:5555"}
                 - {id: 2, url: "bin:10.0.0.2:5555"}
 
-            Other keys are release, sip-address, priority, ping-retries, enabled, closed, seed; certificate, key and trust, \
+            Other keys are mi (addresses as for --mi; commands that only look then ask these instead of joining), \
+            join-warning (false, also in OPENSIPS_BIN_JOIN_WARNING), release, sip-address, priority, ping-retries, enabled, closed, seed; certificate, key and trust, \
             as the options; for nodes also release, sip-address, priority, ping-retries, enabled, addresses; capabilities \
             (each a name, or name, announce, serve, sync, donors, own-site-only, and for 2.2 silence-limit in seconds); tags \
             (each a name, or name and active); bridges-in, bridges-out; permissions (commands, remove-nodes, yield-tags, \

@@ -25,7 +25,7 @@ struct MembershipArguments: ParsableArguments {
     @Option(name: .customLong("provision"), help: .hidden)
     var provision: String?
 
-    @Option(help: "The id of the cluster (default: 1).")
+    @Option(help: "The id of the cluster (default: those of the asked servers, otherwise 1).")
     var cluster: Int32?
 
     @Option(help: "The id of this node. No other node may have it.")
@@ -65,9 +65,6 @@ struct MembershipArguments: ParsableArguments {
     /// Whether the command line asks for a live cluster.
     var isRequested: Bool { file != nil || provision != nil || !neighbours.isEmpty }
 
-    /// Whether the options or a configuration file name a live cluster.
-    var isLive: Bool { isRequested || path != nil }
-
     /// The path of the configuration file; nil if there is none.
     var path: String? { file ?? provision ?? ClusterFile.standard }
 
@@ -82,7 +79,9 @@ struct MembershipArguments: ParsableArguments {
         if let retry, !(1...86_400).contains(retry) {
             throw ValidationError("--retry is a number of seconds from 1 to 86400")
         }
-        if isRequested || id != nil || listen != nil { try check() }
+        // A file may be meant for a command that does not join.
+        if isRequested { _ = try provisioning() }
+        if !neighbours.isEmpty || id != nil || listen != nil { try check() }
     }
 
     /// Throws an error unless the options describe a complete cluster member.
@@ -135,6 +134,7 @@ struct MembershipArguments: ParsableArguments {
         } catch {
             throw ValidationError(path.map { "\($0): \(error)" } ?? Self.missing)
         }
+        member.takesPings = false
         if let retry { member.timing.nodeTimeout = .seconds(retry) }
         return member
     }
@@ -167,6 +167,7 @@ struct MembershipArguments: ParsableArguments {
     }
 
     func configuration(_ member: MemberConfiguration) throws -> ClusterNode.Configuration {
+        JoinWarning.print(try provisioning())
         var configuration = ClusterNode.Configuration(member: member)
         configuration.logger = log.quietLogger
         configuration.reportObstacle = { Terminal.complain("\($0)") }

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINAnalysis
 import BINCapture
 import BINCluster
+import BINLive
 import BINMessages
 import BINNode
 import BINText
@@ -18,10 +19,13 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
         commandName: "list",
         abstract: "Print the sharing tags and the nodes on which they are active (default).",
         discussion: """
+            sudo opensips-bin tag
             opensips-bin tag capture.pcap
             opensips-bin tag --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555
 
-            Nodes announce their tags once to each new node. For a complete list, use an --id that was not used since the \
+            \(ServerArguments.discussion) A server knows only whether a tag is active on itself.
+
+            With --from: nodes announce their tags once to each new node. For a complete list, use an --id that was not used since the \
             tags last moved. Tags that are active nowhere are not listed.
 
             Exit status: 0 the announced tags were printed, 1 a file could not be read or no node could be reached, 2 wrong \
@@ -30,22 +34,28 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
 
     @Argument(
         help: ArgumentHelp(
-            "A capture file, or '-' for standard input. Without it, a live cluster is joined.", valueName: "capture"))
+            "A capture file, or '-' for standard input.", valueName: "capture"))
     var file: String?
+
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup var membership: MembershipArguments
 
     @OptionGroup var waiting: TimeoutArguments
 
-    @Flag(help: "Print one JSON object per tag: tag, and node (null if unknown or none).")
+    @Flag(
+        help:
+            "Print one JSON object per tag: tag, and node (null if unknown or none); from servers also cluster and backupOn."
+    )
     var json = false
 
     @Option(help: "Seconds to wait for announcements.")
     var seconds = 3
 
     func validate() throws {
+        let source = try servers.source(membership, hasFile: file != nil)
         if file == nil {
-            _ = try session.target()
+            if source == .member { _ = try session.target() }
         } else if session.membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")
         } else if let file, file != "-", access(file, F_OK) != 0 {
@@ -56,6 +66,7 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
     }
 
     func run() async throws {
+        if try servers.source(membership, hasFile: file != nil) == .servers { return try await askServers() }
         let holders = try await self.holders()
         var printer = ResultPrinter(["tag", "node"], json: json)
         for (name, holder) in holders {
@@ -68,9 +79,37 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
             Terminal.complain(
                 file == nil
                     ? "no node announced a sharing tag: they may have announced theirs to this --id before, so use another "
-                        + "--id, or run 'opensips-cli -x mi clusterer_list_shtags' on a server"
+                        + "--id, or run 'opensips-bin tag --local' on a server"
                     : "no node announced a sharing tag")
         }
+    }
+
+    private func askServers() async throws {
+        let group = try await interruptible { try await servers.connectAll(membership, timeout: waiting.timeout) }
+        var printer = ResultPrinter(["tag", "node", "cluster", "backup on"], json: json)
+        let clusters = try group.clusters(only: membership.cluster)
+        for cluster in clusters {
+            let absent = group.unasked(in: cluster).isEmpty ? "none" : "unknown"
+            for (name, states) in group.tags(of: cluster).sorted(by: { $0.key < $1.key }) {
+                let (holders, backups) = (
+                    states.filter(\.value).keys.sorted(), states.filter { !$0.value }.keys.sorted()
+                )
+                for holder in holders.isEmpty ? [nil] : holders.map(Optional.some) {
+                    printer.print(
+                        [
+                            name, holder.map(String.init) ?? absent, "\(cluster)",
+                            backups.isEmpty ? "-" : backups.map(String.init).joined(separator: ", "),
+                        ],
+                        [
+                            "tag": .string(name), "node": holder.map { .of($0) } ?? .null, "cluster": .of(cluster),
+                            "backupOn": .array(backups.map { .of($0) }),
+                        ])
+                }
+            }
+        }
+        printer.finish()
+        if printer.count == 0 { Terminal.complain("no server has a sharing tag") }
+        group.reportUnasked("sharing tags", in: clusters)
     }
 
     /// Returns each tag with the node on which it is active.

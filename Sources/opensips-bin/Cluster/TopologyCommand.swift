@@ -2,6 +2,7 @@ import ArgumentParser
 import BINAnalysis
 import BINCapture
 import BINCluster
+import BINLive
 import BINMessages
 import BINNode
 import BINText
@@ -13,10 +14,13 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
         commandName: "topology",
         abstract: "Show the nodes of a cluster: their releases, links, capabilities and sharing tags.",
         discussion: """
+            sudo opensips-bin topology
             opensips-bin topology capture.pcap
             opensips-bin topology --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599 --dot | dot -Tsvg
 
-            From a capture: what the nodes have reported by its end. From a live cluster: what a new member knows after --seconds \
+            \(ServerArguments.discussion)
+
+            From a capture: what the nodes have reported by its end. With --from: what a new member knows after --seconds \
             seconds; this member is shown, too. A link that only one node reports is marked. Packets do not name the release of \
             their sender: all releases are listed that send such packets.
 
@@ -25,8 +29,10 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
 
     @Argument(
         help: ArgumentHelp(
-            "A capture file, or '-' for standard input. Without it, a live cluster is joined.", valueName: "capture"))
+            "A capture file, or '-' for standard input.", valueName: "capture"))
     var file: String?
+
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup var membership: MembershipArguments
 
@@ -38,7 +44,7 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
     @Flag(help: "Print a graph in the DOT language of Graphviz.")
     var dot = false
 
-    @Flag(help: "Print one JSON object.")
+    @Flag(help: "Print one JSON object per cluster.")
     var json = false
 
     func validate() throws {
@@ -46,17 +52,30 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
         if file != nil, session.membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")
         }
-        if file == nil, !session.membership.isLive {
-            throw ValidationError("name a capture file; " + MembershipArguments.missing)
-        }
-        if file == nil { _ = try session.target() }
+        if try servers.source(membership, hasFile: file != nil) == .member { _ = try session.target() }
     }
 
     func run() async throws {
+        if try servers.source(membership, hasFile: file != nil) == .servers {
+            return try await interruptible {
+                let group = try await servers.connectAll(membership, timeout: waiting.timeout)
+                let clusters = try group.clusters(only: membership.cluster)
+                let (topologies, obstacle) = await group.topologies(of: clusters, watchingFor: .seconds(seconds))
+                for topology in topologies { print(topology) }
+                group.reportUnasked("capabilities and sharing tags", in: clusters)
+                if let obstacle {
+                    Terminal.complain(notChecked: "the traffic (releases of other nodes), because \(obstacle)")
+                }
+            }
+        }
         let topology = try await self.topology()
         if let file, topology.nodes.isEmpty {
             throw CommandFailure("there is no packet of cluster \(topology.cluster) in \(file)")
         }
+        print(topology)
+    }
+
+    private func print(_ topology: ClusterTopology) {
         Terminal.write(json ? topology.json.text + "\n" : dot ? topology.dot : topology.text)
     }
 
@@ -97,7 +116,7 @@ extension ClusterTopology {
     var text: String {
         var text = "cluster \(cluster): \(nodes.count.counted("node"))\n"
         func append(_ title: String, _ items: [String]) {
-            if !items.isEmpty { text += "  \(title): \(items.joined(separator: ", "))\n" }
+            if !items.isEmpty { text += "  \(title): \(FieldText.escaped(items.joined(separator: ", ")))\n" }
         }
         for (id, node) in sortedNodes {
             text += "node \(id)\(node.url.map { "  \($0)" } ?? "")\n"

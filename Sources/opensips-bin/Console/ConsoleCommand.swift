@@ -12,6 +12,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         commandName: "console",
         abstract: "Show a cluster in the browser: nodes, links, findings, phones and calls, at any moment.",
         discussion: """
+            sudo opensips-bin console
             opensips-bin console capture.pcap
             opensips-bin console --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555
             opensips-bin console --store mirror.db
@@ -19,8 +20,10 @@ struct ConsoleCommand: AsyncParsableCommand {
             Serves a page at http://127.0.0.1:8080 until it is interrupted, and an API for other programs: see /openapi.json \
             there. Both only read.
 
-            A capture is kept in memory. A live cluster is observed as doctor does it: the command joins as a member without \
-            data, gets the phones and calls of each node once, and then follows the changes. It remembers the past since its \
+            \(ServerArguments.discussion)
+
+            A capture is kept in memory. A live cluster is observed as doctor does it: the command \
+            gets the phones and calls of each node, and then follows the changes. It remembers the past since its \
             start, as far as --memory-limit allows; --history keeps more. The store of a mirror has phones, calls and counters, \
             but neither links nor a past.
 
@@ -41,11 +44,9 @@ struct ConsoleCommand: AsyncParsableCommand {
             """)
     var store: String?
 
-    @OptionGroup(title: "LIVE CLUSTER") var membership: MembershipArguments
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
 
-    @Option(
-        help: "The management interface of a server: ID=URL, such as 1=http://127.0.0.1:8888/mi; may be repeated.")
-    var mi: [ManagementAddress] = []
+    @OptionGroup(title: "Joining") var membership: MembershipArguments
 
     @Option(
         help: ArgumentHelp("The memory for the past of a live cluster, in MB (default: 1024).", valueName: "megabytes"))
@@ -69,14 +70,10 @@ struct ConsoleCommand: AsyncParsableCommand {
         if [!files.isEmpty, store != nil, membership.isRequested].count(where: { $0 }) > 1 {
             throw ValidationError("a capture, --store and --from cannot be combined")
         }
-        if isLive {
-            try membership.check()
-        } else if files.isEmpty, store == nil {
+        if try servers.source(membership, hasFile: !isLive, combines: true) == .member { try membership.check() }
+        if !isLive, memoryLimit != nil || history != nil {
             throw ValidationError(
-                "name a capture file, a node of a live cluster (--from), a store (--store), or a configuration file")
-        } else if !mi.isEmpty || memoryLimit != nil || history != nil {
-            let option = !mi.isEmpty ? "--mi" : memoryLimit != nil ? "--memory-limit" : "--history"
-            throw ValidationError("\(option) can be used only with --from")
+                "\(memoryLimit != nil ? "--memory-limit" : "--history") can be used only with a live cluster")
         }
         if let memoryLimit, !(1...1 << 20).contains(memoryLimit) {
             throw ValidationError("--memory-limit is a number from 1 to 1048576")
@@ -90,16 +87,20 @@ struct ConsoleCommand: AsyncParsableCommand {
         }
     }
 
-    private var isLive: Bool { membership.isRequested || (files.isEmpty && store == nil && membership.isLive) }
+    private var isLive: Bool { files.isEmpty && store == nil }
 
     func run() async throws {
         let access = try ConsoleAccess(token: tokenFile.map(ConsoleCommand.token(in:)))
         if isLive {
+            let observers = try await servers.observers(membership, waits: false)
+            for other in observers.dropFirst() {
+                Terminal.complain(notChecked: "cluster \(other.cluster); --cluster chooses it")
+            }
             // Each part has about 1 MB.
             let file = try history.map { try HistoryFile(path: $0, limit: 10_000) }
             let source = try LiveSource(
-                membership.observer(with: mi), memory: (memoryLimit ?? 1024) << 20, history: file)
-            try await serve(source, access) { try await source.run() }
+                observers[0], memory: (memoryLimit ?? 1024) << 20, history: file)
+            try await serve(source, access) { try await source.run { Terminal.complain(notChecked: $0) } }
         } else if let store {
             let reader = try StoreReader(argument: store)
             // Reports at once that the store cannot be read.

@@ -13,6 +13,8 @@ struct DoctorCommand: AsyncParsableCommand {
         commandName: "doctor",
         abstract: "Find out what is wrong in a cluster, and how to repair it.",
         discussion: """
+            sudo opensips-bin doctor
+            opensips-bin doctor --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
             opensips-bin doctor capture.pcap
             opensips-bin doctor --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555
             opensips-bin doctor --explain stuck-link
@@ -20,14 +22,17 @@ struct DoctorCommand: AsyncParsableCommand {
             Prints each finding with its place, its effect on phones and calls, the evidence, and the remedy. The most harmful \
             finding comes first. Consequences of another finding are left out.
 
+            \(ServerArguments.discussion) It also watches the BIN traffic of this machine, and says on standard error what it \
+            could not check.
+
             A capture of half a minute is enough for most findings. It should have the traffic of the cluster and all \
             attempts to connect, also those to wrong ports:
 
             tcpdump -i any -w capture.pcap 'tcp port 5555 or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0'
 
             With --from, the command joins a live cluster as an observer, looks for half a minute, and leaves. It asks each \
-            node once for its phones and calls, and compares them. --mi reads the management interfaces of servers, too, or \
-            alone. A server may know links and sharing tags that packets do not show.
+            node once for its phones and calls, and compares them. --mi reads the management interfaces of servers, too. \
+            Joining can harm servers that replicate dialogs: see help join.
 
             With --watch, it goes on until it is interrupted, and prints what appears and what is over. With --json each line \
             then has an event, found or over, and a finding. --http serves /findings, /metrics and /healthz. The metric \
@@ -45,11 +50,9 @@ struct DoctorCommand: AsyncParsableCommand {
         help: "Explain a rule instead: what it means, how it is recognised, and what to do. 'all' prints every rule.")
     var explain: String?
 
-    @OptionGroup(title: "LIVE CLUSTER") var membership: MembershipArguments
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
 
-    @Option(
-        help: "The management interface of a server: ID=URL, such as 1=http://127.0.0.1:8888/mi; may be repeated.")
-    var mi: [ManagementAddress] = []
+    @OptionGroup(title: "Joining") var membership: MembershipArguments
 
     @Option(help: "The number of seconds for which to look at a live cluster.")
     var seconds = 30
@@ -75,22 +78,18 @@ struct DoctorCommand: AsyncParsableCommand {
                 throw ValidationError("there is no rule '\(explain)'; there are \(names)")
             }
             if !files.isEmpty { throw ValidationError("--explain needs no capture") }
-        } else if isLive {
-            guard files.isEmpty else {
+        } else {
+            if !files.isEmpty, membership.isRequested || !servers.mi.isEmpty {
                 throw ValidationError("--from and --mi are for a live cluster, without a capture file")
             }
-            if membership.isLive { try membership.check() }
+            if try servers.source(membership, hasFile: !files.isEmpty, combines: true) == .member {
+                try membership.check()
+            }
             guard seconds > 0 else { throw ValidationError("--seconds must be a number above 0") }
-        } else if files.isEmpty {
-            throw ValidationError(
-                "name a capture file, '-' for standard input, a node of a live cluster (--from), or a configuration file"
-            )
         }
-        if !isLive, watch { throw ValidationError("--watch needs a live cluster: --from or --mi") }
+        if !files.isEmpty, watch { throw ValidationError("--watch needs a live cluster, not a capture") }
         if http != nil, !watch { throw ValidationError("--http needs --watch") }
     }
-
-    private var isLive: Bool { membership.isRequested || !mi.isEmpty || (files.isEmpty && membership.isLive) }
 
     func run() async throws {
         let output = OutputBuffer()
@@ -110,10 +109,12 @@ struct DoctorCommand: AsyncParsableCommand {
         let metrics = PrometheusRegistry()
         // Metrics that are created before this call are lost.
         if http != nil { MetricsSystem.bootstrap(metrics) }
-        let diagnosis =
-            isLive
-            ? LiveDiagnosis(doctor: try ClusterDoctor(membership.observer(with: mi)), seconds: seconds, json: json)
-            : nil
+        let own = try? membership.provisioning()
+        var diagnosis: LiveDiagnosis?
+        if files.isEmpty {
+            let doctors = try await servers.observers(membership, waits: watch).map { try ClusterDoctor($0) }
+            diagnosis = LiveDiagnosis(doctors: doctors, own: own, seconds: seconds, json: json)
+        }
         if watch, let diagnosis {
             guard let http else { return try await diagnosis.watch(publishing: nil) }
             let site = DoctorSite(metrics: metrics)
@@ -125,9 +126,9 @@ struct DoctorCommand: AsyncParsableCommand {
                 group.cancelAll()
             }
         }
-        let cluster = try await diagnosis?.look() ?? capturedCluster()
-        let findings = cluster.findings()
-        if isLive, findings.isEmpty, cluster.runningNodes == 0 {
+        let results = try await diagnosis?.look() ?? [Diagnosis(capturedCluster(), own: own)]
+        let findings = results.flatMap(\.findings).sorted { $0.severity > $1.severity }
+        if files.isEmpty, findings.isEmpty, results.contains(where: { $0.cluster.runningNodes == 0 }) {
             throw CommandFailure("cannot observe the cluster: no server answers")
         }
         for (index, finding) in findings.enumerated() {
@@ -138,8 +139,9 @@ struct DoctorCommand: AsyncParsableCommand {
                 for line in finding.lines { output.append("\(line)\n") }
             }
         }
-        if findings.isEmpty, !json { output.append("\(cluster.healthySummary)\n") }
+        if findings.isEmpty, !json { output.append("\(results.healthySummary)\n") }
         output.flush()
+        for spot in results.blindSpots { Terminal.complain(notChecked: spot) }
         if !findings.isEmpty { throw ExitCode(3) }
     }
 
@@ -153,23 +155,10 @@ struct DoctorCommand: AsyncParsableCommand {
             }
         }
         progress.finish()
-        guard var cluster = observer.cluster() else {
+        guard let cluster = observer.cluster() else {
             throw CommandFailure(
                 "there is no packet of a cluster (OpenSIPS 2.3 and later) in \(files.joined(separator: ", "))")
         }
-        // Only the configuration file tells earlier sessions of this tool from a server that does not run.
-        if let own = try? membership.provisioning(), let node = own.node, let url = own.url {
-            cluster.ignoreTool(node, at: url)
-        }
         return cluster
-    }
-}
-
-extension ObservedCluster {
-    var healthySummary: String {
-        let seconds =
-            (period.upperBound.nanosecondsSinceEpoch &- period.lowerBound.nanosecondsSinceEpoch) / 1_000_000_000
-        let running = nodes.values.count { $0.lastSign != nil }
-        return "Nothing is wrong: \(running.counted("node")) in \(seconds) s."
     }
 }

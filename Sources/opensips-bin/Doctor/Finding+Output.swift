@@ -27,7 +27,7 @@ extension Finding.Place {
     /// The place as text, such as `link 2 → 1`; nil if the finding concerns the whole cluster.
     fileprivate var text: String? {
         let parts = [
-            node.map { "node \($0)" }, link.map { "link \($0)" }, capability,
+            cluster.map { "cluster \($0)" }, node.map { "node \($0)" }, link.map { "link \($0)" }, capability,
             tag.map { "tag \(FieldText.escaped($0))" },
         ].compactMap { $0 }
         return parts.isEmpty ? nil : parts.joined(separator: ", ")

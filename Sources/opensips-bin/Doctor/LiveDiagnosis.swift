@@ -1,65 +1,42 @@
-import ArgumentParser
 import BINAnalysis
-import BINCluster
-import BINMessages
+import BINLive
 import BINNode
 import BINProvisioning
 import BINText
 import BINWeb
-import BINWire
-import Metrics
 
-/// The management interface of a server as given on the command line, such as `1=http://127.0.0.1:8888/mi`.
-struct ManagementAddress: ExpressibleByArgument, Sendable {
-    let node: Int32
-    let client: ManagementClient
-
-    init?(argument text: String) {
-        let parts = text.split(separator: "=", maxSplits: 1)
-        guard parts.count == 2, let node = Int32(parts[0]), node > 0 else { return nil }
-        let url = parts[1].hasPrefix("http://") ? parts[1].dropFirst(7) : parts[1]
-        let slash = url.firstIndex(of: "/") ?? url.endIndex
-        guard let address = HostAndPort(argument: String(url[..<slash])) else { return nil }
-        self.node = node
-        client = ManagementClient(address, path: slash == url.endIndex ? "/mi" : String(url[slash...]))
-    }
-}
-
-extension MembershipArguments {
-    /// Returns the configuration for observing a live cluster, with the management interfaces of some servers.
-    func observer(with mi: [ManagementAddress]) throws -> ClusterDoctor.Configuration {
-        var configuration = ClusterDoctor.Configuration(cluster: self.cluster ?? 1)
-        configuration.servers = Dictionary(mi.map { ($0.node, $0.client) }) { $1 }
-        guard isLive else { return configuration }
-        let cluster = try provisioning()
-        let member = try observer(of: cluster)
-        configuration.release = cluster.ownRelease
-        configuration.cluster = member.cluster
-        configuration.member = try self.configuration(member)
-        return configuration
-    }
-}
-
-/// A diagnosis of a live cluster.
+/// A diagnosis of live clusters.
 struct LiveDiagnosis: Sendable {
-    let doctor: ClusterDoctor
+    let doctors: [ClusterDoctor]
+    let own: Provisioning?
     let seconds: Int
     let json: Bool
 
-    /// Observes the cluster once, and returns its state.
-    func look() async throws -> ObservedCluster {
-        let cluster = try await interruptible { [doctor, seconds] in
-            try await doctor.run {
-                try await doctor.look(for: .seconds(seconds))
-                return doctor.cluster
+    /// Observes the clusters once.
+    func look() async throws -> [Diagnosis] {
+        if Terminal.standardErrorIsTerminal { Terminal.complain("looking for \(seconds) s") }
+        let results = try await interruptible {
+            try await doctors.concurrentMap { doctor in
+                try await doctor.run {
+                    try await doctor.look(for: .seconds(seconds))
+                    return diagnosis(of: doctor)
+                }
             }
         }
-        reportFailures()
-        return cluster
+        for doctor in doctors { reportFailures(of: doctor) }
+        return results
+    }
+
+    private func diagnosis(of doctor: ClusterDoctor) -> Diagnosis {
+        var result = Diagnosis(doctor.cluster, own: own)
+        result.blindSpots = doctor.blindSpots(of: result.cluster, beside: result.findings)
+        guard doctors.count > 1, let id = result.cluster.links.keys.first else { return result }
+        for index in result.findings.indices { result.findings[index].place.cluster = id }
+        return result
     }
 
     /// Prints why the cluster could not be joined, and which management interfaces did not answer.
-    private func reportFailures() {
+    private func reportFailures(of doctor: ClusterDoctor) {
         if let failure = doctor.joinFailure {
             let isObserved = !doctor.cluster.live.servers.isEmpty
             Terminal.complain("\(failure)\(isObserved ? ". The findings come from --mi alone" : "")")
@@ -69,19 +46,28 @@ struct LiveDiagnosis: Sendable {
         }
     }
 
-    /// Observes the cluster until a signal arrives, and prints each finding that appears or ends.
+    /// Observes the clusters until a signal arrives, and prints each finding that appears or ends.
     func watch(publishing site: DoctorSite?) async throws {
+        let (looks, looked) = AsyncStream.makeStream(of: Void.self)
         do {
-            try await interruptible { [self] in
-                try await doctor.run {
-                    try await doctor.look(for: .seconds(seconds))
-                    reportFailures()
-                    try await withThrowingTaskGroup(of: Void.self) { group in
-                        group.addTask { try await report(to: site) }
-                        group.addTask { try await compareData() }
-                        try await group.next()
-                        group.cancelAll()
+            try await interruptible {
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    for doctor in doctors {
+                        group.addTask {
+                            try await doctor.run {
+                                try await doctor.look(for: .seconds(seconds))
+                                looked.yield()
+                                try await compareData(doctor)
+                            }
+                        }
                     }
+                    group.addTask {
+                        for await _ in looks.prefix(doctors.count) {}
+                        try Task.checkCancellation()
+                        try await report(to: site)
+                    }
+                    try await group.next()
+                    group.cancelAll()
                 }
             }
         } catch is Interrupted {}
@@ -89,16 +75,22 @@ struct LiveDiagnosis: Sendable {
 
     private func report(to site: DoctorSite?) async throws {
         var watch = FindingWatch()
-        var isFirst = true
+        var (spots, silent): (Set<String>, [Set<Int32>]?) = ([], nil)
         while true {
-            let cluster = doctor.cluster
-            let events = watch.update(cluster.findings(), at: cluster.end)
+            let results = doctors.map(diagnosis)
+            guard let cluster = results.first?.cluster else { return }
+            let failing = doctors.map { Set($0.silent.keys) }
+            if failing != silent { for doctor in doctors { reportFailures(of: doctor) } }
+            // Findings must not end only because no server answers any more.
+            let isBlind = doctors.contains { $0.passive != nil && $0.cluster.live.servers.isEmpty }
+            let events = isBlind ? [] : watch.update(results.flatMap(\.findings), at: cluster.end)
             site?.update(watch.findings, of: cluster)
             for event in events { show(event) }
-            if isFirst, events.isEmpty, !json, cluster.runningNodes > 0 {
-                Terminal.write("\(cluster.healthySummary)\n")
+            if silent == nil, events.isEmpty, !json, !isBlind, cluster.runningNodes > 0 {
+                Terminal.write("\(results.healthySummary)\n")
             }
-            isFirst = false
+            for spot in results.blindSpots where !spots.contains(spot) { Terminal.complain(notChecked: spot) }
+            (spots, silent) = (Set(results.blindSpots), failing)
             try await Task.sleep(for: .seconds(2))
         }
     }
@@ -119,7 +111,7 @@ struct LiveDiagnosis: Sendable {
     }
 
     /// Compares the data of the nodes every ten minutes.
-    private func compareData() async throws {
+    private func compareData(_ doctor: ClusterDoctor) async throws {
         while true {
             try await Task.sleep(for: .seconds(600))
             try await doctor.compareData()

@@ -34,12 +34,13 @@ struct FailoverArguments: ParsableArguments {
         var member = MemberConfiguration(
             cluster: plan.cluster, node: server.member, url: server.memberURL, release: plan.release ?? .newest)
         member.allowsMisreading = true
+        member.takesPings = false
+        member.comesUp = false
+        // Each PING makes a server probe its link, and log the failure.
+        member.timing.pingInterval = .seconds(600)
         for node in plan.nodes {
             guard let other = node.server else { continue }
             member.nodes.append(NodeConfiguration(node: node.id, url: other.url))
-            if other.member != server.member {
-                member.nodes.append(NodeConfiguration(node: other.member, url: other.memberURL))
-            }
         }
         try certificates.check(
             [server.memberURL] + member.nodes.map(\.url), listening: server.memberURL.transport == .bins)
@@ -51,7 +52,7 @@ struct FailoverArguments: ParsableArguments {
 }
 
 extension FailoverPlan.Server {
-    var client: ManagementClient { ManagementClient(management.address, path: management.path) }
+    var client: ManagementClient { ManagementClient(management) }
 }
 
 /// The option that names a running failover node.

@@ -5,7 +5,7 @@ import BINMessages
 import BINText
 import BINWire
 
-struct InspectCommand: ParsableCommand {
+struct InspectCommand: ParsableCommand, CapturesLocally {
     static let configuration = CommandConfiguration(
         commandName: "inspect",
         abstract: "Decode captured or live BIN traffic, packet by packet.",
@@ -37,7 +37,10 @@ struct InspectCommand: ParsableCommand {
     @Option(help: "Capture live from this network interface (needs libpcap and permission).")
     var interface: String?
 
-    @Option(help: "Show only packets from or to this port; may be repeated.")
+    @Option(
+        help:
+            "Show only packets from or to this port; may be repeated. With --interface, the default is the ports of the server on this machine."
+    )
     var port: [UInt16] = []
 
     @Option(help: "A capture filter in pcap's language, for --interface.")
@@ -70,7 +73,14 @@ struct InspectCommand: ParsableCommand {
     @Flag(help: "Encode every packet again from its fields; a difference counts as an error.")
     var verify = false
 
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
+
+    var needsPorts: Bool { interface != nil && port.isEmpty && bpf == nil }
+
     func validate() throws {
+        if servers.isRequested, interface == nil {
+            throw ValidationError("--mi and --local work with --interface only")
+        }
         if files.isEmpty, interface == nil {
             throw ValidationError("name a capture file, '-' for standard input, or --interface")
         }

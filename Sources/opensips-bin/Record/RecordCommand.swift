@@ -4,7 +4,7 @@ import BINCapture
 import BINText
 import BINWire
 
-struct RecordCommand: ParsableCommand {
+struct RecordCommand: ParsableCommand, CapturesLocally {
     static let configuration = CommandConfiguration(
         commandName: "record",
         abstract: "Record the BIN traffic of this machine to a capture file, until Ctrl-C.",
@@ -23,11 +23,18 @@ struct RecordCommand: ParsableCommand {
     @Option(name: .shortAndLong, help: "The network interface; 'any' records all interfaces.")
     var interface = "any"
 
-    @Option(help: "The port of the servers; may be repeated (default: 5555).")
+    @Option(
+        help:
+            "The port of the servers; may be repeated (default: those that the server of this machine names, otherwise 5555)."
+    )
     var port: [UInt16] = []
 
     @Option(help: "End after this number of seconds.")
     var seconds: Int?
+
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
+
+    var needsPorts: Bool { port.isEmpty }
 
     func validate() throws {
         if let seconds, seconds < 1 { throw ValidationError("--seconds must be above 0") }

@@ -8,19 +8,22 @@ struct ContactsCommand: AsyncParsableCommand {
         commandName: "contacts",
         abstract: "Print the contacts of a live node, a node in a capture, or a store.",
         discussion: """
+            sudo opensips-bin contacts --aor alice@example.org
             opensips-bin contacts x.pcap --at 12:01:56
             opensips-bin contacts --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599
             opensips-bin contacts --store redis://127.0.0.1:6379
             opensips-bin contacts --store mirror.db
 
-            From a live node: joins the cluster, fetches all data of the node, and leaves. The protocol has no message for \
+            \(ServerArguments.discussion) Fields that servers do not list are null, and so is the expiry of an expired contact.
+
+            With --from: joins the cluster, fetches all data of the node, and leaves. The protocol has no message for \
             leaving, so the other nodes report this one as down afterwards.
 
             From a capture: rebuilds the state of each node at a time, by the rules of its release, from the packets that it \
             sent and received. State from before the capture is unknown. 'seen on' names the nodes that certainly had the contact. \
             --node prints the contacts of one node.
 
-            Contacts are printed in the order in which they were added; those of Redis in no order.
+            Contacts are printed in the order in which they were added; those of Redis and MI in no order.
 
             Exit status: 0 all contacts were printed, 1 they could not be read, 2 wrong usage.
             """)
@@ -39,14 +42,16 @@ struct ContactsCommand: AsyncParsableCommand {
     @Option(help: "Print only the contact with this id.")
     var contactID: UInt64?
 
-    func run() async throws {
+    func run() async throws { try await source.reading { try await list() } }
+
+    private func list() async throws {
         let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
         var printer = ResultPrinter(
             columns.map(\.title), details: ["socket", "user agent", "CSeq", "from node", "Call-ID"], json: json)
         let user = aor.map(EnteredUser.init)
         var total = 0
         var similar: Set<String> = []
-        try await source.forEachContact { record in
+        try await source.forEachContact(of: user) { record in
             total += 1
             let aor = record.cell("aor")
             if let user, !user.has(aor) {
@@ -76,6 +81,7 @@ struct DialogsCommand: AsyncParsableCommand {
         commandName: "dialogs",
         abstract: "Print the dialogs of a live node, a node in a capture, or a store.",
         discussion: """
+            sudo opensips-bin dialogs
             opensips-bin dialogs x.pcap --at 12:01:56
             opensips-bin dialogs --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599
 
@@ -92,11 +98,13 @@ struct DialogsCommand: AsyncParsableCommand {
     @Option(help: "Print only the dialog with this Call-ID.")
     var callID: String?
 
-    func run() async throws {
+    func run() async throws { try await source.reading { try await list() } }
+
+    private func list() async throws {
         let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
         var printer = ResultPrinter(columns.map(\.title), details: ["from node", "time-out", "started"], json: json)
         var total = 0
-        try await source.forEachDialog { record in
+        try await source.forEachDialog(callID: callID) { record in
             total += 1
             return (callID != nil && record.cell("callid") != callID)
                 || printer.print(columns.map { record.cell($0.field) }, record.object)

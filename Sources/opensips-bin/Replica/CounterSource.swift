@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINAnalysis
 import BINCluster
+import BINLive
 import BINMessages
 import BINNode
 import BINReplica
@@ -11,7 +12,7 @@ struct CounterArguments: ParsableArguments {
     @Option(
         name: .customLong("for"),
         help: """
-            Seconds to listen to a live cluster, 1 to 86400 (default: 11). Every node broadcasts at least once in ten seconds. \
+            Seconds to listen to a live cluster, 1 to 86400 (default: 11 as a member, otherwise 2). Every node broadcasts at least once in ten seconds. \
             Ctrl-C ends it earlier.
             """)
     var seconds: Int?
@@ -40,7 +41,9 @@ extension ReadsCounters {
 struct CounterSource {
     /// The part of the help text that `profiles` and `pipes` share.
     static let discussion = """
-        From a live cluster: joins the cluster, listens for a while to what each node broadcasts, and leaves. Servers repeat their \
+        \(ServerArguments.discussion) The count is that of the first server; those by node come from the traffic.
+
+        With --from: joins the cluster, listens for a while to what each node broadcasts, and leaves. Servers repeat their \
         counters, by default every 200 ms from 3.3 on and every 10 ms before. The protocol has no message for leaving, so the \
         other nodes report this one as down afterwards.
 
@@ -55,12 +58,12 @@ struct CounterSource {
     let expiry: UInt64?
 
     func validate() throws {
-        if source.listsHolders {
+        if !source.isLive, source.listsHolders {
             throw ValidationError("--node is needed with a capture: the node whose counters are printed")
         }
         if let expiry, expiry > 1 << 32 { throw ValidationError("--expiry is a number of seconds, up to \(1 << 32)") }
         if let seconds {
-            guard source.isLive else { throw ValidationError("--for can be used only with --from") }
+            guard source.isLive else { throw ValidationError("--for can be used only with a live cluster") }
             guard (1...86_400).contains(seconds) else {
                 throw ValidationError("--for is a number of seconds from 1 to 86400")
             }
@@ -68,7 +71,9 @@ struct CounterSource {
         if source.store != nil, expiry != nil { throw ValidationError("--expiry cannot be combined with --store") }
     }
 
-    func read(_ kind: CounterKind) async throws -> Counters {
+    /// - Parameter name: the only profile or pipe that is wanted. The source may return others, too.
+    func read(_ kind: CounterKind, named name: String?) async throws -> Counters {
+        if source.asksServers { return try await ask(kind, named: name) }
         if let store = source.store {
             let reader = try StoreReader(argument: store)
             switch kind {
@@ -84,6 +89,24 @@ struct CounterSource {
         }
         let state = states[0].state
         return Counters(state.replica, at: ReplicaTime(state.time), names: names)
+    }
+
+    private func ask(_ kind: CounterKind, named name: String?) async throws -> Counters {
+        let (group, heard) = try await interruptible {
+            let group = try await source.servers.connectAll(source.membership, timeout: source.waiting.timeout)
+            return (group, await group.broadcasts(in: source.membership.cluster, for: .seconds(seconds ?? 2)))
+        }
+        let counters = try await interruptible {
+            switch kind {
+            case .profiles: Counters(profiles: try await group.profiles(named: name, heard))
+            case .pipes: Counters(pipes: try await group.pipes(named: name, heard))
+            }
+        }
+        if let obstacle = heard.obstacle {
+            Terminal.complain(notChecked: "the traffic (counts by node), because \(obstacle)")
+        }
+        if group.servers.count > 1 { Terminal.complain("the counts are those that \(group.servers[0].name) has") }
+        return counters
     }
 
     private func listen(_ kind: CounterKind) async throws -> Counters {

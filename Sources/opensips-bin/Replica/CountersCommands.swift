@@ -8,6 +8,7 @@ struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
         commandName: "profiles",
         abstract: "Print the number of calls by dialog profile: of a live cluster, a node in a capture, or a store.",
         discussion: """
+            sudo opensips-bin profiles
             opensips-bin profiles --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599 --release 4.0
             opensips-bin profiles x.pcap --node 3 --at +60
             opensips-bin profiles --store mirror.db
@@ -33,7 +34,8 @@ struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
     var json = false
 
     func run() async throws {
-        let counters = try await self.counters.read(.profiles)
+        let profile = profile?.withoutReplicationSuffix
+        let counters = try await self.counters.read(.profiles, named: profile)
         var printer = CounterPrinter(
             ["profile", "value"] + (counters.calls == nil ? [] : ["dialogs"]), names: counters.names, json: json)
         for row in ProfileRow.rows(counters) where profile == nil || row.profile == profile {
@@ -52,6 +54,7 @@ struct PipesCommand: AsyncParsableCommand, ReadsCounters {
         commandName: "pipes",
         abstract: "Print rate-limit pipes with their counters: of a live cluster, a node in a capture, or a store.",
         discussion: """
+            sudo opensips-bin pipes
             opensips-bin pipes --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599 --release 4.0
             opensips-bin pipes x.pcap --node 3 --at +60
             opensips-bin pipes --store mirror.db
@@ -72,9 +75,9 @@ struct PipesCommand: AsyncParsableCommand, ReadsCounters {
     var json = false
 
     func run() async throws {
-        let counters = try await self.counters.read(.pipes)
+        let counters = try await self.counters.read(.pipes, named: pipe?.withoutReplicationSuffix)
         var printer = CounterPrinter(["pipe", "algorithm", "limit", "flags"], names: counters.names, json: json)
-        for record in counters.pipes where pipe == nil || record.name == pipe {
+        for record in counters.pipes where pipe == nil || [pipe, pipe?.withoutReplicationSuffix].contains(record.name) {
             let flags = FlagNames.pipe.names(in: record.flags.rawValue)
             let algorithm = Meaning.algorithm.name(of: Int64(record.algorithm.rawValue))
             let row: [(name: String, value: JSONValue)] = [

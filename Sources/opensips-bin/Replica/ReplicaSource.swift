@@ -15,21 +15,17 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
             """)
     var store: String?
 
-    @OptionGroup(title: "From a live cluster") var membership: MembershipArguments
+    @OptionGroup(title: "From running servers") var servers: ServerArguments
 
-    @OptionGroup(title: "From a live cluster") var waiting: TimeoutArguments
+    @OptionGroup(title: "By joining") var membership: MembershipArguments
+
+    @OptionGroup(title: "By joining") var waiting: TimeoutArguments
 
     func validate() throws {
-        switch [!capture.capture.isEmpty, membership.isRequested, store != nil].count(where: { $0 }) {
-        case 0:
-            guard membership.isLive else {
-                throw ValidationError(
-                    "a source is needed: a capture file, a live node with --from, or a store with --store")
-            }
-            try membership.check()
-        case 1: break
-        default: throw ValidationError("a capture, --from and --store cannot be combined")
+        guard [!capture.capture.isEmpty, membership.isRequested, store != nil].count(where: { $0 }) < 2 else {
+            throw ValidationError("a capture, --from and --store cannot be combined")
         }
+        if try servers.source(membership, hasFile: !isLive) == .member { try membership.check() }
         if let store { _ = try StoreReader(argument: store) }
         if !isLive, membership.id != nil || membership.listen != nil {
             throw ValidationError("--id and --listen can be used only with --from")
@@ -42,8 +38,13 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
     /// Whether the records come from a live node.
     var isLive: Bool { capture.capture.isEmpty && store == nil }
 
+    /// Whether the records come from management interfaces.
+    var asksServers: Bool { (try? servers.source(membership, hasFile: !isLive)) == .servers }
+
     /// Calls `body` with each contact of the source, until `body` returns false.
-    func forEachContact(_ body: (ListedRecord) -> Bool) async throws {
+    /// - Parameter user: the only user that is wanted. The source may pass other contacts, too.
+    func forEachContact(of user: EnteredUser?, _ body: (ListedRecord) -> Bool) async throws {
+        if asksServers { return try await ServerRecords(self).forEachContact(of: user, body) }
         if let store { return try StoreReader(argument: store).forEachContact(body) }
         if isLive {
             let contacts = try await fetch(Self.contacts).contacts
@@ -64,7 +65,9 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
             list: { ListedRecord($0, node: $1) }, body)
     }
 
-    func forEachDialog(_ body: (ListedRecord) -> Bool) async throws {
+    /// - Parameter callID: the only dialog that is wanted. The source may pass others, too.
+    func forEachDialog(callID: String?, _ body: (ListedRecord) -> Bool) async throws {
+        if asksServers { return try await ServerRecords(self).forEachDialog(callID: callID, body) }
         if let store { return try StoreReader(argument: store).forEachDialog(body) }
         func dialogs(_ replica: Replica) -> [Dialog] {
             replica.dialogs.handles.compactMap { replica.dialogs.dialog($0) }
@@ -81,8 +84,16 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
             list: { ListedRecord($0, node: $1) }, body)
     }
 
-    /// Whether the records come from all nodes of a capture.
-    var listsHolders: Bool { !capture.capture.isEmpty && capture.node == nil }
+    /// Whether the records come from several nodes.
+    var listsHolders: Bool {
+        asksServers
+            ? ((try? servers.interfaces(membership).count) ?? 0) > 1 : !capture.capture.isEmpty && capture.node == nil
+    }
+
+    /// Runs `task`. If it asks servers, a signal lets it end its request in order.
+    func reading(_ task: @escaping @Sendable () async throws -> Void) async throws {
+        if asksServers { try await interruptible(task) } else { try await task() }
+    }
 
     /// Calls `body` with each record of the selected nodes. A record of several nodes is listed once.
     /// - Parameters:
@@ -93,8 +104,7 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
         list: (Record, String?) -> ListedRecord, _ body: (ListedRecord) -> Bool
     ) throws {
         let (states, names) = try capture.states(of: capability, release: membership.release)
-        var listed: [ListedRecord] = []
-        var indexes: [[String]: Int] = [:]
+        var merged = MergedRecords()
         for (node, state) in states {
             for (record, sender) in records(state) {
                 let origin = sender.map { names[$0] ?? "\($0)" }
@@ -102,15 +112,10 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
                     if !body(list(record, origin)) { return }
                     continue
                 }
-                let index = indexes[key(record)] ?? listed.count
-                if index == listed.count {
-                    listed.append(list(record, origin))
-                    indexes[key(record)] = index
-                }
-                listed[index].holders.append(node.name)
+                merged.add(list(record, origin), key: key(record), on: node.name)
             }
         }
-        for record in listed where !body(record) { return }
+        for record in merged.records where !body(record) { return }
     }
 
     /// Returns all data of a capability that the live node has.

@@ -15,6 +15,9 @@ struct SendProfileCommand: AsyncParsableCommand {
             The number replaces the previous one of the same node. It expires after 10 s; from 3.3 on, OpenSIPS repeats it every \
             200 ms.
 
+            A count without --value crashes servers if the profile has values. With --as-member, the command first listens to \
+            the target for a second, and refuses a count of the wrong form. Otherwise it can only warn.
+
             Exit status: see send --help.
             """)
 
@@ -22,7 +25,7 @@ struct SendProfileCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Nodes") var nodes: NodeArguments
 
-    @Option(help: "The name of the profile.")
+    @Option(help: "The name of the profile, with or without /b.")
     var profile: String
 
     @Option(help: "The value, if the profile has values.")

@@ -20,6 +20,9 @@ struct TargetArguments: ParsableArguments {
     @Option(help: "With --as-member: the timeout for the answer of the target, in seconds.")
     var timeout = 20
 
+    @Flag(help: "Also send packets that crash OpenSIPS servers, to test another implementation.")
+    var unchecked = false
+
     @OptionGroup(title: "TLS") var certificates: TLSArguments
 
     @OptionGroup var log: LogArguments
@@ -52,13 +55,15 @@ struct TargetArguments: ParsableArguments {
         var configuration = PacketDelivery.Configuration(target: try endpoint)
         configuration.source = try source
         configuration.member = try nodes.member(to: configuration.target)
+        if configuration.member != nil { JoinWarning.print() }
+        configuration.protectsServers = !unchecked
         configuration.window = nodes.window
         configuration.answerTimeout = .seconds(timeout)
         configuration.logger = log.logger
         try certificates.apply(to: &configuration)
         let delivery = PacketDelivery(configuration)
         Interruption.watch { delivery.stop() }
-        let outcome = try await delivery.send(packets) { Terminal.complain($0) }
+        let outcome = try await delivery.send(packets) { Terminal.complain(FieldText.escaped($0)) }
         if !outcome.isEmpty {
             Terminal.complain(
                 "\(outcome.sent) packets sent" + (outcome.lost > 0 ? ", \(outcome.lost) lost" : "")

@@ -1,4 +1,4 @@
-import BINCapture
+package import BINCapture
 import BINMessages
 import BINReplica
 import BINWire
@@ -129,10 +129,25 @@ struct DataComparison: Sendable {
     private func compare(
         _ capability: String, of nodes: Set<Int32>, at time: CaptureTime
     ) -> [LiveObservations.DataDifference] {
-        guard nodes.count > 1 else { return [] }
+        let settled = (records[capability] ?? [:]).values.filter { !changed.contains($0.name) }
+        let counts = nodes.map { ($0, self.counts[Source(node: $0, capability: capability)] ?? 0) }
+        return LiveObservations.differences(
+            of: capability, in: settled.map { ($0.name, $0.holders) }, counts: Dictionary(uniqueKeysWithValues: counts),
+            at: time)
+    }
+}
+
+extension LiveObservations {
+    /// Returns the nodes whose records differ from those of most others.
+    /// - Parameter counts: the number of records on each compared node.
+    package static func differences(
+        of capability: String, in records: [(name: String, holders: Set<Int32>)], counts: [Int32: Int],
+        at time: CaptureTime
+    ) -> [DataDifference] {
+        let nodes = Set(counts.keys)
         var missing: [Int32: Set<String>] = [:]
         var surplus: [Int32: Set<String>] = [:]
-        for record in (records[capability] ?? [:]).values where !changed.contains(record.name) {
+        for record in records {
             let holders = record.holders.intersection(nodes)
             guard !holders.isEmpty, holders.count < nodes.count else { continue }
             // A record that most nodes lack was removed, and the removal did not reach the others. Of two nodes, the
@@ -147,7 +162,7 @@ struct DataComparison: Sendable {
             LiveObservations.DataDifference(
                 node: node, capability: capability, time: time, missing: (missing[node] ?? []).sorted(),
                 surplus: (surplus[node] ?? []).sorted(),
-                count: counts[Source(node: node, capability: capability)] ?? 0)
+                count: counts[node] ?? 0)
         }
     }
 }

@@ -31,11 +31,14 @@ public struct LiveClusterObserver: Sendable {
     /// The sockets of all dialogs that each node had in the latest comparison.
     private var dialogSockets: [Int32: [String: ObservedCluster.SocketUse]] = [:]
 
+    /// The traffic of the server on this machine, if it is watched without a member.
+    package var local: LocalLinks?
+
     /// The age at which a successor takes over, in seconds.
     private static let generation = 600.0
 
     /// - Parameters:
-    ///   - node: the id of the member itself. It is not a part of the observed cluster.
+    ///   - node: the id of the member itself, which is not a part of the observed cluster; 0 without a member.
     ///   - address: the endpoint at which the member listens.
     ///   - release: the release of all nodes; nil to detect it.
     ///   - namedNodes: the nodes that the operator named. They count as servers when they do not run.
@@ -48,6 +51,7 @@ public struct LiveClusterObserver: Sendable {
         (start, now, successorStart) = (time, time, time)
         packets = ClusterObserver(release: release)
         successor = packets
+        live.isPassive = node == 0
     }
 
     // MARK: Packets
@@ -73,6 +77,8 @@ public struct LiveClusterObserver: Sendable {
         if kind == .fullTopologyUpdate || kind == .linkStateUpdate, reporters.count < ClusterObserver.limit {
             reporters.insert(sender)
         }
+        if sender == local?.node, nodes[sender]?.address == nil { nodes[sender]?.address = source }
+        local?.notePacket(of: sender, at: time)
         comparison.receive(bytes, header, kind, from: sender, release(of: sender), at: time)
     }
 
@@ -125,8 +131,43 @@ public struct LiveClusterObserver: Sendable {
         }
         nodes[id] = server
         live.lostNodes[id] = nil
-        noteLinks([:])
+        noteLinks(live.isPassive ? noteListedNodes() : [:])
+        if local?.node == id { local?.note(report) }
     }
+
+    /// Adds the nodes that the servers list, and returns the links of those that run.
+    private mutating func noteListedNodes() -> [Int32: Set<Int32>] {
+        var links = live.servers.mapValues { _ in Set<Int32>() }
+        var listed = Set(links.keys)
+        for report in live.servers.values {
+            listed.formUnion(report.links.filter { $0.value != "disabled" }.keys)
+            links.merge(report.neighbours) { $0.union($1) }
+            for (id, state) in report.links where state == "Up" { links[id] = links[id] ?? [] }
+        }
+        // Tools report no links (GU-1), so the report of either end counts.
+        for (from, others) in links { for to in others { links[to]?.insert(from) } }
+        nodes = nodes.filter { listed.contains($0.key) }
+        live.unreached = live.unreached.filter { listed.contains($0.key) && links[$0.key] == nil }
+        for id in listed {
+            var known = nodes[id] ?? ObservedCluster.Node(id: id)
+            if let url = live.url(of: id) {
+                (known.address, known.port) = (IPAddress(url.host) ?? known.address, UInt16(clamping: url.port))
+            }
+            if links[id] == nil {
+                live.unreached[id] = live.unreached[id] ?? now
+            } else {
+                (known.firstSign, known.lastSign) = (known.firstSign ?? now, now)
+            }
+            nodes[id] = known
+        }
+        return links
+    }
+
+    /// Lets time pass, so that nodes cease to count as running when all sources are silent.
+    package mutating func advance(to time: CaptureTime) { now = max(now, time) }
+
+    /// Replaces the differences between the data of the nodes.
+    package mutating func note(_ differences: [LiveObservations.DataDifference]) { live.differences = differences }
 
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
     public mutating func noteSilence(of id: Int32) { live.servers[id] = nil }
@@ -144,7 +185,10 @@ public struct LiveClusterObserver: Sendable {
     /// The nodes that run and replicate data. Relays and other observers need no links to all nodes.
     private var servers: [Int32] {
         nodes.values.filter { node in
-            node.isRunning(at: now) && node.capabilities.keys.contains { !$0.hasPrefix("ext-") }
+            guard node.isRunning(at: now) else { return false }
+            // Servers do not list the capabilities of other nodes.
+            return live.isPassive
+                ? live.unreached[node.id] == nil : node.capabilities.keys.contains { !$0.hasPrefix("ext-") }
         }.map(\.id).sorted()
     }
 
@@ -201,8 +245,11 @@ public struct LiveClusterObserver: Sendable {
                 node.dialogSockets = seen.dialogSockets
                 node.clockOffset = seen.clockOffset
             }
+            // Reports hold until their server fails to answer.
+            if live.isPassive, live.unreached[id] == nil { node.lastSign = live.servers.isEmpty ? nil : now }
             node.dialogSockets.merge(dialogSockets[id] ?? [:]) { own, _ in own }
             node.releases = packets.capture.releases(of: CapturedNode(id: id))
+            if let release = live.servers[id]?.release, release.isKnown { node.releases = ReleaseSet(release) }
             cluster.nodes[id] = node
         }
         cluster.roles = packets.roles
@@ -212,6 +259,8 @@ public struct LiveClusterObserver: Sendable {
         cluster.prematureRemovals = packets.registrations.removals
         cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
         cluster.live = live
+        for id in live.servers.keys { cluster.roles[id] = .server }
+        if let local, live.servers[local.node] != nil { cluster.live.stalls = local.stalls(at: now) }
         return cluster
     }
 }

@@ -1,4 +1,5 @@
 public import BINCapture
+package import BINMessages
 public import BINWire
 
 /// The observations that only a member of a live cluster and the management interfaces of its servers can make.
@@ -48,6 +49,12 @@ public struct LiveObservations: Sendable {
     public var differences: [DataDifference] = []
     /// The latest reports of management interfaces, by node id.
     public var servers: [Int32: ServerReport] = [:]
+    /// Whether no member observes, so that the servers alone tell about nodes and links.
+    var isPassive = false
+    /// The nodes to which no server with a management interface has a route, each with the time of the first report.
+    var unreached: [Int32: CaptureTime] = [:]
+    /// The signs that links are up, but deliver nothing.
+    var stalls: [Finding.Evidence] = []
 }
 
 /// The state of a server in its own words, from its management interface.
@@ -63,6 +70,11 @@ public struct ServerReport: Hashable, Sendable {
     public var tags: [String: Bool] = [:]
     /// The number of stored contacts.
     public var contacts: Int?
+    /// The id that the server gives itself.
+    package var node: Int32?
+    package var release: Release?
+    /// The links of the server, and of each node to which it has a route.
+    package var neighbours: [Int32: Set<Int32>] = [:]
 
     public init(at time: CaptureTime) { self.time = time }
 }
@@ -70,4 +82,9 @@ public struct ServerReport: Hashable, Sendable {
 extension ObservedCluster {
     /// The number of nodes that run at the end of the period.
     public var runningNodes: Int { nodes.values.count { $0.isRunning(at: end) } }
+}
+
+extension LiveObservations {
+    /// Returns the address that the servers have for a node.
+    func url(of node: Int32) -> BINEndpoint? { servers.keys.sorted().compactMap { servers[$0]?.urls[node] }.first }
 }

@@ -2,7 +2,8 @@ import BINCapture
 
 extension DiagnosticRule {
     static let brokenLink = DiagnosticRule(
-        "broken-link", consequences: ["half-configured-node", "stuck-link", "lost-updates", "not-synced"],
+        "broken-link",
+        consequences: ["half-configured-node", "stuck-link", "stalled-link", "lost-updates", "not-synced"],
         explanation: """
             Two nodes run, but no packet gets from one to the other in either direction. The network between them is broken, \
             or a firewall blocks it.

@@ -38,7 +38,8 @@ extension DiagnosticRule {
     /// Compares the numbers of contacts in the reports of management interfaces, unless the contacts were compared.
     private static func differentCounts(in cluster: ObservedCluster) -> [Finding] {
         guard !cluster.live.differences.contains(where: { $0.capability == CapabilityRank.contacts }) else { return [] }
-        let counts = cluster.live.servers.compactMapValues(\.contacts)
+        let counts = cluster.live.servers.filter { $0.value.capabilities[CapabilityRank.contacts] != nil }
+            .compactMapValues(\.contacts)
         guard counts.count > 1, let most = counts.values.max() else { return [] }
         // Servers keep expired contacts for up to a minute.
         let lacking = counts.filter { most - $0.value > max(2, most / 10) }

@@ -13,7 +13,8 @@ extension DiagnosticRule {
             Give the SIP socket the same tag on every node, or let the nodes share an address.
             """
     ) { cluster in
-        let nodes = cluster.ids.compactMap { cluster.nodes[$0] }
+        let absent = cluster.bystanders.union(cluster.live.unreached.keys)
+        let nodes = cluster.ids.filter { !absent.contains($0) }.compactMap { cluster.nodes[$0] }
         var refused: [(pair: NodePair, socket: String, time: CaptureTime)] = []
         for sender in nodes {
             for receiver in nodes where receiver.id != sender.id {
@@ -21,7 +22,7 @@ extension DiagnosticRule {
                     // The address belongs to the sender's machine, or both nodes constantly use different sockets. Then
                     // the receiver could still share the socket without using it, but hardly for many calls.
                     receiver.dialogSockets[socket] == nil
-                        && (NodeSockets.address(of: socket) == sender.address
+                        && ((sender.address != nil && NodeSockets.address(of: socket) == sender.address)
                             || min(use.count, receiver.dialogSockets.values.reduce(0) { $0 + $1.count }) > 20)
                 }
                 guard foreign.count == sender.dialogSockets.count,
@@ -35,7 +36,7 @@ extension DiagnosticRule {
         guard let first = refused.min(by: { $0.time < $1.time }) else { return [] }
         let senders = Set(refused.map(\.pair.from))
         // If all trouble is with one of several nodes, that node is the wrong one.
-        let single = cluster.ids.filter { id in refused.allSatisfy { $0.pair.from == id || $0.pair.to == id } }
+        let single = nodes.map(\.id).filter { id in refused.allSatisfy { $0.pair.from == id || $0.pair.to == id } }
         let node = nodes.count > 2 && single.count == 1 ? single.first : nil
         return [
             Finding(

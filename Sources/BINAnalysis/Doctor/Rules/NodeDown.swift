@@ -1,10 +1,12 @@
 import BINCapture
+import BINWire
 
 extension DiagnosticRule {
     static let nodeDown = DiagnosticRule(
         "node-down",
         consequences: [
-            "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "not-synced",
+            "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
+            "not-synced",
             "lost-updates", "missing-link",
         ],
         explanation: """
@@ -26,7 +28,7 @@ extension DiagnosticRule {
         let servers = captured.filter { finding in
             finding.severity > .notice || finding.place.node.map { cluster.roles[$0] != .requester } ?? true
         }
-        return servers + unreachableNodes(in: cluster)
+        return servers + unreachableNodes(in: cluster) + nodesWithoutRoute(in: cluster)
     }
 
     /// The time for which a node must be silent, in seconds. A restart may take that long.
@@ -118,6 +120,24 @@ extension DiagnosticRule {
                         "\(lost.url) \(problem), \(lost.attempts.count.counted("time")), and no node has a link to it"
                     )
                 ], in: cluster)
+        }
+    }
+
+    /// Returns findings for nodes to which the servers have no route, as their management interfaces say.
+    private static func nodesWithoutRoute(in cluster: ObservedCluster) -> [Finding] {
+        cluster.live.unreached.sorted { $0.key < $1.key }.compactMap { id, since in
+            let states = cluster.live.servers.compactMapValues { $0.links[id] }.sorted { $0.key < $1.key }
+            guard !states.isEmpty,
+                states.contains(where: { $0.value == "Down" }) || cluster.end.seconds(since: since) > patience
+            else { return nil }
+            let evidence = states.map { Self.evidence(NodePair($0, id), .init(since: since, state: $1)) }
+            let name = cluster.name(id) + (cluster.live.url(of: id).map { " (\($0))" } ?? "")
+            var result = finding(id, named: name, since: since, isConnected: false, evidence, in: cluster)
+            result.summary =
+                "\(name.capitalizedFirst) does not run, or is cut off from \(cluster.names(states.map(\.key)))."
+            // The list of a server does not tell an idle tool from a dead server.
+            result.severity = max(result.severity, .warning)
+            return result
         }
     }
 

@@ -20,7 +20,8 @@ extension DiagnosticRule {
             let waiting = capabilities.filter { name, state in
                 // Servers give up an unfinished sync after 15 s.
                 !state.isSynced && cluster.end.seconds(since: state.since) > 18
-                    && cluster.nodes.values.contains { $0.capabilities[name]?.isSynced == true && $0.id != id }
+                    && (cluster.live.isPassive
+                        || cluster.nodes.values.contains { $0.capabilities[name]?.isSynced == true && $0.id != id })
             }
             return CapabilityRank.sorted(waiting.keys).prefix(1).map { name in
                 Finding(

@@ -4,7 +4,8 @@ extension DiagnosticRule {
     static let oneWayLink = DiagnosticRule(
         "one-way-link",
         consequences: [
-            "half-configured-node", "stuck-link", "broken-link", "lost-updates", "not-synced", "no-seed",
+            "half-configured-node", "stuck-link", "stalled-link", "broken-link", "lost-updates", "not-synced",
+            "no-seed",
             "sync-overrun",
         ],
         explanation: """

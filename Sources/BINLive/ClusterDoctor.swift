@@ -1,13 +1,12 @@
 public import BINAnalysis
 import BINCapture
 import BINCluster
+public import BINManagement
 public import BINMessages
 public import BINNode
 import BINReplica
 import BINTransport
-import BINWire
-import NIOCore
-import NIOPosix
+package import BINWire
 import Synchronization
 
 /// Observes a live cluster: as a member without data, and through the management interfaces of its servers.
@@ -20,7 +19,7 @@ import Synchronization
 /// }
 /// ```
 ///
-/// The member announces no capability of a server, so that servers do not share work with it (RY-1).
+/// The member takes no pings and attracts no routes, but its arrival makes servers sync their dialogs (DL-35).
 public final class ClusterDoctor: Sendable {
     public struct Configuration: Sendable {
         public var cluster: Int32
@@ -34,25 +33,41 @@ public final class ClusterDoctor: Sendable {
         public var readsSingleNode = false
         /// The timeout for reaching the first node.
         public var timeout: Duration = .seconds(20)
+        /// The servers whose traffic and data are read if there is no member.
+        package var group: ServerGroup?
+        /// Receives the data and the changes of ``group``, as the packets that a member would get.
+        package var receiver: PassiveLook.Receiver?
 
         public init(cluster: Int32) { self.cluster = cluster }
 
+        /// Creates the configuration for asking the servers of a group, also those with an id that have not answered yet.
+        package init(cluster: Int32, asking group: ServerGroup) throws {
+            self.cluster = cluster
+            self.group = group
+            for server in group.servers where server.clusters[cluster] != nil || server.clusters.isEmpty {
+                guard let id = server.id else { throw ServerFailure("\(server.client): \(Server.withoutClusterer)") }
+                servers[id] = server.client
+            }
+            for case ((let id?, let client), _) in group.failures where servers[id] == nil { servers[id] = client }
+        }
+
         /// The endpoint at which the member listens.
-        var address: IPEndpoint {
+        package var address: IPEndpoint {
             let url = member?.member.url
             return IPEndpoint(
                 url.flatMap { IPAddress($0.host) } ?? IPAddress(127, 0, 0, 1), port: UInt16(clamping: url?.port ?? 0))
         }
     }
 
-    private let configuration: Configuration
+    let configuration: Configuration
     private let session: ClusterSession?
-    private let observer: SharedValue<LiveClusterObserver>
+    let observer: SharedValue<LiveClusterObserver>
+    package let passive: PassiveLook?
     private let silentServers = Mutex<[Int32: ManagementError]>([:])
 
     private let failure = Mutex<SessionError?>(nil)
 
-    static let capabilities = ReplicaChunks.Subject.allCases.map(\.capability)
+    package static let capabilities = ReplicaChunks.Subject.allCases.map(\.capability)
 
     /// - Throws: see ``BINNode/ClusterNode/init(_:handlers:others:)``.
     public init(_ configuration: Configuration) throws {
@@ -65,6 +80,9 @@ public final class ClusterDoctor: Sendable {
                 release: configuration.release, namedNodes: Set(configuration.servers.keys).union(neighbours),
                 at: .now))
         self.observer = observer
+        passive = (configuration.member == nil ? configuration.group : nil).map {
+            PassiveLook($0, cluster: configuration.cluster, observer, configuration.receiver)
+        }
         guard var node = configuration.member else {
             session = nil
             return
@@ -77,8 +95,9 @@ public final class ClusterDoctor: Sendable {
         }
         node.member.tags = []
         node.member.isSeed = false
-        node.member.relays = false
-        // The member passes nothing on, so it may misread some messages.
+        node.member.attractsRoutes = false
+        node.member.takesPings = false
+        // No route leads through the member, so it may misread some messages.
         node.member.allowsMisreading = true
         node.member.timing.syncTimeout = .seconds(MemberHistory.syncTimeout)
         let observe = node.observePacket
@@ -90,7 +109,12 @@ public final class ClusterDoctor: Sendable {
     }
 
     /// The cluster as observed so far.
-    public var cluster: ObservedCluster { observer.act { $0.cluster() } }
+    public var cluster: ObservedCluster {
+        observer.act { observer in
+            if session == nil { observer.advance(to: .now) }
+            return observer.cluster()
+        }
+    }
 
     /// The nodes, links and findings as observed so far.
     public var picture: ClusterPicture {
@@ -102,6 +126,13 @@ public final class ClusterDoctor: Sendable {
 
     /// The servers whose management interface did not answer the latest request, with the reason.
     public var silent: [Int32: ManagementError] { silentServers.withLock { $0 } }
+
+    /// What could not be observed, as phrases after "not checked".
+    package func blindSpots(of cluster: ObservedCluster, beside findings: [Finding]) -> [String] {
+        let unknown = (configuration.group?.failures ?? []).filter { $0.interface.id == nil }
+        return unknown.map { "\($0.interface.client): \($0.error)" } + cluster.blindSpots(beside: findings)
+            + (passive?.blindSpots ?? [])
+    }
 
     /// The reason why the member reached no node; nil if it reached one.
     public var joinFailure: SessionError? { failure.withLock { $0 } }
@@ -135,6 +166,11 @@ public final class ClusterDoctor: Sendable {
                 }
             } else {
                 guard try await waitForReport() else { return group.cancelAll() }
+                group.addTask {
+                    // The capture must run before the lists are made, or it would miss the changes in between.
+                    try await Task.sleep(for: min(duration, .seconds(1)))
+                    try await self.passive?.readData()
+                }
             }
             try await group.waitForAll()
         }
@@ -146,6 +182,10 @@ public final class ClusterDoctor: Sendable {
         try await withThrowingTaskGroup(of: Result?.self) { group in
             group.addTask {
                 try await self.askServers()
+                return nil
+            }
+            group.addTask {
+                await self.passive?.watch()
                 return nil
             }
             if let node {
@@ -167,128 +207,10 @@ public final class ClusterDoctor: Sendable {
         }
     }
 
-    // MARK: Member
-
-    /// Waits until a configured node is reachable.
-    /// - Returns: false if none of them accepts connections, which is a finding of its own.
-    /// - Throws: ``BINNode/SessionError`` if a node accepts connections, but not this member.
-    private func reachAny(_ node: ClusterNode) async throws -> Bool {
-        let start = ContinuousClock.now
-        let report = configuration.member?.reportObstacle
-        var hasLooked = false
-        var obstacle: NodeObstacle?
-        while true {
-            let nodes = await node.snapshot.nodes.filter(\.isConfigured)
-            if nodes.isEmpty || nodes.contains(where: { $0.nextHop != nil }) {
-                if let obstacle { report?(obstacle) }
-                return true
-            }
-            if let obstacle { throw SessionError.blocked(obstacle) }
-            let stopped = cluster.findings().filter { $0.rule == "node-down" }.compactMap(\.place.node)
-            if Set(nodes.map(\.node)).isSubset(of: stopped) { return false }
-            guard ContinuousClock.now - start < configuration.timeout else {
-                throw SessionError.notReached(.notReached(nodes[0].node))
-            }
-            try await Task.sleep(for: .milliseconds(100))
-            guard !hasLooked, ContinuousClock.now - start > .seconds(1) else { continue }
-            hasLooked = true
-            let obstacles = await withTaskGroup(of: NodeObstacle?.self) { group -> [NodeObstacle?] in
-                for peer in nodes { group.addTask { await node.obstacle(to: peer.node) } }
-                return await group.reduce(into: []) { $0.append($1) }
-            }
-            for found in obstacles {
-                switch found {
-                // The doctor itself examines nodes that do not run.
-                case .notConnected(let id, let url, let reason)?: report?(.notConnected(id, url, reason: reason))
-                case .silent? where configuration.member?.waitsForSilentNodes == true: break
-                default: obstacle = obstacle ?? found
-                }
-            }
-        }
-    }
-
-    private func follow(_ node: ClusterNode) async throws {
-        while true {
-            let snapshot = await node.snapshot
-            observer.act { $0.note(snapshot, at: .now) }
-            try await Task.sleep(for: .milliseconds(500))
-        }
-    }
-
-    /// Tries to connect to each node to which no other node has a link.
-    private func connectToLostNodes(_ node: ClusterNode) async throws {
-        while true {
-            try await Task.sleep(for: .seconds(2))
-            let lost = await node.snapshot.nodes.filter { $0.nextHop == nil && $0.isEnabled }
-            for peer in lost {
-                let result: LiveObservations.ConnectionResult
-                do {
-                    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                        .connectTimeout(.seconds(2)).connect(host: peer.url.host, port: peer.url.port).get()
-                    try? await channel.close()
-                    result = .accepted
-                } catch {
-                    try Task.checkCancellation()
-                    result = SocketFailure(error).isRefused ? .refused : .unanswered
-                }
-                observer.act { $0.noteConnection(to: peer.node, at: peer.url, result, at: .now) }
-            }
-        }
-    }
-
-    // MARK: Data
-
-    /// Gets the contacts and dialogs of each node in one sync, one node after the other, and compares them.
+    /// Gets the contacts and dialogs of each node, and compares them.
     public func compareData() async throws {
         if let node = session?.node { try await compareData(node) }
-    }
-
-    private func compareData(_ node: ClusterNode) async throws {
-        observer.act { $0.beginComparison() }
-        for name in ClusterDoctor.capabilities {
-            let donors = await node.snapshot.nodes.filter { peer in
-                peer.nextHop == peer.node && peer.capabilities.contains { $0.name == WireName(name) && $0.isSynced }
-            }
-            guard donors.count > 1 || configuration.readsSingleNode else { continue }
-            for donor in donors { try await fetch(name, from: donor.node, node) }
-        }
-        // Changes from the last moment may still be on their way.
-        try await Task.sleep(for: .seconds(1))
-        observer.act { $0.endComparison() }
-    }
-
-    /// The maximum time for the sync of one capability from one node.
-    private static let syncTimeout = Duration.seconds(60)
-
-    private func fetch(_ name: String, from donor: Int32, _ node: ClusterNode) async throws {
-        let capability = WireName(name)
-        let events = node.events()
-        guard await node.requestSync(capability, from: donor) else { return }
-        let isComplete = await withTaskGroup(of: Bool.self) { group in
-            group.addTask {
-                for await event in events {
-                    switch event.event {
-                    case .sync(capability, .finished): return true
-                    case .sync(capability, .failed): return false
-                    default: break
-                    }
-                }
-                return false
-            }
-            group.addTask {
-                try? await Task.sleep(for: ClusterDoctor.syncTimeout)
-                return false
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? false
-        }
-        if isComplete {
-            observer.act { $0.noteSynced(name, from: donor) }
-        } else {
-            // Otherwise the member would repeat the request by itself.
-            await node.setSynced(capability, true)
-        }
-        try Task.checkCancellation()
+        try await passive?.readData()
     }
 
     // MARK: Management interfaces
@@ -314,12 +236,17 @@ public final class ClusterDoctor: Sendable {
     }
 
     private func ask(_ server: ManagementClient, _ id: Int32) async {
+        // A server answers one request at a time, so a long list would make it look dead.
+        guard passive?.isListing != true else { return }
         do throws(ManagementError) {
-            let report = try await server.report(of: configuration.cluster)
+            let release = try await server.release()
+            var report = try await server.report(of: configuration.cluster)
+            report.release = release
+            if let own = report.node, own != id { throw Server.mismatch(own, claimed: id) }
             observer.act { $0.note(report, of: id) }
             silentServers.withLock { $0[id] = nil }
         } catch {
-            guard !Task.isCancelled else { return }
+            guard !Task.isCancelled, passive?.isListing != true else { return }
             observer.act { $0.noteSilence(of: id) }
             silentServers.withLock { $0[id] = error }
         }

@@ -1,8 +1,9 @@
 import BINTransport
 public import BINWire
-import NIOCore
+package import NIOCore
 public import NIOHTTP1
 import NIOPosix
+import Synchronization
 
 /// The reason why an HTTP request failed.
 public enum HTTPCallError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -27,13 +28,17 @@ public enum HTTPCallError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// A small HTTP/1 client. It opens one connection per request, and does not support redirects, proxies or TLS.
+/// A small HTTP/1 client. It opens one connection per request, and does not support redirects or proxies.
 public struct HTTPCall: Sendable {
     public var server: HostAndPort
     /// The timeout for connecting, and for the complete response to ``ask(_:_:body:type:)``.
     public var timeout: Duration
     /// The maximum length of a response, in bytes.
     public var answerBytes = 32 << 20
+    /// The value of the header field Authorization.
+    package var authorization: String?
+    /// Creates the TLS handler of a connection; nil for plain HTTP.
+    package var encryption: (@Sendable (any Channel) throws -> any ChannelHandler)?
 
     private typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
@@ -46,21 +51,33 @@ public struct HTTPCall: Sendable {
     public func ask(
         _ method: HTTPMethod, _ path: String, body: [UInt8]? = nil, type: String = "application/json"
     ) async throws -> (status: HTTPResponseStatus, body: [UInt8]) {
+        let answer = Mutex<[UInt8]>([])
+        let status = try await ask(method, path, body: body, type: type) { [answerBytes] part in
+            try answer.withLock { answer in
+                guard answer.count + part.count <= answerBytes else { throw HTTPCallError.tooLong }
+                answer += part
+            }
+        }
+        return (status, answer.withLock { $0 })
+    }
+
+    /// Sends a request, passes each part of the response to `take`, and returns the status.
+    package func ask(
+        _ method: HTTPMethod, _ path: String, body: [UInt8]?, type: String = "application/json",
+        take: @escaping @Sendable ([UInt8]) async throws -> Void
+    ) async throws -> HTTPResponseStatus {
         try await within(timeout) { [self] in
             var status: HTTPResponseStatus?
-            var answer: [UInt8] = []
             try await exchange(method, path, body, type) { part in
                 switch part {
                 case .head(let head): status = head.status
-                case .body(let bytes):
-                    guard answer.count + bytes.readableBytes <= answerBytes else { throw HTTPCallError.tooLong }
-                    answer += bytes.readableBytesView
+                case .body(let bytes): try await take(Array(buffer: bytes))
                 case .end: return false
                 }
                 return true
             }
             guard let status else { throw HTTPCallError.noAnswer }
-            return (status, answer)
+            return status
         }
     }
 
@@ -91,7 +108,7 @@ public struct HTTPCall: Sendable {
 
     private func exchange(
         _ method: HTTPMethod, _ path: String, _ body: [UInt8]?, _ type: String,
-        _ take: (HTTPClientResponsePart) throws -> Bool
+        _ take: (HTTPClientResponsePart) async throws -> Bool
     ) async throws {
         let connection: Connection
         do {
@@ -99,6 +116,7 @@ public struct HTTPCall: Sendable {
                 .connectTimeout(TimeAmount(timeout))
                 .connect(host: server.host, port: server.port) { channel in
                     channel.eventLoop.makeCompletedFuture {
+                        if let encryption { try channel.pipeline.syncOperations.addHandler(encryption(channel)) }
                         try channel.pipeline.syncOperations.addHTTPClientHandlers()
                         return try Connection(wrappingChannelSynchronously: channel)
                     }
@@ -114,12 +132,13 @@ public struct HTTPCall: Sendable {
             ("content-length", "\(body?.count ?? 0)"),
         ])
         if body != nil { headers.add(name: "content-type", value: type) }
+        if let authorization { headers.add(name: "authorization", value: authorization) }
         let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
         try await connection.executeThenClose { inbound, outbound in
             try await outbound.write(.head(head))
             if let body { try await outbound.write(.body(.byteBuffer(ByteBuffer(bytes: body)))) }
             try await outbound.write(.end(nil))
-            for try await part in inbound where try !take(part) { return }
+            for try await part in inbound where try await !take(part) { return }
         }
     }
 

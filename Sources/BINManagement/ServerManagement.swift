@@ -14,20 +14,20 @@ public protocol ServerManagement: Sendable {
 
 /// The reason why an OpenSIPS server did not perform a management command.
 public enum ManagementError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The host refused the connection, so the server is not running.
+    /// Nothing listens at the address, so the server is not running.
     case down(String)
     /// No answer arrived in time, or the connection broke. The server may perform the command later.
     case silent(String)
-    /// The server answered with an error.
+    /// The server answered with an error, or the request lacks a permission.
     case refused(String)
 
-    var isDown: Bool { if case .down = self { true } else { false } }
+    package var isDown: Bool { if case .down = self { true } else { false } }
 
     public var description: String {
         switch self {
         case .down(let reason): "the server does not run: \(reason)"
         case .silent(let reason): "the server does not answer: \(reason)"
-        case .refused(let reason): "the server answered: \(reason)"
+        case .refused(let reason): reason
         }
     }
 }

@@ -1,0 +1,56 @@
+import BINCapture
+
+extension DiagnosticRule {
+    static let stalledLink = DiagnosticRule(
+        "stalled-link",
+        consequences: ["half-configured-node", "stuck-link", "lost-updates", "not-synced", "different-data"],
+        explanation: """
+            Two nodes call their link up, but no data get through. A server that has data to send leaves out its PINGs, so \
+            it does not notice. The cause is a firewall, a broken network, or a server that hangs.
+
+            The signs are bytes that TCP cannot deliver, a link that is silent while its sender replicates to other nodes, \
+            or a node that sends nothing for 15 seconds. A ping_interval above that can cause the last sign, too.
+
+            The servers do not route around the link, so each lacks the new phones and calls of the other. Repair the \
+            network, and then sync the contacts on both nodes.
+            """
+    ) { cluster in
+        let signs = cluster.allLinks.compactMap { starvation(of: $0.pair, $0.link, in: $0.cluster, cluster) }
+        let byLink = Dictionary(grouping: signs + cluster.live.stalls) { $0.link.map { min($0, $0.reversed) } }
+        return byLink.keys.compactMap { $0 }.sorted().map { pair in
+            Finding(
+                "stalled-link", .critical, Finding.Place(link: pair), since: byLink[pair]?.map(\.time).min(),
+                summary:
+                    "The link between \(cluster.names([pair.from, pair.to])) counts as up, but data do not get through.",
+                effect: "The nodes miss each other's new phones and calls, and keep ended ones.",
+                evidence: byLink[pair] ?? [],
+                remedy:
+                    "Look for a firewall rule, a broken network, or a server that hangs. Then run this on both nodes:",
+                commands: ["opensips-cli -x mi ul_cluster_sync"])
+        }
+    }
+
+    /// Returns evidence if a link has only retransmissions, while its sender replicates to another node.
+    private static func starvation(
+        of pair: NodePair, _ link: ObservedLink, in number: Int32, _ cluster: ObservedCluster
+    ) -> Finding.Evidence? {
+        guard link.data != nil, link.unanswered == nil, !cluster.hasDetour(pair),
+            cluster.nodes[pair.to]?.lastClosure.map({ $0 < link.lastPacket }) ?? true
+        else { return nil }
+        let connection = cluster.connections[pair]
+        let isRepeated = connection?.unacknowledged.map { $0.last.seconds(since: link.lastPacket) > 1 } ?? false
+        // TCP doubles its pauses, so a capture that begins late has one retransmission, which looks like new data.
+        let isBurst = link.lastPacket.seconds(since: link.firstPacket) < 0.1 && connection?.lastAccepted == nil
+        guard isRepeated || isBurst else { return nil }
+        for other in cluster.ids where other != pair.to {
+            guard let data = cluster.links[number]?[NodePair(pair.from, other)]?.data, data.count >= 20 else {
+                continue
+            }
+            let silence = isBurst ? data.duration : data.last.seconds(since: max(data.first, link.lastPacket))
+            guard silence > 10 else { continue }
+            return Finding.Evidence(
+                link.lastPacket, pair, "no other data for \(Int(silence)) s, while node \(other) got data all the time")
+        }
+        return nil
+    }
+}

@@ -1,0 +1,54 @@
+package import BINWire
+import LibC
+
+/// The TCP sockets of this machine, as Linux lists them for every user.
+package struct SocketTable: Sendable {
+    package struct Socket: Hashable, Sendable {
+        package let local: IPEndpoint
+        package let remote: IPEndpoint
+        package let isListening: Bool
+        /// The number of bytes that wait after several timeouts, or for a peer that does not read; otherwise 0.
+        package let blockedBytes: Int
+    }
+
+    package let sockets: [Socket]
+
+    /// Reads the table, which blocks. Returns nil on other systems.
+    package static func read() -> SocketTable? {
+        let parts = ["/proc/net/tcp", "/proc/net/tcp6"].compactMap { try? WholeFile($0).contents(upTo: 64 << 20) }
+        return parts.isEmpty ? nil : SocketTable(Array(parts.joined()))
+    }
+
+    /// Parses the lines of `/proc/net/tcp` and `/proc/net/tcp6`.
+    package init(_ text: [UInt8]) {
+        sockets = text.split(separator: UInt8(ascii: "\n")).compactMap { line in
+            // Number, address, port, address, port, state, two queues, timer, its expiry, and timeouts.
+            let words = line.split(maxSplits: 11) { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: ":") }
+            guard words.count > 10, let local = Self.endpoint(words[1], words[2]),
+                let remote = Self.endpoint(words[3], words[4])
+            else { return nil }
+            let (established, listening, windowProbe): (UInt32, UInt32, UInt32) = (1, 10, 4)
+            let state = Self.number(words[5])
+            let isBlocked =
+                state == established && (Self.number(words[10]) ?? 0 >= 3 || Self.number(words[8]) == windowProbe)
+            return Socket(
+                local: local, remote: remote, isListening: state == listening,
+                blockedBytes: isBlocked ? Int(Self.number(words[6]) ?? 0) : 0)
+        }
+    }
+
+    private static func number(_ digits: ArraySlice<UInt8>) -> UInt32? {
+        UInt32(String(decoding: digits, as: UTF8.self), radix: 16)
+    }
+
+    /// Parses an address, which consists of 32-bit words in the byte order of the machine.
+    private static func endpoint(_ address: ArraySlice<UInt8>, _ port: ArraySlice<UInt8>) -> IPEndpoint? {
+        let words = stride(from: 0, to: min(address.count, 40), by: 8)
+            .compactMap { number(address.dropFirst($0).prefix(8))?.bigEndian }
+        guard let port = number(port).flatMap({ UInt16(exactly: $0) }) else { return nil }
+        if words.count == 1 { return IPEndpoint(IPAddress(ipv4: words[0]), port: port) }
+        guard words.count == 4 else { return nil }
+        func half(_ start: Int) -> UInt64 { UInt64(words[start]) << 32 | UInt64(words[start + 1]) }
+        return IPEndpoint(IPAddress(ipv6High: half(0), low: half(2)).unmapped, port: port)
+    }
+}

@@ -1,0 +1,117 @@
+import BINCapture
+import BINManagement
+import BINMessages
+import BINTransport
+package import BINWire
+import ManagementProtocol
+import NIOCore
+
+/// The BIN traffic of the server on this machine. Watching it sends nothing.
+package struct LocalTraffic: Sendable {
+    package let server: Server
+    /// The addresses at which the server has accepted connections of other nodes.
+    package let listening: [BINEndpoint]
+    /// The addresses of the other nodes, by id. Names that cannot be resolved are missing.
+    private let peers: [(id: Int32, endpoint: IPEndpoint)]
+    private let urls: [BINEndpoint]
+
+    /// The number of sockets above which the server is not asked for its connections. It would list those of all phones.
+    private static let socketLimit = 5000
+
+    /// Finds the first server of a group that runs on this machine; nil if there is none.
+    package init?(of group: ServerGroup) async {
+        let servers = group.servers
+        let found = await BlockingWork.run { _ in
+            let own = ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) }
+            return servers.first { server in
+                guard let host = server.client.address.host else { return true }
+                return Self.resolve(host).map { $0.isLoopback || own.contains($0) } ?? false
+            }
+        }
+        guard let server = found else { return nil }
+        let listed = server.clusters.values.flatMap(\.peers).compactMap { id, peer in peer.url.map { (id, $0) } }
+        let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
+        let open = Set(sockets.filter(\.isListening).map { Int($0.local.port) })
+        let ends = sockets.count < Self.socketLimit ? try? await server.client.ownEndpoints(within: group.timeout) : nil
+        self.server = server
+        urls = listed.map(\.1)
+        listening = (ends ?? []).filter { open.contains($0.port) }.sorted { $0.description < $1.description }
+        peers = await BlockingWork.run { _ in
+            listed.compactMap { id, url in
+                Self.resolve(url.host).map { (id, IPEndpoint($0, port: UInt16(clamping: url.port))) }
+            }
+        }
+    }
+
+    private static func resolve(_ host: String) -> IPAddress? {
+        IPAddress(host) ?? (try? SocketAddress.makeAddressResolvingHost(host, port: 0)).map { IPAddress($0) }
+    }
+
+    /// The BIN ports of the server and of the other nodes.
+    package var ports: [UInt16] { Set((urls + listening).map { UInt16(clamping: $0.port) }).sorted() }
+
+    /// Whether packets between the server and a node that it reaches are encrypted.
+    package var isEncrypted: Bool {
+        let reached = server.clusters.values.flatMap(\.peers.values).filter(\.isReachable).compactMap(\.url)
+        return (reached + listening).contains { $0.transport == .bins }
+    }
+
+    /// Returns the number of bytes that TCP cannot deliver, by peer; nil if the system does not tell.
+    func blockedBytes() async -> [Int32: Int]? {
+        guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
+        var bytes: [Int32: Int] = [:]
+        for socket in table.sockets where socket.blockedBytes > 0 {
+            if let peer = peers.first(where: { $0.endpoint == socket.remote }) { bytes[peer.id] = socket.blockedBytes }
+        }
+        return bytes
+    }
+
+    /// Passes the packets of the server's clusters to `receive`, until the task is cancelled or `duration` has passed.
+    /// - Parameters:
+    ///   - cluster: the only cluster to watch; nil for all.
+    ///   - gap: called after the system has dropped frames.
+    /// - Throws: the reason why the traffic cannot be read.
+    package func watch(
+        cluster: Int32?, for duration: Duration? = nil, gap: @escaping @Sendable () -> Void = {},
+        _ receive: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
+    ) async throws(ServerFailure) {
+        guard !isEncrypted else { throw ServerFailure("bins: encrypts it") }
+        guard !ports.isEmpty else { throw ServerFailure("the server lists no other node") }
+        let filter = ports.map { "tcp port \($0)" }.joined(separator: " or ")
+        let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
+        do {
+            try await BlockingWork.run { (work) throws(CaptureError) in
+                var capture = try LiveCapture(interface: "any", filter: filter)
+                var (assembler, sink) = (PacketAssembler(), Sink(clusters: clusters, body: receive))
+                let end = duration.map { ContinuousClock.now + $0 }
+                var (dropped, checked) = (capture.droppedFrames, ContinuousClock.now)
+                while !work.isCancelled, end.map({ ContinuousClock.now < $0 }) ?? true {
+                    if .now - checked > .seconds(1) {
+                        let count = capture.droppedFrames
+                        if count != dropped { gap() }
+                        (dropped, checked) = (count, .now)
+                    }
+                    guard let frame = try capture.next(timeoutMilliseconds: 50) else { continue }
+                    assembler.receive(
+                        frame: capture.bytes(of: frame), linkType: frame.linkType, originalLength: frame.originalLength,
+                        at: frame.time, into: &sink)
+                }
+            }
+        } catch {
+            throw ServerFailure("\(error)".contains("permi") ? "capturing needs root, or CAP_NET_RAW" : "\(error)")
+        }
+    }
+
+    private struct Sink: PacketSink {
+        let clusters: Set<Int32>
+        let body: (RawSpan, PacketHeader, IPAddress) -> Void
+
+        func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+            guard let cluster = (try? OpenedPacket(bytes, header))?.cluster, clusters.contains(cluster) else { return }
+            body(bytes, header, origin.source.address)
+        }
+    }
+
+    /// The reason why a group has no local traffic.
+    package static let elsewhere = "none of the servers runs on this machine"
+}

@@ -1,0 +1,59 @@
+import BINAnalysis
+package import BINManagement
+package import BINMessages
+import BINReplica
+package import ManagementProtocol
+
+/// A server that has answered on its management interface.
+package struct Server: Sendable {
+    package let client: ManagementClient
+    /// The node id; nil if the server belongs to no cluster.
+    package let id: Int32?
+    package let release: Release?
+    /// The clusters at the time of the first request, by id.
+    package let clusters: [Int32: ClusterListing]
+
+    /// - Parameter claimed: the id that the user gave to the server.
+    init(_ client: ManagementClient, claimed: Int32?, within timeout: Duration) async throws(ManagementError) {
+        self.client = client
+        release = try await client.release(within: timeout)
+        clusters = try await client.clusters(within: timeout) ?? [:]
+        id = clusters.values.compactMap(\.node).first ?? claimed
+        if let claimed, let id, claimed != id { throw Self.mismatch(id, claimed: claimed) }
+    }
+
+    /// The server in a sentence, such as `node 1`.
+    package var name: String { id.map { "node \($0)" } ?? "\(client)" }
+
+    /// Runs requests, and names the server in their error.
+    package func ask<Answer>(_ body: (ManagementClient) async throws -> Answer) async throws -> Answer {
+        do {
+            return try await body(client)
+        } catch let error as ManagementError {
+            throw ServerFailure("\(client): \(error)")
+        }
+    }
+
+    func shares(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> Bool {
+        clusters[cluster]?.capabilities[subject.capability] != nil
+    }
+
+    static let withoutClusterer =
+        "the server belongs to no cluster: the module clusterer is not loaded, or has no nodes"
+
+    static func mismatch(_ id: Int32, claimed: Int32) -> ManagementError {
+        .refused("the server is node \(id), not node \(claimed)")
+    }
+
+    static func absence(from cluster: Int32, in others: some Collection<Int32>) -> String {
+        guard !others.isEmpty else { return withoutClusterer }
+        return "the server is not in cluster \(cluster), but in cluster \(others.sorted().map(String.init).listed)"
+    }
+}
+
+/// The reason why servers cannot be asked, as a sentence.
+package struct ServerFailure: Error, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

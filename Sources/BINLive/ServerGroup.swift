@@ -1,0 +1,86 @@
+package import BINManagement
+import BINReplica
+import ManagementProtocol
+
+/// The servers that a command asks instead of joining their cluster.
+package struct ServerGroup: Sendable {
+    /// A management interface, with the id of its server if the user gave one.
+    package typealias Interface = (id: Int32?, client: ManagementClient)
+
+    /// The servers that answered, in the order of their interfaces.
+    package private(set) var servers: [Server] = []
+    package private(set) var failures: [(interface: Interface, error: ManagementError)] = []
+    private let chosenTimeout: Duration?
+
+    /// The timeout for a short answer.
+    package var timeout: Duration { chosenTimeout ?? .seconds(10) }
+    /// The timeout for a list of all records. The time of the server grows with the square of their number (MI-9).
+    package var listTimeout: Duration { chosenTimeout ?? .seconds(600) }
+
+    /// Asks each server who it is.
+    /// - Parameter interfaces: empty for the server of this machine.
+    package init(_ interfaces: [Interface], timeout: Duration? = nil) async throws {
+        chosenTimeout = timeout
+        let timeout = self.timeout
+        let interfaces = interfaces.isEmpty ? [(nil, try await ManagementClient.local(within: timeout))] : interfaces
+        let results = try await interfaces.concurrentMap { interface -> Result<Server, ManagementError> in
+            do throws(ManagementError) {
+                return .success(try await Server(interface.client, claimed: interface.id, within: timeout))
+            } catch {
+                return .failure(error)
+            }
+        }
+        for (interface, result) in zip(interfaces, results) {
+            switch result {
+            case .failure(let error): failures.append((interface, error))
+            case .success(let server):
+                if let twin = servers.first(where: { $0.name == server.name }) {
+                    throw ServerFailure(
+                        "\(twin.client) and \(server.client) are both \(server.name): one server is named twice, or two have one id"
+                    )
+                }
+                servers.append(server)
+            }
+        }
+    }
+
+    /// Throws an error unless all servers answered.
+    package func requireAll() throws {
+        guard !failures.isEmpty else { return }
+        throw ServerFailure(failures.map { "\($0.interface.client): \($0.error)" }.joined(separator: "; "))
+    }
+
+    /// Returns the ids of the clusters of the servers. One that shares contacts comes first.
+    /// - Parameter chosen: the only cluster to return.
+    package func clusters(only chosen: Int32?) throws -> [Int32] {
+        if servers.isEmpty { try requireAll() }
+        let all = Set(servers.flatMap(\.clusters.keys))
+        guard let first = chosen ?? all.first else { throw ServerFailure(Server.withoutClusterer) }
+        guard all.contains(first) else { throw ServerFailure(Server.absence(from: first, in: all)) }
+        func rank(_ cluster: Int32) -> (Int, Int32) {
+            (servers.contains { $0.shares(.contacts, in: cluster) } ? 0 : 1, cluster)
+        }
+        return chosen.map { [$0] } ?? all.sorted { rank($0) < rank($1) }
+    }
+
+    /// Returns the group without the servers that do not replicate a kind of records in a cluster.
+    func sharing(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> ServerGroup {
+        var group = self
+        group.servers.removeAll { $0.id == nil || !$0.shares(subject, in: cluster) }
+        return group
+    }
+}
+
+extension Array where Element: Sendable {
+    /// Transforms all elements at the same time, and keeps their order.
+    package func concurrentMap<Value: Sendable>(
+        _ transform: @escaping @Sendable (Element) async throws -> Value
+    ) async throws -> [Value] {
+        try await withThrowingTaskGroup(of: (Int, Value).self) { group in
+            for (index, element) in enumerated() { group.addTask { (index, try await transform(element)) } }
+            var values: [(Int, Value)] = []
+            for try await value in group { values.append(value) }
+            return values.sorted { $0.0 < $1.0 }.map(\.1)
+        }
+    }
+}

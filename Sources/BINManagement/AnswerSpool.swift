@@ -1,0 +1,69 @@
+import LibC
+import Synchronization
+
+/// An answer between its arrival and its use. A long one waits in a temporary file without a name.
+///
+/// A server answers no other command while it waits for a reader (MI-3). So the answer is taken at full speed, however
+/// slow its consumer is. The methods block. Each call of the system gets an array with its own length.
+final class AnswerSpool: Sendable {
+    private struct State {
+        var tail: [UInt8] = []
+        var file: CInt = -1
+        var written = 0
+        var read = 0
+    }
+
+    private let state = Mutex(State())
+    private let limit: Int
+
+    private static let partSize = 256 << 10
+
+    /// - Parameter limit: the maximum length of the answer, in bytes.
+    init(limit: Int) { self.limit = limit }
+
+    deinit { state.withLock { if $0.file >= 0 { close($0.file) } } }
+
+    func append(_ bytes: ArraySlice<UInt8>) throws(ManagementError) {
+        try state.withLock { (state) throws(ManagementError) in
+            state.tail += bytes
+            guard state.written + state.tail.count <= limit else {
+                throw .refused("the answer has more than \(limit >> 20) MB")
+            }
+            guard state.tail.count >= Self.partSize else { return }
+            if state.file < 0 { state.file = try Self.temporaryFile() }
+            while !state.tail.isEmpty {
+                let count = write(state.file, state.tail, state.tail.count)
+                guard count > 0 else { throw Self.failure() }
+                state.written += count
+                state.tail.removeFirst(count)
+            }
+        }
+    }
+
+    /// Returns the next part of the answer, and whether it is the last one.
+    func next() throws(ManagementError) -> (bytes: [UInt8], isLast: Bool) {
+        try state.withLock { (state) throws(ManagementError) in
+            guard state.read < state.written else { return (state.tail, true) }
+            var part = [UInt8](repeating: 0, count: Self.partSize)
+            let count = pread(state.file, &part, Self.partSize, off_t(state.read))
+            guard count > 0 else { throw Self.failure() }
+            state.read += count
+            part.removeLast(Self.partSize - count)
+            return (part, false)
+        }
+    }
+
+    private static let folder = environmentVariable("TMPDIR") ?? "/tmp"
+
+    private static func temporaryFile() throws(ManagementError) -> CInt {
+        let path = "\(folder)/opensips-bin-\(UInt64.random(in: 0 ... .max))"
+        let file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard file >= 0 else { throw failure() }
+        unlink(path)
+        return file
+    }
+
+    private static func failure() -> ManagementError {
+        .refused("cannot keep the answer in \(folder): \(SystemError.last); TMPDIR names another folder")
+    }
+}

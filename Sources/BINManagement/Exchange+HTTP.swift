@@ -1,0 +1,77 @@
+import BINHTTPClient
+import BINTransport
+import LibC
+import ManagementProtocol
+import NIOHTTP1
+
+// The transport of `mi_http` (MI-6).
+
+extension Exchange {
+    func perform(over web: ManagementAddress.Web) async throws(ManagementError) {
+        let call = try await BlockingWork.run { (_) throws(ManagementError) in try self.call(to: web) }
+        let status: HTTPResponseStatus
+        do {
+            status = try await call.ask(.POST, web.path, body: request) { [answer] part in
+                try await BlockingWork.run { (_) throws(ManagementError) in try answer.append(part[...]) }
+            }
+        } catch let error as ManagementError {
+            throw error
+        } catch HTTPCallError.refused {
+            throw .down("connection refused")
+        } catch {
+            throw Self.explanation(of: error, isEncrypted: web.isEncrypted)
+        }
+        switch status.code {
+        case 200: break
+        case 401 where web.user == nil:
+            throw .refused("HTTP status 401: a login is needed; write USER:PASSWORD@ before the host")
+        case 401: throw .refused("HTTP status 401: the user or the password is wrong")
+        case 400, 404: throw .refused("HTTP status \(status.code): the path is wrong, or mi_http is not loaded")
+        case 500 where isLong:
+            throw .refused("HTTP status 500: the answer probably exceeds buf_size of httpd; raise it, or use the FIFO")
+        default: throw .refused("HTTP status \(status.code)")
+        }
+    }
+
+    /// Prepares the call. Blocks, because it reads files.
+    private func call(to web: ManagementAddress.Web) throws(ManagementError) -> HTTPCall {
+        func contents(of path: String) throws(ManagementError) -> String {
+            do {
+                return String(decoding: try WholeFile(path).contents(upTo: 4 << 20), as: UTF8.self)
+            } catch {
+                throw .refused("cannot read \(path): \(error)")
+            }
+        }
+        var call = HTTPCall(web.server, timeout: timeout)
+        if let user = web.user {
+            let line = try web.passwordFile.map(contents)?.drop { $0 == "\u{FEFF}" }.prefix { !$0.isNewline }
+            call.authorization = "Basic " + Base64.encode("\(user):\(line.map(String.init) ?? web.password ?? "")")
+        }
+        guard web.isEncrypted else { return call }
+        #if TLS
+            let roots = try web.trust.map(contents).map(TLSOptions.PEM.text)
+            do {
+                let options = TLSOptions(trustRoots: roots, verification: .chainAndHost)
+                call.encryption = try options.clientHandlers(host: web.server.host)
+                return call
+            } catch {
+                throw .refused("\(web.trust ?? "the system") has no root certificate in PEM form")
+            }
+        #else
+            throw .refused("https: needs a build with the trait TLS")
+        #endif
+    }
+
+    private static func explanation(of error: any Error, isEncrypted: Bool) -> ManagementError {
+        if error is CancellationError { return .silent("interrupted") }
+        // The TLS library tells its reasons only in the text of its errors.
+        let text = "\(error)"
+        if text.contains("CERTIFICATE_VERIFY_FAILED") {
+            return .refused("its certificate is not trusted, or has expired; name its authority with ?trust=FILE")
+        }
+        if text.contains("failedToValidateHostname") { return .refused("its certificate does not name this host") }
+        if text.contains("handshakeFailed") { return .refused("the TLS handshake failed; does the port use http://?") }
+        if let error = error as? HTTPCallError, error != .noAnswer { return .silent(text) }
+        return .silent("\(SocketFailure(error))" + (isEncrypted ? "" : "; does the port use https://?"))
+    }
+}

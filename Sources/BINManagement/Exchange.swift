@@ -1,0 +1,65 @@
+import LibC
+import ManagementProtocol
+
+/// One request and its answer.
+struct Exchange: Sendable {
+    let request: [UInt8]
+    let timeout: Duration
+    /// Whether the answer grows with the data of the server.
+    let isLong: Bool
+    let answer: AnswerSpool
+    private let start = ContinuousClock.now
+
+    init(_ request: [UInt8], timeout: Duration, isLong: Bool) {
+        self.request = request
+        self.timeout = timeout
+        self.isLong = isLong
+        answer = AnswerSpool(limit: isLong ? 2047 << 20 : AnswerReader.limit)
+    }
+
+    /// Sends the request, and fills ``answer``.
+    func perform(at address: ManagementAddress) async throws(ManagementError) {
+        guard !Task.isCancelled else { throw .silent("interrupted") }
+        switch address {
+        case .http(let web): try await perform(over: web)
+        case .fifo(let path, let folder):
+            try await BlockingWork.run { (work) throws(ManagementError) in
+                try perform(overFIFO: path, replyFolder: folder, work)
+            }
+        case .udp(let server):
+            try await BlockingWork.run { (work) throws(ManagementError) in try perform(overUDP: server, work) }
+        case .unix(let path):
+            try await BlockingWork.run { (work) throws(ManagementError) in try perform(overSocket: path, work) }
+        }
+    }
+
+    /// Blocks until one of the descriptors can be read, and returns it.
+    /// - Parameter hint: a possible cause of a timeout.
+    func wait(for descriptors: [CInt], _ work: BlockingWork, hint: String = "") throws(ManagementError) -> CInt {
+        var waiting = descriptors.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+        while true {
+            let elapsed = ContinuousClock.now - start
+            guard elapsed < timeout else { throw .silent("no answer in time" + hint) }
+            // A short request may finish, because servers log an error if its reader has left.
+            guard !work.isCancelled || elapsed < .milliseconds(500) else { throw .silent("interrupted") }
+            // `waiting` has one structure per descriptor.
+            poll(&waiting, nfds_t(descriptors.count), 20)
+            if let ready = waiting.first(where: { $0.revents != 0 }) { return ready.fd }
+        }
+    }
+}
+
+extension ManagementError {
+    /// Explains why the last call of the system could not reach the file or port of a server.
+    static var unreached: ManagementError {
+        let error = SystemError.last
+        switch error.code {
+        case ENOENT: return .down("no such file")
+        case ENXIO, EPIPE: return .down("no process reads the FIFO")
+        case ECONNREFUSED: return .down("connection refused")
+        case EACCES, EPERM: return .refused("permission denied; run this as root, or as the user of the server")
+        case EAGAIN: return .silent("it has not read earlier requests")
+        default: return .silent("\(error)")
+        }
+    }
+}

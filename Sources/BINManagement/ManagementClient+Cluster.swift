@@ -1,0 +1,50 @@
+public import BINMessages
+import BINText
+package import BINWire
+package import ManagementProtocol
+
+extension ManagementClient: ServerManagement {
+    public func tags(of cluster: Int32, within timeout: Duration) async throws(ManagementError) -> [WireName: Bool] {
+        let tags = ClusterListing.clusters(tags: try await result(of: .tags, within: timeout))[cluster]?.tags ?? [:]
+        return Dictionary(tags.map { (WireName($0), $1) }) { $1 }
+    }
+
+    public func unsyncedCapabilities(
+        of cluster: Int32, within timeout: Duration
+    ) async throws(ManagementError) -> [String] {
+        let clusters = ClusterListing.clusters(capabilities: try await result(of: .capabilities, within: timeout))
+        return (clusters[cluster]?.capabilities ?? [:]).filter { !$0.value }.keys.sorted()
+    }
+
+    public func activate(_ tag: WireName, of cluster: Int32, within timeout: Duration) async throws(ManagementError) {
+        try await result(of: .activate(tag: "\(tag)/\(cluster)"), within: timeout)
+    }
+}
+
+extension ManagementClient {
+    /// Returns the clusters of the server, by id; nil if the module `clusterer` is not loaded.
+    package func clusters(within timeout: Duration) async throws(ManagementError) -> [Int32: ClusterListing]? {
+        let nodes = try await reply(to: .nodes, within: timeout)
+        if case .error(Reply.unknownCommand, _) = nodes { return nil }
+        return ClusterListing.clusters(
+            nodes: try nodes.result(of: .nodes), topology: try await resultIfAny(of: .topology, within: timeout),
+            capabilities: try await result(of: .capabilities, within: timeout),
+            tags: try await resultIfAny(of: .tags, within: timeout))
+    }
+
+    /// Returns the local ends of the server's BIN connections. No command tells where the server listens (MI-7).
+    package func ownEndpoints(within timeout: Duration) async throws(ManagementError) -> Set<BINEndpoint> {
+        var endpoints: Set<BINEndpoint> = []
+        try await result(of: .connections, within: timeout) { connection in
+            let (type, local) = (connection.value.text(of: "Type"), connection.value.text(of: "Local"))
+            // IPv6 addresses have no brackets here.
+            if type == "bin" || type == "bins", let colon = local.lastIndex(of: ":"),
+                let port = UInt16(local[colon...].dropFirst())
+            {
+                endpoints.insert(BINEndpoint(type == "bin" ? .bin : .bins, host: "\(local[..<colon])", port: Int(port)))
+            }
+            return endpoints.count < 1024
+        }
+        return endpoints
+    }
+}

@@ -1,0 +1,121 @@
+import BINCapture
+public import BINMessages
+package import BINReplica
+import BINText
+package import ManagementProtocol
+
+extension ManagementClient {
+    private static var now: UInt64 { UInt64(clamping: CaptureTime.now.nanosecondsSinceEpoch / 1_000_000_000) }
+
+    package func statistics(within timeout: Duration) async throws(ManagementError) -> ServerStatistics {
+        ServerStatistics(try await resultIfAny(of: .statistics, within: timeout))
+    }
+
+    // MARK: Contacts
+
+    /// Calls `body` with each contact of the server, including expired ones, until `body` returns false.
+    ///
+    /// Servers list neither `lastModified` nor `keyValues`, and `expires` can be a second early.
+    public func forEachContact(within timeout: Duration, _ body: (Contact) -> Bool) async throws(ManagementError) {
+        let now = Self.now
+        try await result(of: .contacts, within: timeout) {
+            Contact.listed(in: $0.value, table: $0.group, at: now).allSatisfy(body)
+        }
+    }
+
+    /// Returns the contacts of an address of record; nil if the server stores domains, and the name has none.
+    package func contacts(
+        of aor: AddressOfRecord, within timeout: Duration
+    ) async throws(ManagementError) -> [Contact]? {
+        let (command, now) = (ManagementRequest.contacts(of: aor.name, table: aor.domain), Self.now)
+        switch try await reply(to: command, within: timeout) {
+        case .error(400, _): return nil
+        case .error(404, _): return []
+        case let reply: return Contact.listed(in: try reply.result(of: command), table: aor.domain, at: now)
+        }
+    }
+
+    /// Returns the contacts of a user in all tables. Lists the names of all users only if the domain is missing.
+    package func contacts(of user: EnteredUser, within timeout: Duration) async throws(ManagementError) -> [Contact] {
+        let tables = try await statistics(within: timeout).tables.keys.sorted()
+        var found: [Contact] = []
+        for table in tables.isEmpty ? ["location"] : tables {
+            for name in user.spellings {
+                guard let contacts = try await contacts(of: AddressOfRecord(name, domain: table), within: timeout)
+                else {
+                    return try await contacts(inAnyDomainOf: user, within: timeout)
+                }
+                if !found.contains(where: { $0.aor == contacts.first?.aor }) { found += contacts }
+            }
+        }
+        return found
+    }
+
+    private func contacts(
+        inAnyDomainOf user: EnteredUser, within timeout: Duration
+    ) async throws(ManagementError) -> [Contact] {
+        var aors: [AddressOfRecord] = []
+        try await result(of: .addressesOfRecord, within: timeout) { record in
+            let name = record.value.text(of: "AOR")
+            if user.has(name) { aors.append(AddressOfRecord(name, domain: record.group)) }
+            return true
+        }
+        var found: [Contact] = []
+        for aor in aors { found += try await contacts(of: aor, within: timeout) ?? [] }
+        return found
+    }
+
+    // MARK: Dialogs
+
+    /// Calls `body` with each dialog that has not ended, until `body` returns false.
+    package func forEachDialog(within timeout: Duration, _ body: (Dialog) -> Bool) async throws(ManagementError) {
+        try await result(of: .dialogs, within: timeout) { Dialog(listed: $0.value).map(body) ?? true }
+    }
+
+    package func dialog(callID: String, within timeout: Duration) async throws(ManagementError) -> Dialog? {
+        try await lookUp(.dialog(callID: callID), within: timeout)?["Dialog"].flatMap(Dialog.init(listed:))
+    }
+
+    // MARK: Counters
+
+    /// Returns the counts of all profiles, or of one. Those of shared profiles include the other nodes.
+    package func profiles(
+        named wanted: String?, within timeout: Duration
+    ) async throws(ManagementError) -> [ProfileCount] {
+        var counts: [ProfileCount] = []
+        for profile in try await result(of: .profiles, within: timeout)["Profiles"]?.array ?? [] {
+            let name = profile.text(of: "name")
+            guard wanted ?? name == name else { continue }
+            // The list leaves out the suffix that the other commands need.
+            for suffix in ["/b", "", "/s"] {
+                guard let size = try await lookUp(.size(ofProfile: name + suffix), within: timeout) else { continue }
+                // Servers cannot list the values that are in a cachedb.
+                if profile["has value"] == .bool(true), suffix != "/s" {
+                    try await result(of: .values(ofProfile: name + suffix), within: timeout) {
+                        let (value, count) = ($0.value["value"]?.string, $0.value["count"]?.int32 ?? 0)
+                        counts.append(ProfileCount(profile: name, value: value, count: count))
+                        return true
+                    }
+                } else {
+                    counts.append(ProfileCount(profile: name, count: size["Profile"]?["count"]?.int32 ?? 0))
+                }
+                break
+            }
+        }
+        return counts
+    }
+
+    /// Returns all pipes, or one, with the counts of the last interval.
+    package func pipes(named wanted: String?, within timeout: Duration) async throws(ManagementError) -> [PipeCount] {
+        if let wanted {
+            let pipe = try await lookUp(.pipe(named: wanted), within: timeout)?["Pipe"]
+            return pipe.flatMap(PipeCount.init(listed:)).map { [$0] } ?? []
+        }
+        var pipes: [PipeCount] = []
+        try await result(of: .pipes, within: timeout) {
+            if let pipe = PipeCount(listed: $0.value) { pipes.append(pipe) }
+            return true
+        }
+        return pipes
+    }
+}

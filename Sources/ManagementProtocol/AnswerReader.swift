@@ -1,0 +1,111 @@
+package import BINText
+
+/// Parses an answer of the management interface piece by piece.
+///
+/// The objects in the arrays of one name are returned one by one, so that memory does not grow with their number.
+package struct AnswerReader: Sendable {
+    package struct Element: Equatable, Sendable {
+        package let value: JSONValue
+        /// The latest member `name` before the array. In a list of contacts, this is their table.
+        package let group: String
+    }
+
+    package struct Failure: Error, Equatable, CustomStringConvertible {
+        package let description: String
+    }
+
+    /// The maximum length of one element, and of the answer without its elements, in bytes.
+    package static let limit = 4 << 20
+
+    private let list: String?
+    /// The answer without the elements.
+    private var frame: [UInt8] = []
+    private var element: [UInt8] = []
+    /// The number of open brackets in the list, including its own; 0 outside of it.
+    private var depth = 0
+    private var isInString = false
+    private var isEscaped = false
+    private var stringStart = 0
+    private var lastString = ""
+    private var group = ""
+
+    /// - Parameter list: the name of the arrays whose elements ``read(_:)`` returns.
+    package init(list: String?) { self.list = list }
+
+    /// Reads the next bytes, and returns the elements that they complete.
+    package mutating func read(_ bytes: [UInt8]) throws(Failure) -> [Element] {
+        var elements: [Element] = []
+        for byte in bytes {
+            if depth == 0 {
+                readFrame(byte)
+            } else if try readList(byte) {
+                elements.append(Element(value: try Self.parse(element), group: group))
+                element.removeAll(keepingCapacity: true)
+            }
+        }
+        guard max(frame.count, element.count) <= Self.limit else {
+            throw Failure(description: "a part of the answer has more than \(Self.limit >> 20) MB")
+        }
+        return elements
+    }
+
+    /// Returns the answer, in which the lists are empty.
+    package func finish() throws(Failure) -> JSONValue {
+        guard depth == 0 else { throw Failure(description: "the answer ends in the middle") }
+        return try Self.parse(frame)
+    }
+
+    /// Returns whether a byte belongs to a string, including its quotes.
+    private mutating func isQuoted(_ byte: UInt8) -> Bool {
+        if isEscaped {
+            isEscaped = false
+        } else if byte == UInt8(ascii: "\"") {
+            isInString.toggle()
+            return true
+        } else if isInString {
+            isEscaped = byte == UInt8(ascii: "\\")
+        }
+        return isInString
+    }
+
+    private mutating func readFrame(_ byte: UInt8) {
+        frame.append(byte)
+        if !isInString { stringStart = frame.count }
+        if isQuoted(byte) {
+            guard !isInString else { return }
+            let string = String(decoding: frame[stringStart...].dropLast(), as: UTF8.self)
+            if lastString == "name" { group = string }
+            lastString = string
+        } else if byte > 0x20, byte != UInt8(ascii: ":") {
+            if byte == UInt8(ascii: "["), lastString == list { depth = 1 }
+            lastString = ""
+        }
+    }
+
+    /// Returns whether the byte completes an element.
+    private mutating func readList(_ byte: UInt8) throws(Failure) -> Bool {
+        if depth == 1, byte != UInt8(ascii: "{") {
+            if byte == UInt8(ascii: "]") {
+                depth = 0
+                frame.append(byte)
+            } else if byte > 0x20, byte != UInt8(ascii: ",") {
+                throw Failure(description: "the list in the answer is damaged")
+            }
+            return false
+        }
+        element.append(byte)
+        guard !isQuoted(byte) else { return false }
+        if byte == UInt8(ascii: "{") || byte == UInt8(ascii: "[") { depth += 1 }
+        if byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]") { depth -= 1 }
+        return depth == 1
+    }
+
+    private static func parse(_ bytes: [UInt8]) throws(Failure) -> JSONValue {
+        do {
+            // Servers copy the bytes of phones, which need not be UTF-8 (MI-5).
+            return try JSONParser.parse(Array(String(decoding: bytes, as: UTF8.self).utf8))
+        } catch {
+            throw Failure(description: "the answer is not JSON: \(error.reason)")
+        }
+    }
+}

@@ -1,0 +1,64 @@
+import BINText
+
+/// A command of the management interface, with its names in all releases from 3.0 on (MI-1).
+package struct ManagementRequest: Sendable {
+    /// The name up to 3.6.
+    package let name: String
+    /// The name from 4.0 on.
+    package let qualifiedName: String
+    private let parameters: JSONValue?
+    /// The name of the array that grows with the data of the server; nil if the answer is always short.
+    package let list: String?
+
+    private init(_ name: String, _ qualifiedName: String, _ parameters: JSONValue? = nil, list: String? = nil) {
+        self.name = name
+        self.qualifiedName = qualifiedName
+        self.parameters = parameters
+        self.list = list
+    }
+
+    /// The module that provides the command.
+    package var module: Substring { qualifiedName.prefix { $0 != ":" } }
+
+    /// Returns the request in JSON-RPC 2.0.
+    package func request(id: Int32, isQualified: Bool) -> [UInt8] {
+        var members: [(name: String, value: JSONValue)] = [
+            ("jsonrpc", "2.0"), ("id", .of(id)), ("method", .string(isQualified ? qualifiedName : name)),
+        ]
+        if let parameters { members.append(("params", parameters)) }
+        return Array(JSONValue.object(members).text.utf8)
+    }
+
+    package static let version = Self("version", "core:version")
+    package static let connections = Self("list_tcp_conns", "tcp:list", list: "Connections")
+    package static let nodes = Self("clusterer_list", "clusterer:list")
+    package static let topology = Self("clusterer_list_topology", "clusterer:list_topology")
+    package static let capabilities = Self("clusterer_list_cap", "clusterer:list_cap")
+    package static let tags = Self("clusterer_list_shtags", "clusterer:list_shtags")
+    package static let statistics = Self("get_statistics", "statistics:get", ["statistics": ["usrloc:", "dialog:"]])
+    package static let contacts = Self("ul_dump", "usrloc:dump", list: "AORs")
+    package static let addressesOfRecord = Self("ul_dump", "usrloc:dump", ["brief": 1], list: "AORs")
+    package static let dialogs = Self("dlg_list", "dialog:list", list: "Dialogs")
+    package static let profiles = Self("list_all_profiles", "dialog:list_all_profiles")
+    package static let pipes = Self("rl_list", "ratelimit:list", list: "Pipes")
+
+    package static func activate(tag: String) -> Self {
+        Self("clusterer_shtag_set_active", "clusterer:shtag_set_active", [.string(tag)])
+    }
+
+    package static func contacts(of aor: String, table: String) -> Self {
+        Self("ul_show_contact", "usrloc:show_contact", ["table_name": .string(table), "aor": .string(aor)])
+    }
+
+    package static func dialog(callID: String) -> Self { Self("dlg_list", "dialog:list", ["callid": .string(callID)]) }
+
+    package static func size(ofProfile name: String) -> Self {
+        Self("profile_get_size", "dialog:profile_get_size", ["profile": .string(name)])
+    }
+
+    package static func values(ofProfile name: String) -> Self {
+        Self("profile_get_values", "dialog:profile_get_values", ["profile": .string(name)], list: "result")
+    }
+
+    package static func pipe(named name: String) -> Self { Self("rl_list", "ratelimit:list", ["pipe": .string(name)]) }
+}
