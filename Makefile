@@ -74,6 +74,7 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 
 test-live: ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
 	@./Tests/LiveTests/live.py $(OPENSIPS)
+	@./Tests/LiveTests/busy.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

@@ -482,7 +482,7 @@ if os.geteuid() == 0:
     SCENARIOS.append(a_producer_with_cut_connections_loses_nothing)
 
 
-def main():
+def main(make_cluster=Cluster, scenarios=SCENARIOS):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--tool", default=Tool.path, help="the command to test")
     parser.add_argument("--only", default="", help="run the scenarios whose name contains this word")
@@ -495,10 +495,10 @@ def main():
     Tool.path, failed = os.path.abspath(options.tool), False
     for checkout in map(os.path.abspath, options.directories):
         directory = tempfile.mkdtemp(prefix="live-")
-        cluster = Cluster(checkout, directory)
+        cluster = make_cluster(checkout, directory)
         print(f"OpenSIPS {cluster.release}; logs in {directory}", flush=True)
         try:
-            for scenario in SCENARIOS:
+            for scenario in scenarios:
                 if options.only not in scenario.__name__:
                     continue
                 faults = collections.Counter()
