@@ -116,7 +116,9 @@ public struct HTTPCall: Sendable {
                 .connectTimeout(TimeAmount(timeout))
                 .connect(host: server.host, port: server.port) { channel in
                     channel.eventLoop.makeCompletedFuture {
-                        if let encryption { try channel.pipeline.syncOperations.addHandler(encryption(channel)) }
+                        if let encryption {
+                            try channel.pipeline.syncOperations.addHandlers(encryption(channel), WriteJoiner())
+                        }
                         try channel.pipeline.syncOperations.addHTTPClientHandlers()
                         return try Connection(wrappingChannelSynchronously: channel)
                     }
@@ -135,9 +137,8 @@ public struct HTTPCall: Sendable {
         if let authorization { headers.add(name: "authorization", value: authorization) }
         let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
         try await connection.executeThenClose { inbound, outbound in
-            try await outbound.write(.head(head))
-            if let body { try await outbound.write(.body(.byteBuffer(ByteBuffer(bytes: body)))) }
-            try await outbound.write(.end(nil))
+            let content = body.map { [HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: $0)))] } ?? []
+            try await outbound.write(contentsOf: [.head(head)] + content + [.end(nil)])
             for try await part in inbound where try await !take(part) { return }
         }
     }

@@ -80,6 +80,9 @@ public final class ClusterDoctor: Sendable {
                 release: configuration.release, namedNodes: Set(configuration.servers.keys).union(neighbours),
                 at: .now))
         self.observer = observer
+        for case ((let id?, let client), let error) in configuration.group?.failures ?? [] {
+            observer.act { $0.noteSilence(of: id, reason: "\(client): \(error)", at: .now) }
+        }
         passive = (configuration.member == nil ? configuration.group : nil).map {
             PassiveLook($0, cluster: configuration.cluster, observer, configuration.receiver)
         }
@@ -127,10 +130,16 @@ public final class ClusterDoctor: Sendable {
     /// The servers whose management interface did not answer the latest request, with the reason.
     public var silent: [Int32: ManagementError] { silentServers.withLock { $0 } }
 
+    /// The failures of management interfaces whose node is unknown, so that no finding can name it.
+    package var unidentified: [String] {
+        (configuration.group?.failures ?? []).filter { $0.interface.id == nil }.map {
+            "\($0.interface.client): \($0.error)"
+        }
+    }
+
     /// What could not be observed, as phrases after "not checked".
     package func blindSpots(of cluster: ObservedCluster, beside findings: [Finding]) -> [String] {
-        let unknown = (configuration.group?.failures ?? []).filter { $0.interface.id == nil }
-        return unknown.map { "\($0.interface.client): \($0.error)" } + cluster.blindSpots(beside: findings)
+        unidentified + cluster.blindSpots(beside: findings)
             + (passive?.blindSpots ?? [])
     }
 
@@ -247,7 +256,7 @@ public final class ClusterDoctor: Sendable {
             silentServers.withLock { $0[id] = nil }
         } catch {
             guard !Task.isCancelled, passive?.isListing != true else { return }
-            observer.act { $0.noteSilence(of: id) }
+            observer.act { $0.noteSilence(of: id, reason: "\(server): \(error)", at: .now) }
             silentServers.withLock { $0[id] = error }
         }
     }

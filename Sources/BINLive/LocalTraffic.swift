@@ -43,17 +43,20 @@ package struct LocalTraffic: Sendable {
         }
     }
 
-    private static func resolve(_ host: String) -> IPAddress? {
+    static func resolve(_ host: String) -> IPAddress? {
         IPAddress(host) ?? (try? SocketAddress.makeAddressResolvingHost(host, port: 0)).map { IPAddress($0) }
     }
 
     /// The BIN ports of the server and of the other nodes.
     package var ports: [UInt16] { Set((urls + listening).map { UInt16(clamping: $0.port) }).sorted() }
 
-    /// Whether packets between the server and a node that it reaches are encrypted.
-    package var isEncrypted: Bool {
-        let reached = server.clusters.values.flatMap(\.peers.values).filter(\.isReachable).compactMap(\.url)
-        return (reached + listening).contains { $0.transport == .bins }
+    /// Returns whether packets between the server and a node that it reaches are encrypted.
+    /// - Parameter cluster: nil to ask whether that holds in each cluster.
+    package func isEncrypted(in cluster: Int32?) -> Bool {
+        if !listening.isEmpty, listening.allSatisfy({ $0.transport == .bins }) { return true }
+        let listings = server.clusters.filter { $0.key == cluster ?? $0.key }.values
+        return !listings.isEmpty
+            && listings.allSatisfy { $0.peers.values.contains { $0.isReachable && $0.url?.transport == .bins } }
     }
 
     /// Returns the number of bytes that TCP cannot deliver, by peer; nil if the system does not tell.
@@ -75,7 +78,7 @@ package struct LocalTraffic: Sendable {
         cluster: Int32?, for duration: Duration? = nil, gap: @escaping @Sendable () -> Void = {},
         _ receive: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
     ) async throws(ServerFailure) {
-        guard !isEncrypted else { throw ServerFailure("bins: encrypts it") }
+        guard !isEncrypted(in: cluster) else { throw ServerFailure("bins: encrypts it") }
         guard !ports.isEmpty else { throw ServerFailure("the server lists no other node") }
         let filter = ports.map { "tcp port \($0)" }.joined(separator: " or ")
         let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))

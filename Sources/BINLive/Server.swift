@@ -17,7 +17,7 @@ package struct Server: Sendable {
     init(_ client: ManagementClient, claimed: Int32?, within timeout: Duration) async throws(ManagementError) {
         self.client = client
         release = try await client.release(within: timeout)
-        clusters = try await client.clusters(within: timeout) ?? [:]
+        clusters = try await client.mayHaveClusters(within: timeout) ? client.clusters(within: timeout) ?? [:] : [:]
         id = clusters.values.compactMap(\.node).first ?? claimed
         if let claimed, let id, claimed != id { throw Self.mismatch(id, claimed: claimed) }
     }
@@ -47,7 +47,8 @@ package struct Server: Sendable {
 
     static func absence(from cluster: Int32, in others: some Collection<Int32>) -> String {
         guard !others.isEmpty else { return withoutClusterer }
-        return "the server is not in cluster \(cluster), but in cluster \(others.sorted().map(String.init).listed)"
+        return
+            "the server is not in cluster \(cluster), but in cluster\(others.count > 1 ? "s" : "") \(others.sorted().map(String.init).listed)"
     }
 }
 

@@ -25,9 +25,6 @@ extension ContactSurvey {
 }
 
 extension ServerGroup {
-    /// The number of records above which nothing lists them all unless the user asks for it (MI-9).
-    package static let casualListLimit = 20_000
-
     package func compareContacts(ignoring ignored: Set<ContactComparison.Field>) async throws -> ContactSurvey {
         let local = servers.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }
         // Servers list the remaining seconds, each by its own clock (MI-8).
@@ -54,9 +51,10 @@ extension ServerGroup {
         guard servers.count > 1 else { return [] }
         for server in servers {
             let statistics = try await server.ask { try await $0.statistics(within: timeout) }
-            guard (subject == .contacts ? statistics.contacts : statistics.dialogs) <= Self.casualListLimit else {
+            guard (subject == .contacts ? statistics.contacts : statistics.dialogs) <= ManagementClient.casualListLimit
+            else {
                 throw ServerFailure(
-                    "listing more than \(Self.casualListLimit) delays SIP"
+                    "listing more than \(ManagementClient.casualListLimit) delays SIP"
                         + (subject == .contacts ? "; diff does it" : ""))
             }
         }

@@ -1,5 +1,6 @@
 package import BINManagement
 import BINReplica
+import BINWire
 import ManagementProtocol
 
 /// The servers that a command asks instead of joining their cluster.
@@ -42,6 +43,19 @@ package struct ServerGroup: Sendable {
                 servers.append(server)
             }
         }
+        for index in failures.indices where failures[index].interface.id == nil {
+            failures[index].interface.id = await onlyNode(on: failures[index].interface.client.address.host)
+        }
+    }
+
+    /// Returns the only node that the servers list on a host, unless it has answered itself.
+    private func onlyNode(on host: String?) async -> Int32? {
+        let peers = servers.flatMap(\.clusters.values).flatMap(\.peers)
+        let ids = await BlockingWork.run { _ -> Set<Int32> in
+            guard let address = host.flatMap(LocalTraffic.resolve) else { return [] }
+            return Set(peers.filter { ($0.value.url?.host).flatMap(LocalTraffic.resolve) == address }.map(\.key))
+        }
+        return ids.count == 1 ? ids.subtracting(servers.compactMap(\.id)).first : nil
     }
 
     /// Throws an error unless all servers answered.

@@ -22,6 +22,11 @@ extension ManagementClient: ServerManagement {
 }
 
 extension ManagementClient {
+    /// Returns whether the module `clusterer` may be loaded. Trying one of its commands would log an error if not.
+    package func mayHaveClusters(within timeout: Duration) async throws(ManagementError) -> Bool {
+        try await resultIfAny(of: .commands, within: timeout)?.text.contains("clusterer") ?? true
+    }
+
     /// Returns the clusters of the server, by id; nil if the module `clusterer` is not loaded.
     package func clusters(within timeout: Duration) async throws(ManagementError) -> [Int32: ClusterListing]? {
         let nodes = try await reply(to: .nodes, within: timeout)

@@ -95,6 +95,22 @@ import Testing
             try await run(["contacts", "--json"] + all, on: servers[0]).lines.first?.hasSuffix(#""on":[1,2]}"#) == true)
     }
 
+    @Test func `a server that cannot be asked is never passed over in silence`() async throws {
+        let server = try StandInServer()
+        defer { server.stop() }
+        let (both, gone) = (["--mi", server.fifo, "--mi"], server.folder + "/gone")
+        let contacts = try await run(["contacts"] + both + [gone], on: server, status: 1)
+        #expect(contacts.lines.count == 3 && contacts.errors.contains("gone: the server does not run"))
+        #expect(try await run(["doctor", "--seconds", "1"] + both + [gone], on: server, status: 1).output == "")
+        #expect(
+            try await run(["doctor", "--seconds", "1"] + both + ["2=" + gone], on: server, status: 3).output.contains(
+                "silent-server"))
+        let watch = try RunningTool(["doctor", "--watch", "--seconds", "1", "--mi", server.fifo])
+        #expect(await happens { watch.output.contains("Nothing is wrong") })
+        unlink(server.fifo)
+        #expect(await happens { watch.output.contains("found: critical  silent-server") })
+    }
+
     @Test func `the console shows the contacts of the local server`() async throws {
         let (server, port) = (try StandInServer(), TestPort.next())
         defer { server.stop() }

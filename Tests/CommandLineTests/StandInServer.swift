@@ -11,6 +11,8 @@ final class StandInServer: Sendable {
     let wasRead = Mutex<Bool?>(nil)
     /// While this is true, the server holds back its list of contacts.
     let isBusy = Atomic(false)
+    /// Whether the statistics claim 100,000 contacts.
+    let isLarge = Atomic(false)
     private let id: Int
     private let users: [String]
     private let isSplit: Bool
@@ -43,6 +45,7 @@ final class StandInServer: Sendable {
                 let reply = open("\(folder)/opensips_bin_\(parts[0])", O_WRONLY | O_NONBLOCK | O_CLOEXEC)
                 guard reply >= 0 else { continue }
                 _ = fcntl(reply, F_SETFL, 0)
+                wasRead.withLock { $0 = nil }
                 let text = answer(Array(parts[1].utf8))
                 let result: Void? = try? FileHandle(fileDescriptor: reply).write(contentsOf: Data(text.utf8))
                 wasRead.withLock { $0 = result != nil }
@@ -93,7 +96,8 @@ final class StandInServer: Sendable {
         case "clusterer:list_cap": return cluster("Capabilities", [["name": "usrloc-contact-repl", "state": "Ok"]])
         case "clusterer:list_shtags":
             return [["Tag": "vip", "Cluster": 50, "State": id == 2 || isSplit ? "active" : "backup"]]
-        case "statistics:get": return ["usrloc:location-contacts": .of(users.count)]
+        case "statistics:get":
+            return ["usrloc:location-contacts": .of(isLarge.load(ordering: .relaxed) ? 100_000 : users.count)]
         case "usrloc:dump":
             while isBusy.load(ordering: .relaxed) { usleep(10_000) }
             return ["Domains": [["name": "location", "AORs": .array(users.map(record))]]]

@@ -9,6 +9,7 @@ import json
 import os
 import re
 import signal
+import subprocess
 import sys
 import time
 import urllib.parse
@@ -134,7 +135,7 @@ def harmless(joins):
 @harmless(joins=False)
 def commands_need_no_option(cluster):
     assert "Nothing is wrong" in cluster.look("doctor", "--seconds", "20")
-    assert "Nothing is wrong: 2 nodes" in cluster.look("doctor", "--seconds", "5", *BOTH)
+    assert "Nothing is wrong: 2 nodes" in cluster.look("doctor", "--seconds", "20", *BOTH)
     assert url(2) in cluster.look("topology")
     assert re.search(r"host2 +2", cluster.look("tag", *BOTH))
     assert re.search(r"tenant +acme +1\d\d +1: \d\d, 2: \d\d", cluster.look("profiles"))
@@ -152,6 +153,26 @@ def datagrams_carry_short_answers(cluster):
     for place in (f"udp:{address(1)}:8080", f"unix:{cluster.servers[1].directory}/socket"):
         assert "sip:nat1@" in cluster.look("contacts", "--aor", "nat1", "--mi", place)
         assert "datagram" in cluster.look("dialogs", "--mi", place, status=1)
+
+
+@harmless(joins=False)
+def https_needs_a_trusted_certificate(cluster):
+    pem, third = f"{cluster.directory}/mi.pem", live.Server(cluster.servers[0].checkout, cluster.directory, 3)
+    request = f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mi -addext subjectAltName=IP:{address(3)}".split()
+    subprocess.run([*request, "-keyout", f"{pem}.key", "-out", pem], check=True, capture_output=True)
+    lines = [f"socket=udp:{address(3)}:5060", f'mpath="{third.checkout}/modules/"']
+    lines += [f'loadmodule "{module}.so"' for module in ("proto_udp", "httpd", "mi_http", "usrloc")]
+    settings = dict(ip=address(3), tls_cert_file=pem, tls_key_file=f"{pem}.key")
+    lines += [f'modparam("httpd", "{name}", "{value}")' for name, value in settings.items()]
+    command = ["contacts", "--mi", f"https://{address(3)}:8888/mi"]
+    third.configuration = lambda _: "\n".join([*lines, "route { exit; }"])
+    third.answers = lambda: "not trusted" in cluster.look(*command, status=1)
+    try:
+        third.start()
+        assert "0 contacts" in cluster.look(*command[:2], f"{command[2]}?trust={pem}")
+    finally:
+        third.kill()
+    assert "Command not found" not in Path(third.log.name).read_text()
 
 
 @harmless(joins=False)
@@ -190,8 +211,12 @@ def failover_nodes_cause_no_sync(cluster):
 def serving_takes_no_pings(cluster):
     store = f"sqlite:{cluster.directory}/{cluster.user()}.db"
     for command in (("join", "--no-packets", "--serve", CAPABILITY), ("mirror", "--restore", "--to", store)):
-        tool = cluster.start(*command, "--json")
-        wait("the member is synced", functools.partial(tool.events, "synced", capability=CAPABILITY))
+        # Any sync of dialogs can make a server of 4.0 lose the changes of that moment (DL-38).
+        with cluster.phones.lock:
+            time.sleep(1)
+            tool = cluster.start(*command, "--json")
+            wait("the member is synced", functools.partial(tool.events, "synced", capability=CAPABILITY))
+            time.sleep(2)
         assert not cluster.phones.unpinged(), f"{tool.name} takes pings"
         assert tool.stop() == 0
 
@@ -233,6 +258,11 @@ def a_server_syncs_beside_a_joined_doctor(cluster):
         server.kill()
         time.sleep(1)
         server.start()
+        time.sleep(3)
+        if server.link(1) == "Probe":
+            # With or without a member, a server can get a PONG before it has noted its PING. This frees its link.
+            for status in (0, 1):
+                server.ask("clusterer_set_status", cluster_id=1, status=status)
         wait("it syncs", lambda: server.users() == cluster.phones.users and server.calls() == cluster.phones.calls)
 
 

@@ -24,7 +24,7 @@ public struct DiagnosticRule: Sendable {
 
     /// All rules. Causes come before their consequences.
     public static let all: [DiagnosticRule] = [
-        .wrongClusterID, .flappingNode, .nodeDown, .wrongURL, .oneWayLink, .brokenLink, .stalledLink,
+        .wrongClusterID, .flappingNode, .nodeDown, .silentServer, .wrongURL, .oneWayLink, .brokenLink, .stalledLink,
         .halfConfiguredNode, .stuckLink,
         .missingLink, .noSeed, .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat,
         .foreignDialogSocket,

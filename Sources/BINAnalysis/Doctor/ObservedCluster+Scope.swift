@@ -5,7 +5,8 @@ extension ObservedCluster {
         let running = ids.filter { nodes[$0]?.isRunning(at: end) == true && !bystanders.contains($0) }
         guard live.isPassive else { return unrecordedLinks(among: running.filter { !named.contains($0) }) }
         var spots: [String] = []
-        let unasked = running.filter { live.servers[$0] == nil }
+        if live.servers.isEmpty { spots.append("the whole cluster, because no server answers") }
+        let unasked = running.filter { live.servers[$0] == nil && live.silences[$0] == nil }
         if !unasked.isEmpty {
             spots.append("the data and sharing tags of \(names(unasked)); name each server with --mi")
         }
@@ -14,7 +15,7 @@ extension ObservedCluster {
         let unsettled = Set(live.unreached.keys).union(unlinked).union(unsynced).subtracting(named)
         if !unsettled.isEmpty {
             spots.append(
-                "whether a missing link or sync of \(names(unsettled)) lasts; look again, for 30 seconds or more")
+                "whether a missing link or sync of \(names(unsettled)) lasts; that shows after 30 seconds")
         }
         return spots
     }

@@ -1,6 +1,7 @@
 public import BINCapture
 public import BINCluster
 public import BINMessages
+import BINWire
 
 /// The nodes of a cluster at one moment, with their links, sharing tags and findings.
 public struct ClusterPicture: Sendable {
@@ -64,7 +65,8 @@ public struct ClusterPicture: Sendable {
         nodes = cluster.ids.compactMap { cluster.nodes[$0] }.map { node in
             let isSeen = reached?.contains(node.id) ?? node.isRunning(at: cluster.end)
             return Node(
-                id: node.id, name: "\(node.id)", address: node.address.map { "\($0)" }, releases: node.releases,
+                id: node.id, name: "\(node.id)",
+                address: node.address.map { "\($0)" } ?? cluster.live.url(of: node.id)?.host, releases: node.releases,
                 isRunning: isSeen && !stopped.contains(node.id), capabilities: node.capabilities.mapValues(\.isSynced))
         }
         // No PING is answered if packets get lost in one direction, so the links alone do not show it.

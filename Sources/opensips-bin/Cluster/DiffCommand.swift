@@ -53,7 +53,22 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
     }
 
     func run() async throws {
-        let (survey, names) = try await interruptible { try await joins ? compareAsMember() : compareServers() }
+        if try joins {
+            let (survey, names) = try await interruptible { try await compareAsMember() }
+            print(survey, names)
+            if !survey.differences.isEmpty { throw ExitCode(3) }
+            return
+        }
+        try await servers.ask(membership, timeout: waiting.timeout) { group in
+            guard group.servers.count > 1 else { return }
+            try await group.announceLongList(\.contacts, "contacts", instead: "contacts --aor USER@DOMAIN")
+            let survey = try await group.compareContacts(ignoring: Set(ignore))
+            print(survey, group.servers.map(\.name))
+            if !survey.differences.isEmpty, group.failures.isEmpty { throw ExitCode(3) }
+        }
+    }
+
+    private func print(_ survey: ContactSurvey, _ names: [String]) {
         let output = OutputBuffer()
         for difference in survey.differences {
             let difference = PrintedDifference(difference, names)
@@ -65,13 +80,6 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
         Terminal.complain(
             counts.joined() + "\(survey.differences.count) differences"
                 + (survey.changed > 0 ? "; \(survey.changed.counted("contact")) changed meanwhile" : ""))
-        if !survey.differences.isEmpty { throw ExitCode(3) }
-    }
-
-    private func compareServers() async throws -> (ContactSurvey, [String]) {
-        let group = try await servers.connectAll(membership, timeout: waiting.timeout)
-        try await group.announceLongList(\.contacts, "contacts", instead: "contacts --aor USER@DOMAIN")
-        return (try await group.compareContacts(ignoring: Set(ignore)), group.servers.map(\.name))
     }
 
     private func compareAsMember() async throws -> (ContactSurvey, [String]) {

@@ -66,7 +66,9 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
     }
 
     func run() async throws {
-        if try servers.source(membership, hasFile: file != nil) == .servers { return try await askServers() }
+        if try servers.source(membership, hasFile: file != nil) == .servers {
+            return try await servers.ask(membership, timeout: waiting.timeout) { try list($0) }
+        }
         let holders = try await self.holders()
         var printer = ResultPrinter(["tag", "node"], json: json)
         for (name, holder) in holders {
@@ -84,8 +86,7 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
         }
     }
 
-    private func askServers() async throws {
-        let group = try await interruptible { try await servers.connectAll(membership, timeout: waiting.timeout) }
+    private func list(_ group: ServerGroup) throws {
         var printer = ResultPrinter(["tag", "node", "cluster", "backup on"], json: json)
         let clusters = try group.clusters(only: membership.cluster)
         for cluster in clusters {

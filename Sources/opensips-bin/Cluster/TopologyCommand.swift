@@ -18,7 +18,7 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
             opensips-bin topology capture.pcap
             opensips-bin topology --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599 --dot | dot -Tsvg
 
-            \(ServerArguments.discussion)
+            \(ServerArguments.discussion) The links are those that servers call up; doctor checks that they deliver.
 
             From a capture: what the nodes have reported by its end. With --from: what a new member knows after --seconds \
             seconds; this member is shown, too. A link that only one node reports is marked. Packets do not name the release of \
@@ -57,8 +57,7 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
 
     func run() async throws {
         if try servers.source(membership, hasFile: file != nil) == .servers {
-            return try await interruptible {
-                let group = try await servers.connectAll(membership, timeout: waiting.timeout)
+            return try await servers.ask(membership, timeout: waiting.timeout) { group in
                 let clusters = try group.clusters(only: membership.cluster)
                 let (topologies, obstacle) = await group.topologies(of: clusters, watchingFor: .seconds(seconds))
                 for topology in topologies { print(topology) }

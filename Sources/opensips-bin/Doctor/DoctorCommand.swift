@@ -38,7 +38,7 @@ struct DoctorCommand: AsyncParsableCommand {
             then has an event, found or over, and a finding. --http serves /findings, /metrics and /healthz. The metric \
             bin_doctor_findings has the number of findings by rule and severity.
 
-            Exit status: 0 nothing is wrong, 1 a file could not be read or contains no cluster, or no node could be reached, \
+            Exit status: 0 nothing is wrong, 1 a file could not be read or contains no cluster, a server could not be asked or a signal came, \
             2 wrong usage, 3 something is wrong.
             """)
 
@@ -130,6 +130,9 @@ struct DoctorCommand: AsyncParsableCommand {
         let findings = results.flatMap(\.findings).sorted { $0.severity > $1.severity }
         if files.isEmpty, findings.isEmpty, results.contains(where: { $0.cluster.runningNodes == 0 }) {
             throw CommandFailure("cannot observe the cluster: no server answers")
+        }
+        if findings.isEmpty, let failure = diagnosis?.doctors.flatMap(\.unidentified).first {
+            throw CommandFailure("\(failure). The other servers show no fault")
         }
         for (index, finding) in findings.enumerated() {
             if json {

@@ -19,7 +19,12 @@ struct LiveDiagnosis: Sendable {
             try await doctors.concurrentMap { doctor in
                 try await doctor.run {
                     try await doctor.look(for: .seconds(seconds))
-                    return diagnosis(of: doctor)
+                    var result = diagnosis(of: doctor)
+                    if doctor.passive != nil, Double(seconds) < LocalLinks.silenceLimit + 5 {
+                        result.blindSpots.append(
+                            "silent nodes, which show only after \(Int(LocalLinks.silenceLimit) + 5) seconds")
+                    }
+                    return result
                 }
             }
         }
@@ -31,6 +36,7 @@ struct LiveDiagnosis: Sendable {
         var result = Diagnosis(doctor.cluster, own: own)
         result.blindSpots = doctor.blindSpots(of: result.cluster, beside: result.findings)
         guard doctors.count > 1, let id = result.cluster.links.keys.first else { return result }
+        result.blindSpots = result.blindSpots.map { "in cluster \(id), \($0)" }
         for index in result.findings.indices { result.findings[index].place.cluster = id }
         return result
     }
@@ -83,7 +89,7 @@ struct LiveDiagnosis: Sendable {
             if failing != silent { for doctor in doctors { reportFailures(of: doctor) } }
             // Findings must not end only because no server answers any more.
             let isBlind = doctors.contains { $0.passive != nil && $0.cluster.live.servers.isEmpty }
-            let events = isBlind ? [] : watch.update(results.flatMap(\.findings), at: cluster.end)
+            let events = watch.update((isBlind ? watch.findings : []) + results.flatMap(\.findings), at: cluster.end)
             site?.update(watch.findings, of: cluster)
             for event in events { show(event) }
             if silent == nil, events.isEmpty, !json, !isBlind, cluster.runningNodes > 0 {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINAnalysis
+import BINLive
 import BINReplica
 import BINText
 
@@ -42,16 +43,16 @@ struct ContactsCommand: AsyncParsableCommand {
     @Option(help: "Print only the contact with this id.")
     var contactID: UInt64?
 
-    func run() async throws { try await source.reading { try await list() } }
+    func run() async throws { try await source.reading { try await list($0) } }
 
-    private func list() async throws {
+    private func list(_ group: ServerGroup?) async throws {
         let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
         var printer = ResultPrinter(
             columns.map(\.title), details: ["socket", "user agent", "CSeq", "from node", "Call-ID"], json: json)
         let user = aor.map(EnteredUser.init)
         var total = 0
         var similar: Set<String> = []
-        try await source.forEachContact(of: user) { record in
+        try await source.forEachContact(of: user, on: group) { record in
             total += 1
             let aor = record.cell("aor")
             if let user, !user.has(aor) {
@@ -98,13 +99,13 @@ struct DialogsCommand: AsyncParsableCommand {
     @Option(help: "Print only the dialog with this Call-ID.")
     var callID: String?
 
-    func run() async throws { try await source.reading { try await list() } }
+    func run() async throws { try await source.reading { try await list($0) } }
 
-    private func list() async throws {
+    private func list(_ group: ServerGroup?) async throws {
         let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
         var printer = ResultPrinter(columns.map(\.title), details: ["from node", "time-out", "started"], json: json)
         var total = 0
-        try await source.forEachDialog(callID: callID) { record in
+        try await source.forEachDialog(callID: callID, on: group) { record in
             total += 1
             return (callID != nil && record.cell("callid") != callID)
                 || printer.print(columns.map { record.cell($0.field) }, record.object)

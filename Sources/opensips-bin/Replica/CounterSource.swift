@@ -41,7 +41,7 @@ extension ReadsCounters {
 struct CounterSource {
     /// The part of the help text that `profiles` and `pipes` share.
     static let discussion = """
-        \(ServerArguments.discussion) The count is that of the first server; those by node come from the traffic.
+        \(ServerArguments.discussion) The count is that of the first server; those by node come from the traffic, a moment earlier.
 
         With --from: joins the cluster, listens for a while to what each node broadcasts, and leaves. Servers repeat their \
         counters, by default every 200 ms from 3.3 on and every 10 ms before. The protocol has no message for leaving, so the \
@@ -72,8 +72,8 @@ struct CounterSource {
     }
 
     /// - Parameter name: the only profile or pipe that is wanted. The source may return others, too.
-    func read(_ kind: CounterKind, named name: String?) async throws -> Counters {
-        if source.asksServers { return try await ask(kind, named: name) }
+    func read(_ kind: CounterKind, named name: String?, on group: ServerGroup?) async throws -> Counters {
+        if let group { return try await ask(group, kind, named: name) }
         if let store = source.store {
             let reader = try StoreReader(argument: store)
             switch kind {
@@ -91,17 +91,13 @@ struct CounterSource {
         return Counters(state.replica, at: ReplicaTime(state.time), names: names)
     }
 
-    private func ask(_ kind: CounterKind, named name: String?) async throws -> Counters {
-        let (group, heard) = try await interruptible {
-            let group = try await source.servers.connectAll(source.membership, timeout: source.waiting.timeout)
-            return (group, await group.broadcasts(in: source.membership.cluster, for: .seconds(seconds ?? 2)))
-        }
-        let counters = try await interruptible {
+    private func ask(_ group: ServerGroup, _ kind: CounterKind, named name: String?) async throws -> Counters {
+        let heard = await group.broadcasts(in: source.membership.cluster, for: .seconds(seconds ?? 2))
+        let counters =
             switch kind {
             case .profiles: Counters(profiles: try await group.profiles(named: name, heard))
             case .pipes: Counters(pipes: try await group.pipes(named: name, heard))
             }
-        }
         if let obstacle = heard.obstacle {
             Terminal.complain(notChecked: "the traffic (counts by node), because \(obstacle)")
         }

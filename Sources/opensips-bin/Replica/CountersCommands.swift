@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINLive
 import BINMessages
 import BINReplica
 import BINText
@@ -33,9 +34,11 @@ struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
             """)
     var json = false
 
-    func run() async throws {
+    func run() async throws { try await source.reading { try await list($0) } }
+
+    private func list(_ group: ServerGroup?) async throws {
         let profile = profile?.withoutReplicationSuffix
-        let counters = try await self.counters.read(.profiles, named: profile)
+        let counters = try await self.counters.read(.profiles, named: profile, on: group)
         var printer = CounterPrinter(
             ["profile", "value"] + (counters.calls == nil ? [] : ["dialogs"]), names: counters.names, json: json)
         for row in ProfileRow.rows(counters) where profile == nil || row.profile == profile {
@@ -74,8 +77,10 @@ struct PipesCommand: AsyncParsableCommand, ReadsCounters {
     @Flag(help: "Print one JSON object per line: pipe, algorithm, limit, flags, count, and nodes.")
     var json = false
 
-    func run() async throws {
-        let counters = try await self.counters.read(.pipes, named: pipe?.withoutReplicationSuffix)
+    func run() async throws { try await source.reading { try await list($0) } }
+
+    private func list(_ group: ServerGroup?) async throws {
+        let counters = try await self.counters.read(.pipes, named: pipe?.withoutReplicationSuffix, on: group)
         var printer = CounterPrinter(["pipe", "algorithm", "limit", "flags"], names: counters.names, json: json)
         for record in counters.pipes where pipe == nil || [pipe, pipe?.withoutReplicationSuffix].contains(record.name) {
             let flags = FlagNames.pipe.names(in: record.flags.rawValue)

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINAnalysis
+import BINLive
 import BINMessages
 import BINNode
 import BINReplica
@@ -39,12 +40,12 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
     var isLive: Bool { capture.capture.isEmpty && store == nil }
 
     /// Whether the records come from management interfaces.
-    var asksServers: Bool { (try? servers.source(membership, hasFile: !isLive)) == .servers }
+    private var asksServers: Bool { (try? servers.source(membership, hasFile: !isLive)) == .servers }
 
     /// Calls `body` with each contact of the source, until `body` returns false.
     /// - Parameter user: the only user that is wanted. The source may pass other contacts, too.
-    func forEachContact(of user: EnteredUser?, _ body: (ListedRecord) -> Bool) async throws {
-        if asksServers { return try await ServerRecords(self).forEachContact(of: user, body) }
+    func forEachContact(of user: EnteredUser?, on group: ServerGroup?, _ body: (ListedRecord) -> Bool) async throws {
+        if let group { return try await ServerRecords(group: group).forEachContact(of: user, body) }
         if let store { return try StoreReader(argument: store).forEachContact(body) }
         if isLive {
             let contacts = try await fetch(Self.contacts).contacts
@@ -66,8 +67,8 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
     }
 
     /// - Parameter callID: the only dialog that is wanted. The source may pass others, too.
-    func forEachDialog(callID: String?, _ body: (ListedRecord) -> Bool) async throws {
-        if asksServers { return try await ServerRecords(self).forEachDialog(callID: callID, body) }
+    func forEachDialog(callID: String?, on group: ServerGroup?, _ body: (ListedRecord) -> Bool) async throws {
+        if let group { return try await ServerRecords(group: group).forEachDialog(callID: callID, body) }
         if let store { return try StoreReader(argument: store).forEachDialog(body) }
         func dialogs(_ replica: Replica) -> [Dialog] {
             replica.dialogs.handles.compactMap { replica.dialogs.dialog($0) }
@@ -90,9 +91,13 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
             ? ((try? servers.interfaces(membership).count) ?? 0) > 1 : !capture.capture.isEmpty && capture.node == nil
     }
 
-    /// Runs `task`. If it asks servers, a signal lets it end its request in order.
-    func reading(_ task: @escaping @Sendable () async throws -> Void) async throws {
-        if asksServers { try await interruptible(task) } else { try await task() }
+    /// Runs `task`, with the servers if they are the source.
+    func reading(_ task: @escaping @Sendable (ServerGroup?) async throws -> Void) async throws {
+        if asksServers {
+            try await servers.ask(membership, timeout: waiting.timeout, task)
+        } else {
+            try await task(nil)
+        }
     }
 
     /// Calls `body` with each record of the selected nodes. A record of several nodes is listed once.

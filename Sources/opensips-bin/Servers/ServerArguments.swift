@@ -93,20 +93,25 @@ struct ServerArguments: ParsableArguments {
         }
     }
 
-    /// Like ``connect(_:timeout:)``, but fails unless all servers answer.
-    func connectAll(_ membership: MembershipArguments?, timeout: Int?) async throws -> ServerGroup {
-        let group = try await connect(membership, timeout: timeout)
-        try group.requireAll()
-        if let cluster = membership?.cluster { _ = try group.clusters(only: cluster) }
-        return group
+    /// Runs `task` with the servers that answer, and then fails if any did not. A signal lets requests end in order.
+    func ask(
+        _ membership: MembershipArguments, timeout: Int?, _ task: @escaping @Sendable (ServerGroup) async throws -> Void
+    ) async throws {
+        try await interruptible {
+            let group = try await connect(membership, timeout: timeout)
+            if let cluster = membership.cluster { _ = try group.clusters(only: cluster) }
+            if !group.servers.isEmpty { try await task(group) }
+            try group.requireAll()
+        }
     }
 
     /// Returns the BIN ports of the server on this machine; none if it cannot be asked.
     func ports() async throws -> [UInt16] {
         do {
-            let group = try await connectAll(nil, timeout: 3)
+            let group = try await connect(nil, timeout: 3)
+            try group.requireAll()
             guard let traffic = await LocalTraffic(of: group) else { throw CommandFailure(LocalTraffic.elsewhere) }
-            if traffic.isEncrypted { Terminal.complain("the server uses bins:, whose packets cannot be read") }
+            if traffic.isEncrypted(in: nil) { Terminal.complain("the server uses bins:, whose packets cannot be read") }
             return traffic.ports
         } catch  where !isRequested {
             return []

@@ -7,7 +7,8 @@ import ManagementProtocol
 extension ServerGroup {
     /// Says of which nodes something is unknown, because they were not asked.
     func reportUnasked(_ subject: String, in clusters: [Int32]) {
-        let nodes = Set(clusters.flatMap(unasked)).sorted().map(String.init)
+        let nodes = Set(clusters.flatMap(unasked)).subtracting(failures.compactMap(\.interface.id)).sorted().map(
+            String.init)
         guard !nodes.isEmpty else { return }
         Terminal.complain(
             notChecked:
@@ -17,7 +18,7 @@ extension ServerGroup {
     /// Warns if listing all records keeps a server busy.
     func announceLongList(_ count: (ServerStatistics) -> Int, _ noun: String, instead option: String) async throws {
         guard let statistics = try await servers.first?.ask({ try await $0.statistics(within: timeout) }),
-            count(statistics) > Self.casualListLimit
+            count(statistics) > ManagementClient.casualListLimit
         else { return }
         Terminal.complain(
             "while a server lists \(count(statistics)) \(noun), its management interface is blocked and some SIP requests "

@@ -8,11 +8,7 @@ import ManagementProtocol
 
 /// The contacts and dialogs of running servers, for output.
 struct ServerRecords {
-    private let group: ServerGroup
-
-    init(_ source: ReplicaSource) async throws {
-        group = try await source.servers.connectAll(source.membership, timeout: source.waiting.timeout)
-    }
+    let group: ServerGroup
 
     func forEachContact(of user: EnteredUser?, _ body: (ListedRecord) -> Bool) async throws {
         if user == nil { try await group.announceLongList(\.contacts, "contacts", instead: "--aor USER@DOMAIN") }
@@ -50,7 +46,7 @@ struct ServerRecords {
             for server in group.servers {
                 try await server.ask { client in
                     try await read(client) { record in
-                        guard group.servers.count > 1 else { return body(record) }
+                        guard group.servers.count + group.failures.count > 1 else { return body(record) }
                         merged.add(record, key: key.map(record.cell), on: server.id.map(String.init) ?? server.name)
                         return true
                     }

@@ -123,6 +123,7 @@ public struct LiveClusterObserver: Sendable {
         // The observer itself is not a part of the cluster.
         report.links[node] = nil
         live.servers[id] = report
+        live.silences[id] = nil
         var server = nodes[id] ?? ObservedCluster.Node(id: id)
         server.firstSign = server.firstSign ?? report.time
         server.lastSign = report.time
@@ -171,6 +172,15 @@ public struct LiveClusterObserver: Sendable {
 
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
     public mutating func noteSilence(of id: Int32) { live.servers[id] = nil }
+
+    /// Like ``noteSilence(of:)``. Without a member, the silence is also a finding.
+    package mutating func noteSilence(of id: Int32, reason: String, at time: CaptureTime) {
+        noteSilence(of: id)
+        guard live.isPassive else { return }
+        live.silences[id] = Finding.Evidence(live.silences[id]?.time ?? time, nil, reason)
+        // Forgets the nodes that only this server knew. Their state is unknown now, not down.
+        noteLinks(noteListedNodes())
+    }
 
     /// Records an attempt to connect to a node to which no other node has a link.
     public mutating func noteConnection(
@@ -246,7 +256,7 @@ public struct LiveClusterObserver: Sendable {
                 node.clockOffset = seen.clockOffset
             }
             // Reports hold until their server fails to answer.
-            if live.isPassive, live.unreached[id] == nil { node.lastSign = live.servers.isEmpty ? nil : now }
+            if live.isPassive, live.unreached[id] == nil { node.lastSign = now }
             node.dialogSockets.merge(dialogSockets[id] ?? [:]) { own, _ in own }
             node.releases = packets.capture.releases(of: CapturedNode(id: id))
             if let release = live.servers[id]?.release, release.isKnown { node.releases = ReleaseSet(release) }
@@ -259,7 +269,7 @@ public struct LiveClusterObserver: Sendable {
         cluster.prematureRemovals = packets.registrations.removals
         cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
         cluster.live = live
-        for id in live.servers.keys { cluster.roles[id] = .server }
+        for id in Set(live.servers.keys).union(live.silences.keys) { cluster.roles[id] = .server }
         if let local, live.servers[local.node] != nil { cluster.live.stalls = local.stalls(at: now) }
         return cluster
     }

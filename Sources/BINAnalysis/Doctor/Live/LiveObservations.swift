@@ -53,6 +53,8 @@ public struct LiveObservations: Sendable {
     var isPassive = false
     /// The nodes to which no server with a management interface has a route, each with the time of the first report.
     var unreached: [Int32: CaptureTime] = [:]
+    /// The named servers whose management interface fails, by node id.
+    var silences: [Int32: Finding.Evidence] = [:]
     /// The signs that links are up, but deliver nothing.
     var stalls: [Finding.Evidence] = []
 }

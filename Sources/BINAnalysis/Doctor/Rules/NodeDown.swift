@@ -7,7 +7,7 @@ extension DiagnosticRule {
         consequences: [
             "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
             "not-synced",
-            "lost-updates", "missing-link",
+            "lost-updates", "missing-link", "silent-server",
         ],
         explanation: """
             A node has stopped: other nodes try to reach it, but it shows no sign of life.
@@ -136,7 +136,12 @@ extension DiagnosticRule {
             result.summary =
                 "\(name.capitalizedFirst) does not run, or is cut off from \(cluster.names(states.map(\.key)))."
             // The list of a server does not tell an idle tool from a dead server.
-            result.severity = max(result.severity, .warning)
+            guard result.severity == .notice else { return result }
+            result.severity = .warning
+            result.effect = "If it is a server, phones cannot register there. None if it is an idle tool."
+            result.remedy =
+                "If it is gone for good, remove it from the settings or the table clusterer. Otherwise start it:"
+            result.commands = ["systemctl start opensips"]
             return result
         }
     }

@@ -1,0 +1,26 @@
+import BINCapture
+
+extension DiagnosticRule {
+    static let silentServer = DiagnosticRule(
+        "silent-server",
+        explanation: """
+            The management interface of a named server does not answer, or refuses the request. The server may have \
+            stopped, hang, or be busy with a long command. Busy nodes can still call their links to it up.
+
+            Its data and sharing tags are not checked. If no other server is named, nothing about the cluster is known.
+
+            Look at the server. If it works, correct the address or the login.
+            """
+    ) { cluster in
+        cluster.live.silences.sorted { $0.key < $1.key }.map { id, evidence in
+            let isBlind = cluster.live.servers.isEmpty
+            return Finding(
+                "silent-server", isBlind ? .critical : .warning, Finding.Place(node: id), since: evidence.time,
+                summary: "Node \(id) cannot be asked\(isBlind ? ", so the state of the cluster is unknown" : "").",
+                effect:
+                    "If the server has stopped or hangs, phones cannot register there, and its calls have lost their server.",
+                evidence: [evidence], remedy: "Look at node \(id). If it works, correct the address or the login:",
+                commands: ["systemctl status opensips"])
+        }
+    }
+}
