@@ -12,7 +12,10 @@ cluster: 1
 # The release of the servers. Needed by the mirror; the relay detects it.
 #release: 4.0
 
-# The servers.
+# The management interfaces of the servers. Commands that only look ask these; by default, the server of this machine.
+#mi: ["http://10.0.0.1:8888/mi", "http://10.0.0.2:8888/mi"]
+
+# The servers, for joining their cluster. Without 'mi', commands that only look then join, too, unless they get --local.
 #nodes:
 #  - {id: 1, url: "bin:10.0.0.1:5555"}
 #  - {id: 2, url: "bin:10.0.0.2:5555"}
