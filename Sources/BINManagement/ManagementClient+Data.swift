@@ -16,16 +16,7 @@ extension ManagementClient {
     /// Calls `body` with each contact of the server, including expired ones, until `body` returns false.
     ///
     /// Servers list neither `lastModified` nor `keyValues`, and `expires` can be a second early.
-    /// - Parameter timeout: the time limit for each request. A server with many contacts gets several.
     public func forEachContact(within timeout: Duration, _ body: (Contact) -> Bool) async throws(ManagementError) {
-        if case .fifo = address, try await statistics(within: timeout).contacts > Self.casualListLimit,
-            let aors = try await addressableRecords(within: timeout)
-        {
-            for aor in aors {
-                guard try await contacts(of: aor, within: timeout)?.allSatisfy(body) ?? true else { break }
-            }
-            return
-        }
         let now = Self.now
         try await result(of: .contacts, within: timeout) {
             Contact.listed(in: $0.value, table: $0.group, at: now).allSatisfy(body)
@@ -34,24 +25,6 @@ extension ManagementClient {
 
     /// The number of records above which a list keeps a server busy for many seconds (MI-9).
     package static let casualListLimit = 20_000
-
-    /// Returns all addresses of record; nil if a request cannot name each of them. A list of names and one request
-    /// for each costs the server much less time and memory than a list with all contacts.
-    private func addressableRecords(within timeout: Duration) async throws(ManagementError) -> [AddressOfRecord]? {
-        var aors: [AddressOfRecord] = []
-        let limit = 4_000_000
-        try await result(of: .addressesOfRecord, within: timeout) { record in
-            aors.append(AddressOfRecord(record.value.text(of: "AOR"), domain: record.group))
-            return aors.count < limit
-        }
-        guard let table = aors.first?.domain, aors.count < limit else { return nil }
-        let hasDomains = try await contacts(of: AddressOfRecord("-", domain: table), within: timeout) == nil
-        let areAddressable = aors.allSatisfy {
-            $0.name.utf8.contains(UInt8(ascii: "@")) == hasDomains && $0.name.utf8.count < 512
-                && !$0.name.unicodeScalars.contains("\u{FFFD}")
-        }
-        return areAddressable ? aors : nil
-    }
 
     /// Returns the contacts of an address of record; nil if the server stores domains, and the name has none.
     package func contacts(
