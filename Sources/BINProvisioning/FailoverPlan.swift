@@ -97,6 +97,7 @@ extension FailoverPlan {
         self.init()
         try YAMLMapping(YAMLReader.document(bytes), "a file").forEach { (key, value) throws(ProvisioningError) in
             switch key {
+            case "version": try value.checkVersion()
             case "cluster": cluster = try value.id()
             case "lease": lease = try value.seconds(0.3...60)
             case "release": release = try value.release()

@@ -22,6 +22,7 @@ extension Provisioning {
         self.init()
         try YAMLMapping(YAMLReader.document(bytes), "a file").forEach { (key, value) throws(ProvisioningError) in
             switch key {
+            case "version": try value.checkVersion()
             case "cluster": cluster = try value.id()
             case "id": node = try value.id()
             case "listen": url = try value.url()

@@ -58,6 +58,12 @@ struct YAMLValue {
         }
     }
 
+    /// Checks the version of a configuration or plan. A file without one has version 1.
+    func checkVersion() throws(ProvisioningError) {
+        let version = try id()
+        guard version == 1 else { throw error("the file has version \(version), but this build knows version 1") }
+    }
+
     func id() throws(ProvisioningError) -> Int32 { try number(1...Int32.max) }
 
     func url() throws(ProvisioningError) -> BINEndpoint {

@@ -22,14 +22,12 @@ package final class HistoryFile: Sendable {
         #if SQLite
             do {
                 file = try SQLiteFile(path: path, .writing, patience: 5000)
+                try file.read(HistoryFile.check)
                 try file.use { try $0.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF") }
                 try file.write { database in
-                    let others = "SELECT 1 FROM sqlite_master WHERE name NOT IN ('history', 'sqlite_sequence')"
-                    guard try !database.hasRow(others) else {
-                        throw StoreFailure("it has other tables, so it is not the history of a console")
-                    }
                     try database.execute(
                         """
+                        PRAGMA user_version = \(HistoryFile.version);
                         DROP TABLE IF EXISTS history;
                         CREATE TABLE history (
                             id INTEGER PRIMARY KEY AUTOINCREMENT, start INTEGER NOT NULL, bytes BLOB NOT NULL)
@@ -42,6 +40,29 @@ package final class HistoryFile: Sendable {
             throw StoreFailure("\(path): this build does not support SQLite: build it with --traits SQLite")
         #endif
     }
+
+    #if SQLite
+        /// The version of the format, in `user_version`. Files without one have version 1.
+        private static let version = 1
+
+        /// Throws unless the file is empty or a history of a known version.
+        private static func check(_ database: Database) throws {
+            let others = "SELECT 1 FROM sqlite_master WHERE name NOT IN ('history', 'sqlite_sequence')"
+            var found: Int64 = 0
+            try database.forEachRow(of: "PRAGMA user_version") { row in
+                found = row.integer("user_version") ?? 0
+                return true
+            }
+            guard found == 0 || found == version else {
+                throw StoreFailure("the file", hasVersion: "\(found)", insteadOf: version)
+            }
+            guard try !database.hasRow(others),
+                try [[], ["id", "start", "bytes"]].contains(database.columns(of: "history"))
+            else {
+                throw StoreFailure("it has other tables, so it is not the history of a console")
+            }
+        }
+    #endif
 
     /// The beginning of the oldest part, in nanoseconds since 1970; nil without parts.
     package var start: Int64? { first.withLock { $0 } }

@@ -10,3 +10,12 @@ public struct StoreFailure: Error, Hashable, Sendable, CustomStringConvertible {
         self.concernsRecord = concernsRecord
     }
 }
+
+extension StoreFailure {
+    /// The refusal of data in a format that this build does not know.
+    init(_ subject: String, hasVersion found: String, insteadOf known: Int) {
+        self.init(
+            "\(subject) has version \(found.prefix(20).filter { $0.isLetter || $0.isNumber }), but this build knows version \(known); nothing was changed"
+        )
+    }
+}

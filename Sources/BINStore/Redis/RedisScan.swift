@@ -97,6 +97,7 @@
         public init(_ location: RedisLocation) throws(StoreFailure) {
             cluster = RedisCluster(location, scripts: [])
             _ = try cluster.primaries()
+            if let conflict = try cluster.versionConflict(marks: false) { throw conflict }
         }
 
         /// Calls `body` with the JSON text of each record, in any order, until `body` returns false.

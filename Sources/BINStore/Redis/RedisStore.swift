@@ -33,6 +33,8 @@
         private var mirrors: [String] = []
         /// The mirrors among which the records were last divided. If ``mirrors`` differs, they are divided again.
         private var settled: [String] = []
+        /// Set while the store has another version, because a newer mirror has migrated it.
+        private var conflict: StoreFailure?
         private var isRegistered = false
         /// The kinds of records whose first sync has ended.
         private var complete: Set<RecordKind> = []
@@ -46,6 +48,7 @@
             mirrors = [name]
             settled = [name]
             _ = try cluster.primaries()
+            if let conflict = try cluster.versionConflict(marks: false) { throw conflict }
         }
 
         // MARK: Writing
@@ -96,6 +99,7 @@
         }
 
         private func run(_ commands: [RedisCommand]) throws(StoreFailure) {
+            if let conflict { throw conflict }
             for reply in try cluster.run(commands) {
                 if case .error(let text) = reply { throw StoreFailure("Redis: \(text)") }
             }
@@ -199,6 +203,8 @@
         /// Registers this mirror, looks up the others, and detects servers that may have lost records.
         private func meet() throws(StoreFailure) {
             try cluster.findRestarts()
+            conflict = try cluster.versionConflict(marks: true)
+            if let conflict { throw conflict }
             let servers = try cluster.primaries()
             // All mirrors ask the same server for the time, because the clocks of their own hosts may differ.
             guard let server = servers.min(by: { $0.description < $1.description }) else { return }
@@ -290,12 +296,20 @@
         public func contacts(at time: UInt64) async throws(StoreFailure) -> [Contact] {
             var contacts: [Contact] = []
             let composer = PacketComposer()
+            var unreadable: String?
             try cluster.forEachHash("contacts") { fields in
-                for value in fields.values where RedisStore.isCurrent(value, at: time) {
+                for (field, value) in fields where RedisStore.isCurrent(value, at: time) {
                     let json = String(value.dropFirst(RedisStore.sortKeyLength))
-                    if let contact = Contact(stored: json, using: composer) { contacts.append(contact) }
+                    if let contact = Contact(stored: json, using: composer) {
+                        contacts.append(contact)
+                    } else {
+                        unreadable = field
+                    }
                 }
                 return true
+            }
+            if let uri = unreadable?.prefix(200).prefix(while: { !$0.isNewline }) {
+                throw StoreFailure("Redis has the contact \(FieldText.escaped(String(uri))) in a newer or foreign form")
             }
             return contacts
         }
@@ -314,12 +328,19 @@
         /// Deletes this mirror's records that the replica does not have, and returns their number.
         private func sweep(_ kind: RecordKind, _ replica: Replica) throws(StoreFailure) -> Int {
             var count = 0
+            let composer = PacketComposer()
             var scan = try RedisScan(kind.rawValue, &cluster)
             while let hashes = try scan.next(from: &cluster) {
                 var commands: [RedisCommand] = []
                 for (name, fields) in hashes {
                     guard let known = knownFields(of: name, kind, replica) else { continue }
                     for (field, value) in fields where !known.contains(field) {
+                        // A record that this build cannot read belongs to a newer one, or to another program.
+                        let json = String(value.dropFirst(RedisStore.sortKeyLength))
+                        guard
+                            kind == .contacts
+                                ? Contact(stored: json, using: composer) != nil : ListedRecord(json: json) != nil
+                        else { continue }
                         commands.append(delete(kind.rawValue, name, field, RedisStore.deletionKey(value)))
                     }
                 }

@@ -32,6 +32,8 @@
                     try database.execute("PRAGMA trusted_schema = OFF; PRAGMA cell_size_check = ON")
                     try database.execute("PRAGMA cache_size = -65536")
                     guard access == .writing else { return }
+                    // Even the change of the journal mode writes to the file.
+                    if try database.hasRow("SELECT 1 FROM sqlite_master") { try StoredTables.check(database) }
                     // With synchronous = FULL, each commit waits for the disk.
                     try database.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL")
                     // Copies the WAL to the main file rarely, because each copy writes many scattered pages.

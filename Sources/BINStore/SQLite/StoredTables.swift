@@ -7,6 +7,8 @@
         static let locationVersion = 1013
         /// The table version of `dialog` since OpenSIPS 3.2.
         static let dialogVersion = 12
+        /// The version of `bin_profiles` and `bin_pipes`.
+        static let counterVersion = 1
         static let tableLimit = 16
 
         static func create(_ database: Database) throws {
@@ -19,6 +21,7 @@
                 """)
             try createContacts("location", database)
             try CounterRows.create(database)
+            for name in CounterRows.tables.sorted() { try note(name, counterVersion, database) }
             if try !database.hasTable("dialog") {
                 try database.execute("CREATE TABLE dialog (\(dialogColumns))")
                 try note("dialog", dialogVersion, database)
@@ -71,18 +74,48 @@
                 names.append(row.text("table_name"))
                 return true
             }
+            // ``check(_:)`` has refused a `location` of another version, so this one has none.
+            if !names.contains("location") { names.insert("location", at: 0) }
             return try names.filter { try isName($0) && database.hasTable($0) }
         }
 
-        /// Throws if the table `version` or a required column is missing.
+        /// Throws if the table `version` or a required column is missing, or if a table has an unknown version.
         static func check(_ database: Database) throws {
             guard try database.hasTable("version") else {
                 throw StoreFailure("there is no table 'version', so it is not an OpenSIPS database")
             }
-            for (name, columns) in [("location", contactColumns), ("dialog", dialogColumns)]
+            try checkVersions(database)
+            let counters = CounterRows.tables.sorted().map { ($0, "count,\nnodes,\ntime") }
+            for (name, columns) in [("location", contactColumns), ("dialog", dialogColumns)] + counters
             where try database.hasTable(name) {
                 if let missing = try missingColumn(of: name, columns, database) {
                     throw StoreFailure("the table '\(name)' has no column '\(missing)'")
+                }
+            }
+        }
+
+        private static func checkVersions(_ database: Database) throws {
+            var versions: [(name: String, version: Int64)] = []
+            try database.forEachRow(of: "SELECT table_name, table_version FROM version LIMIT 1024") { row in
+                versions.append((row.text("table_name"), row.integer("table_version") ?? 0))
+                return true
+            }
+            for (name, version) in versions {
+                let known: Int
+                if name == "dialog" {
+                    // Earlier versions can be read if they have all columns.
+                    guard version > dialogVersion else { continue }
+                    known = dialogVersion
+                } else if CounterRows.tables.contains(name) {
+                    known = counterVersion
+                } else if try name == "location" || (isName(name) && database.columns(of: name).contains("contact_id"))
+                {
+                    known = locationVersion
+                } else {
+                    continue
+                }
+                guard version == known else {
+                    throw StoreFailure("the table '\(name)'", hasVersion: "\(version)", insteadOf: known)
                 }
             }
         }
