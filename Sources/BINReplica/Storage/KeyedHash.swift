@@ -1,44 +1,63 @@
 import BINWire
 
-/// A hash function with a secret seed. Peers can cause collisions of ``BINMessages/KeyHash``, but not of this one.
+/// SipHash-1-3 with a secret seed. Peers can cause collisions of ``BINMessages/KeyHash``, but not of this one.
+///
+/// `Hasher` is the same function, but takes no key, so equal seeds would not give equal orders in each run.
 struct KeyedHash: Sendable {
-    private let seed: UInt64
-
-    init(seed: UInt64) { self.seed = seed ^ 0xA076_1D64_78BD_642F }
+    let seed: UInt64
 
     /// Returns the hash of `bytes`. Use a different `salt` for each kind of key.
     @inline(__always)
     func hash(_ bytes: RawSpan, salt: UInt64 = 0) -> UInt32 {
+        var state = State(
+            v0: seed ^ 0x736F_6D65_7073_6575, v1: salt ^ 0x646F_7261_6E64_6F6D, v2: seed ^ 0x6C79_6765_6E65_7261,
+            v3: salt ^ 0x7465_6462_7974_6573)
         let count = bytes.byteCount
-        var state = seed ^ (salt &* 0xE703_7ED1_A0B4_28DB)
         var offset = 0
-        while offset &+ 16 <= count {
-            state = KeyedHash.mix(
-                bytes.uint64(uncheckedAt: offset) ^ state,
-                bytes.uint64(uncheckedAt: offset &+ 8) ^ 0x8EBC_6AF0_9C88_C6E3)
-            offset &+= 16
-        }
-        var first: UInt64 = 0
-        var second: UInt64 = 0
-        if offset &+ 8 <= count {
-            first = bytes.uint64(uncheckedAt: offset)
+        while offset &+ 8 <= count {
+            state.absorb(bytes.uint64(uncheckedAt: offset))
             offset &+= 8
         }
-        var shift: UInt64 = 0
+        var last = UInt64(count) &<< 56
         while offset < count {
-            second |= UInt64(bytes.uint8(uncheckedAt: offset)) << shift
-            shift &+= 8
+            last |= UInt64(bytes.uint8(uncheckedAt: offset)) &<< UInt64(8 &* (offset & 7))
             offset &+= 1
         }
-        let mixed = KeyedHash.mix(first ^ state ^ UInt64(count), second ^ 0x589965CC75374CC3)
-        let final = KeyedHash.mix(mixed, state ^ 0x1D8E_4E27_C47D_124F)
-        return UInt32(truncatingIfNeeded: final ^ (final >> 32))
+        state.absorb(last)
+        state.v2 ^= 0xFF
+        state.round()
+        state.round()
+        state.round()
+        return UInt32(truncatingIfNeeded: state.v0 ^ state.v1 ^ state.v2 ^ state.v3)
     }
 
-    @inline(__always)
-    private static func mix(_ left: UInt64, _ right: UInt64) -> UInt64 {
-        let product = left.multipliedFullWidth(by: right)
-        return product.high ^ product.low
+    private struct State {
+        var v0: UInt64
+        var v1: UInt64
+        var v2: UInt64
+        var v3: UInt64
+
+        @inline(__always)
+        mutating func absorb(_ word: UInt64) {
+            v3 ^= word
+            round()
+            v0 ^= word
+        }
+
+        @inline(__always)
+        mutating func round() {
+            func rotated(_ word: UInt64, _ bits: UInt64) -> UInt64 { word &<< bits | word &>> (64 &- bits) }
+            v0 &+= v1
+            v1 = rotated(v1, 13) ^ v0
+            v0 = rotated(v0, 32)
+            v2 &+= v3
+            v3 = rotated(v3, 16) ^ v2
+            v0 &+= v3
+            v3 = rotated(v3, 21) ^ v0
+            v2 &+= v1
+            v1 = rotated(v1, 17) ^ v2
+            v2 = rotated(v2, 32)
+        }
     }
 }
 
