@@ -14,7 +14,6 @@ let wireSettings: [SwiftSetting] = commonSettings + [.enableExperimentalFeature(
 
 let package = Package(
     name: "opensips-bin",
-    platforms: [.macOS(.v26)],
     products: [
         .library(name: "BINWire", targets: ["BINWire"]),
         .library(name: "BINMessages", targets: ["BINMessages"]),
@@ -30,12 +29,14 @@ let package = Package(
         .library(name: "BINNode", targets: ["BINNode"]),
         .library(name: "BINWeb", targets: ["BINWeb"]),
         .library(name: "BINStore", targets: ["BINStore"]),
+        // The former name of BINWeb.
+        .library(name: "BINHTTP", targets: ["BINHTTP"]),
         .executable(name: "opensips-bin", targets: ["opensips-bin"]),
         // For the package in Fuzz/ alone; nothing in it is stable.
         .library(name: "_FuzzProperties", targets: ["FuzzProperties"]),
     ],
     traits: [
-        .trait(name: "TLS", description: "bins: connections; compiles swift-nio-ssl with its copy of BoringSSL."),
+        .trait(name: "TLS", description: "bins: connections; compiles swift-nio-ssl and swift-crypto."),
         .trait(name: "SQLite", description: "Databases in SQLite; needs libsqlite3-dev."),
         .trait(name: "Sodium", description: "Encryption of the gossip with shared keys; needs libsodium-dev."),
         .trait(name: "Redis", description: "Replicas in Redis; needs libhiredis-dev."),
@@ -44,6 +45,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.0"),
+        .package(url: "https://github.com/apple/swift-crypto", "4.0.0"..<"6.0.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.5.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.6.0"),
@@ -53,7 +55,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],
     targets: [
-        .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"]), .brew(["zlib"])]),
+        .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CHiredis"),
         .systemLibrary(name: "CSodium"),
         .systemLibrary(name: "CSQLite"),
@@ -61,7 +63,8 @@ let package = Package(
         .target(name: "LibC", swiftSettings: commonSettings),
         .target(name: "BINWire", dependencies: ["CZlib"], swiftSettings: wireSettings),
         .target(name: "BINMessages", dependencies: ["BINWire"], swiftSettings: wireSettings),
-        .target(name: "BINCluster", dependencies: ["BINWire", "BINMessages"], swiftSettings: wireSettings),
+        .target(
+            name: "BINCluster", dependencies: ["BINWire", "BINMessages", "BINGossip"], swiftSettings: wireSettings),
         .target(
             name: "BINGossip",
             dependencies: ["BINWire", "BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
@@ -88,6 +91,7 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio", condition: .when(traits: ["TLS"])),
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
+                .product(name: "Crypto", package: "swift-crypto", condition: .when(traits: ["TLS"])),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -97,7 +101,7 @@ let package = Package(
         .target(
             name: "BINHTTPClient",
             dependencies: [
-                "BINWire", "BINTransport",
+                "BINWire", "BINText", "BINTransport",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -138,6 +142,45 @@ let package = Package(
             swiftSettings: commonSettings
         ),
         .target(
+            name: "BINEvents",
+            dependencies: [
+                "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover", "BINNode",
+                "BINText",
+            ],
+            swiftSettings: commonSettings),
+        .target(
+            name: "BINEtcd",
+            dependencies: [
+                "BINCluster", "BINGossip", "BINNode", "BINText", "BINHTTPClient",
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
+            name: "BINMirror",
+            dependencies: [
+                "BINMessages", "BINCluster", "BINReplica", "BINNode", "BINStore", "BINText", "BINEvents",
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
+            name: "BINTagCommands",
+            dependencies: [
+                "BINMessages", "BINNode", "BINProvisioning", "BINText", "BINEvents",
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+                .product(name: "Subprocess", package: "swift-subprocess"),
+                .product(name: "SystemPackage", package: "swift-system"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
+            name: "BINHTTP",
+            dependencies: [
+                "BINWire", "BINNode", "BINWeb",
+                .product(name: "NIOCore", package: "swift-nio"),
+            ],
+            swiftSettings: commonSettings),
+        .target(
             name: "BINConformance",
             dependencies: [
                 "BINWire", "BINMessages", "BINText", "BINTransport", "LibC",
@@ -164,7 +207,7 @@ let package = Package(
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover", "BINNode",
                 "BINText", "BINCapture", "BINAnalysis", "BINStore", "BINTransport", "BINHTTPClient", "BINManagement",
-                "BINLive",
+                "BINLive", "BINEvents", "BINEtcd",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -203,7 +246,8 @@ let package = Package(
             dependencies: [
                 "BINWire", "BINMessages", "BINCapture", "BINText", "BINTransport", "BINCluster", "BINGossip",
                 "BINReplica", "BINRelay", "BINFailover", "BINAnalysis", "BINNode", "BINProvisioning", "BINStore",
-                "BINWeb", "BINConformance", "BINManagement", "ManagementProtocol", "BINLive", "LibC",
+                "BINWeb", "BINConformance", "BINManagement", "ManagementProtocol", "BINLive", "BINEvents", "BINMirror",
+                "BINTagCommands", "LibC",
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -220,7 +264,7 @@ let package = Package(
             name: "bin-dev",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINCapture", "BINText", "BINSimulation", "BINConformance",
-                "BINWeb", "BINAnalysis",
+                "BINWeb", "BINAnalysis", "BINGossip",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
@@ -319,6 +363,22 @@ let package = Package(
             swiftSettings: commonSettings),
         .testTarget(
             name: "ManagementProtocolTests", dependencies: ["ManagementProtocol", "BINMessages", "BINText", "BINWire"],
+            swiftSettings: commonSettings),
+        .testTarget(
+            name: "BINEtcdTests",
+            dependencies: ["BINEtcd", "BINHTTPClient", "BINNode", "TestSupport"],
+            swiftSettings: commonSettings),
+        .testTarget(
+            name: "BINLiveTests",
+            dependencies: ["BINLive", "BINWeb", "TestSupport"],
+            swiftSettings: commonSettings),
+        .testTarget(
+            name: "BINTagCommandsTests",
+            dependencies: ["BINTagCommands", "opensips-bin", "TestSupport"],
+            swiftSettings: commonSettings),
+        .testTarget(
+            name: "DeprecatedTests",
+            dependencies: ["BINHTTP", "BINCluster", "BINCapture", "BINReplica"],
             swiftSettings: commonSettings),
         .testTarget(name: "BINWireTests", dependencies: ["BINWire", "TestSupport"], swiftSettings: commonSettings),
         .testTarget(

@@ -8,7 +8,6 @@ func products(_ names: String...) -> [Target.Dependency] {
 
 let package = Package(
     name: "Benchmarks",
-    platforms: [.macOS(.v26)],
     dependencies: [
         .package(name: "opensips-bin", path: ".."),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),

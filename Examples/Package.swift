@@ -15,7 +15,6 @@ func example(_ name: String, _ products: [String], _ more: [Target.Dependency] =
 
 let package = Package(
     name: "Examples",
-    platforms: [.macOS(.v26)],
     dependencies: [
         .package(name: "opensips-bin", path: ".."),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),

@@ -3,7 +3,6 @@ import PackageDescription
 
 let package = Package(
     name: "Fuzz",
-    platforms: [.macOS(.v26)],
     dependencies: [.package(name: "opensips-bin", path: "..", traits: ["Sodium"])],
     targets: [
         .target(name: "CLibFuzzer"),

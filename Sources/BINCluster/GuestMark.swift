@@ -3,7 +3,7 @@ import BINWire
 
 /// The capabilities by which a member says that it is not a server (Spec/extensions/guest.md).
 package enum GuestMark {
-    package static let contacts = WireName("usrloc-contact-repl")
+    package static let contacts = WireName(CapabilityName.contacts)
     /// The member serves contacts. The state tells whether it has them all.
     package static let standby = WireName("ext-standby")
     /// The member has no contacts. It announces them only to withdraw an earlier announcement of its id.

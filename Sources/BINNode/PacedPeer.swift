@@ -1,3 +1,4 @@
+import BINTransport
 import NIOCore
 
 /// The packets of bulk transfers and syncs that one node has not confirmed yet. A PONG confirms all packets sent before
@@ -11,15 +12,12 @@ struct PacedPeer {
         var failures: Int
     }
 
-    private let limit: Int
+    /// The packets that were sent on the current route.
+    private var window: PacingWindow
     /// The unconfirmed packets, oldest first. Packets of syncs are nil, because they are never sent again.
     private var packets = CircularBuffer<[UInt8]?>()
-    /// The number of unconfirmed packets that were sent on the current route.
-    private var sentCount = 0
-    /// The number of unconfirmed packets that were sent before the latest PING.
-    private var askedCount = 0
-    /// The unanswered PINGs, oldest first: the number of each PING, and how many packets its PONG will confirm.
-    private var pings: [(number: UInt64, sentBefore: Int)] = []
+    /// The unanswered PINGs, oldest first: the number of each PING, and the last packet that its PONG will confirm.
+    private var pings: [(number: UInt64, through: UInt64)] = []
     /// The number of PONGs still expected on the current route. Late PONGs to PINGs on earlier routes reduce it, too.
     private var missingPongs = 0
     /// When the latest PING was sent, in monotonic nanoseconds.
@@ -30,15 +28,15 @@ struct PacedPeer {
     private(set) var damagedSyncs = 0
 
     /// - Parameter limit: the maximum number of unconfirmed packets.
-    init(limit: Int) { self.limit = max(1, limit) }
+    init(limit: Int) { window = PacingWindow(limit: limit) }
 
     /// The number of packets that may be sent now.
-    var room: Int { limit - packets.count }
+    var room: Int { window.limit - packets.count }
 
     var isConfirmed: Bool { packets.isEmpty }
 
     /// The next packet to send again; nil if all were sent on the current route.
-    var next: [UInt8]? { sentCount < packets.count ? packets[offset: sentCount] : nil }
+    var next: [UInt8]? { window.unconfirmed < packets.count ? packets[offset: window.unconfirmed] : nil }
 
     /// Switches to a new route, on which all unconfirmed packets must be sent again.
     mutating func begin(on route: Route) {
@@ -46,8 +44,7 @@ struct PacedPeer {
         let count = packets.count
         packets.removeAll { $0 == nil }
         if packets.count < count { damagedSyncs += 1 }
-        sentCount = 0
-        askedCount = 0
+        window = PacingWindow(limit: window.limit)
         missingPongs = 0
         pings = []
     }
@@ -56,12 +53,11 @@ struct PacedPeer {
     /// - Returns: whether to send a PING now: after every `limit / 2` packets, and when the limit is reached.
     mutating func noteSent(_ packet: [UInt8]?) -> Bool {
         packets.append(packet)
-        sentCount += 1
-        return sentCount - askedCount >= max(1, limit / 2) || sentCount == limit
+        return window.admit(window.admitted + 1)
     }
 
     /// Records that the packet ``next`` was sent again.
-    mutating func noteSentAgain() { sentCount += 1 }
+    mutating func noteSentAgain() { _ = window.admit(window.admitted + 1) }
 
     /// Returns whether packets are unconfirmed, and no PING was sent since `time`.
     func isWaiting(since time: Int64) -> Bool { !isConfirmed && askedAt < time }
@@ -69,8 +65,8 @@ struct PacedPeer {
     mutating func notePing(_ number: UInt64, at time: Int64) {
         askedAt = time
         missingPongs += 1
-        askedCount = sentCount
-        pings.append((number, sentCount))
+        window.noteAsked()
+        pings.append((number, window.admitted))
     }
 
     /// Processes a PONG.
@@ -79,12 +75,10 @@ struct PacedPeer {
     mutating func confirm(_ number: UInt64) -> Bool {
         missingPongs = max(0, missingPongs - 1)
         if let answered = pings.last(where: { $0.number <= number }) {
-            packets.removeFirst(answered.sentBefore)
-            sentCount -= answered.sentBefore
-            askedCount -= answered.sentBefore
+            packets.removeFirst(Int(answered.through - window.confirmed))
+            window.confirm(through: answered.through)
             pings.removeAll { $0.number <= number }
-            for index in pings.indices { pings[index].sentBefore -= answered.sentBefore }
         }
-        return missingPongs == 0 && askedCount > 0
+        return missingPongs == 0 && window.awaitsConfirmation
     }
 }

@@ -15,10 +15,11 @@ public enum RelayTreatment: String, Hashable, Sendable {
             return
         }
         switch (entry.capability, entry.message) {
-        case ("usrloc-contact-repl", "sync-chunk"), ("dialog-dlg-repl", "sync-chunk"): self = .synced
-        case ("usrloc-contact-repl", _), ("dialog-dlg-repl", "created"), ("dialog-dlg-repl", "updated"),
-            ("dialog-dlg-repl", "deleted"), ("dialog-dlg-repl", "value"), ("dialog-dlg-repl", "cseq-update"),
-            ("ratelimit-pipe-repl", "pipe-counters"):
+        case (CapabilityName.contacts, "sync-chunk"), (CapabilityName.dialogs, "sync-chunk"): self = .synced
+        case (CapabilityName.contacts, _), (CapabilityName.dialogs, "created"), (CapabilityName.dialogs, "updated"),
+            (CapabilityName.dialogs, "deleted"), (CapabilityName.dialogs, "value"),
+            (CapabilityName.dialogs, "cseq-update"),
+            (CapabilityName.pipes, "pipe-counters"):
             self = .translated
         default: self = .none
         }
@@ -28,7 +29,7 @@ public enum RelayTreatment: String, Hashable, Sendable {
 extension Compatibility.Entry {
     /// Whether phones and calls do not depend on what gets lost.
     var isNegligible: Bool {
-        guard capability == "usrloc-contact-repl" else { return false }
+        guard capability == CapabilityName.contacts else { return false }
         // An AoR delete adds nothing, because servers delete each contact first (UL-21). Of the other messages, only
         // internal numbers and the values of scripts get lost.
         return message == "aor-delete" || verdict == .loses

@@ -26,7 +26,7 @@ struct Understanding: Hashable, Sendable {
         func verdicts(_ capability: String, _ messages: String...) -> Set<Compatibility.Verdict> {
             Set(entries.filter { $0.capability == capability && messages.contains($0.message) }.map(\.verdict))
         }
-        let (contacts, dialogs) = ("usrloc-contact-repl", "dialog-dlg-repl")
+        let (contacts, dialogs) = (CapabilityName.contacts, CapabilityName.dialogs)
         let live = verdicts(contacts, "contact-insert", "contact-update", "contact-delete")
         readsContacts = live.isSubset(of: [.works, .loses])
         misreadsContacts = live.contains(.corrupts)
@@ -36,6 +36,6 @@ struct Understanding: Hashable, Sendable {
         readsDialogCSeqs = verdicts(dialogs, "cseq-update").isSubset(of: [.works])
         readsDialogDeletions = verdicts(dialogs, "deleted").isSubset(of: [.works, .loses])
         readsDialogSyncs = verdicts(dialogs, "sync-chunk").isSubset(of: [.works, .loses])
-        readsPipes = verdicts("ratelimit-pipe-repl", "pipe-counters").isSubset(of: [.works])
+        readsPipes = verdicts(CapabilityName.pipes, "pipe-counters").isSubset(of: [.works])
     }
 }

@@ -93,24 +93,24 @@ extension UpgradeEffect {
             guard !entry.isNegligible else { return nil }
             let noTakeover = "If a server fails, the others cannot continue these calls."
             switch (entry.capability, entry.message) {
-            case ("usrloc-contact-repl", _):
+            case (CapabilityName.contacts, _):
                 self.init(
                     "usrloc", "which phones are registered",
                     "Calls to these phones fail, and phones behind NAT can miss their pings.")
-            case ("clusterer-extra", "SHTAG_ACTIVE"), ("dialog-dlg-repl", "sharing-tag-active"):
+            case ("clusterer-extra", "SHTAG_ACTIVE"), (CapabilityName.dialogs, "sharing-tag-active"):
                 self.init("clusterer", "that a sharing tag moved", "Two servers can then use the same tag.")
-            case ("dialog-dlg-repl", "value"):
+            case (CapabilityName.dialogs, "value"):
                 self.init("dialog", "when a script changes a variable of a running call")
-            case ("dialog-dlg-repl", _) where entry.verdict == .loses:
+            case (CapabilityName.dialogs, _) where entry.verdict == .loses:
                 self.init("dialog", "which variables, profiles and sharing tags the calls have")
-            case ("dialog-dlg-repl", _): self.init("dialog", "which calls are running", noTakeover)
-            case ("dialog-prof-repl", _):
+            case (CapabilityName.dialogs, _): self.init("dialog", "which calls are running", noTakeover)
+            case (CapabilityName.profiles, _):
                 self.init("dialog", "how many calls a profile has", "Limits on simultaneous calls are too loose.")
-            case ("ratelimit-pipe-repl", "pipe-counters"):
+            case (CapabilityName.pipes, "pipe-counters"):
                 self.init(
                     "ratelimit", "how many requests they admitted", "Limits are too strict or too loose.",
                     parameter: "pipe_replication_cluster")
-            case ("ratelimit-pipe-repl", _): self.init("ratelimit", "how many requests bridged clusters admitted")
+            case (CapabilityName.pipes, _): self.init("ratelimit", "how many requests bridged clusters admitted")
             case ("b2be-entities-repl", _):
                 self.init("b2b_entities", "which back-to-back calls are running", noTakeover, parameter: "cluster_id")
             case ("siprec", _):

@@ -30,6 +30,12 @@ public struct PacingWindow: Hashable, Sendable {
         return true
     }
 
+    /// Whether packets are unconfirmed for which a confirmation was asked.
+    package var awaitsConfirmation: Bool { askedAt > confirmed }
+
+    /// Records that the peer was asked to confirm all packets so far.
+    package mutating func noteAsked() { askedAt = admitted }
+
     /// Confirms all packets up to `number`. Repeated and too high numbers are harmless.
     public mutating func confirm(through number: UInt64) {
         confirmed = Swift.max(confirmed, Swift.min(number, admitted))

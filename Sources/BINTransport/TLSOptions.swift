@@ -1,4 +1,5 @@
 #if TLS
+    import Crypto
     package import NIOCore
     import NIOSSL
 
@@ -72,7 +73,9 @@
             self.bytes = bytes
         }
 
-        public init(ofDER certificate: [UInt8]) { bytes = SHA256.digest(certificate) }
+        public init(ofDER certificate: [UInt8]) {
+            bytes = Array(SHA256.hash(data: certificate))
+        }
 
         public var description: String { bytes.hexadecimal }
     }

@@ -1,4 +1,5 @@
 import BINCluster
+import BINEvents
 public import BINGossip
 import BINMessages
 public import BINNode

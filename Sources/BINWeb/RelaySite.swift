@@ -1,3 +1,4 @@
+import BINEvents
 public import BINNode
 import BINText
 import NIOHTTP1

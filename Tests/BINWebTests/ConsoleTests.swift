@@ -80,7 +80,6 @@ struct Schemas {
         ("faults/one-way-link/cluster", ""), ("captures/2.1/usrloc", ""),
     ])
     func `each answer has the form that openapi.json describes`(capture: String, aor: String) async throws {
-        guard FileManager.default.fileExists(atPath: "\(corpus)/\(capture).pcap") else { return }
         let site = try site(of: capture)
         let schemas = Schemas(document: try #require(try await site.get("/openapi.json").json))
         guard case .object(let paths)? = schemas.document["paths"] else { throw CancellationError() }

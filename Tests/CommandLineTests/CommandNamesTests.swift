@@ -21,6 +21,7 @@ private struct CommandDefinition: Decodable {
     private struct Dump: Decodable { var command: CommandDefinition }
 
     var commandName: String
+    var shouldDisplay: Bool
     var arguments: [Argument]?
     var subcommands: [CommandDefinition]?
 
@@ -32,7 +33,7 @@ private struct CommandDefinition: Decodable {
 
     private func leaves(_ parents: [String]) -> [(name: String, arguments: [Argument])] {
         let name = parents + [commandName]
-        let commands = (subcommands ?? []).filter { $0.commandName != "help" }
+        let commands = (subcommands ?? []).filter { $0.commandName != "help" && $0.shouldDisplay }
         guard commands.isEmpty else { return commands.flatMap { $0.leaves(name) } }
         return [(name.dropFirst().joined(separator: " "), (arguments ?? []).filter(\.shouldDisplay))]
     }

@@ -36,6 +36,7 @@ import Testing
 
     @Test func `every library product has an article with an example`() throws {
         let products = try text("Package.swift").matches(of: /\.library\(name: "(BIN\w+)"/).map { String($0.1) }
-        #expect(products.sorted() == Self.articles.map { String($0.0.prefix { $0 != "/" }) })
+        // BINHTTP is only the former name of BINWeb.
+        #expect(products.filter { $0 != "BINHTTP" }.sorted() == Self.articles.map { String($0.0.prefix { $0 != "/" }) })
     }
 }

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 /// Finds changes of contacts and dialogs that reached some nodes, but not all.
 ///
@@ -8,7 +9,7 @@ struct BroadcastTracker: Sendable {
     enum Capability: UInt8 {
         case contacts, dialogs
 
-        var name: String { self == .contacts ? "usrloc-contact-repl" : "dialog-dlg-repl" }
+        var name: String { self == .contacts ? CapabilityName.contacts : CapabilityName.dialogs }
     }
 
     /// A change of one contact or dialog.

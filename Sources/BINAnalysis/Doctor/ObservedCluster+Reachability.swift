@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 /// The questions about links that several rules ask.
 extension ObservedCluster {
@@ -103,21 +104,19 @@ extension ObservedCluster {
 
 /// The capabilities in the order in which their loss harms users.
 enum CapabilityRank {
-    static let contacts = "usrloc-contact-repl"
-    static let dialogs = "dialog-dlg-repl"
-    static let pipes = "ratelimit-pipe-repl"
-
     /// Returns capabilities in order, the most important first.
     static func sorted(_ names: some Sequence<String>) -> [String] {
-        func rank(_ name: String) -> Int { [contacts, dialogs].firstIndex(of: name) ?? 2 }
+        func rank(_ name: String) -> Int {
+            [CapabilityName.contacts, CapabilityName.dialogs].firstIndex(of: name) ?? 2
+        }
         return names.sorted { (rank($0), $0) < (rank($1), $1) }
     }
 
     /// Returns what users notice if a node lacks data of a capability.
     static func loss(of capability: String) -> String {
         switch capability {
-        case contacts: "phones that registered elsewhere cannot be reached"
-        case dialogs: "calls of other nodes are unknown, so they end if their node fails"
+        case CapabilityName.contacts: "phones that registered elsewhere cannot be reached"
+        case CapabilityName.dialogs: "calls of other nodes are unknown, so they end if their node fails"
         default: "data of \(capability) are missing"
         }
     }

@@ -29,7 +29,7 @@ package struct ServerFeed: Sendable {
         }
         // Counters repeat themselves, and must go on when the first destination is gone.
         guard let name = header.capability.string(in: bytes),
-            [CapabilityRank.contacts, CapabilityRank.dialogs].contains(name)
+            [CapabilityName.contacts, CapabilityName.dialogs].contains(name)
         else { return true }
         let key = bytes.extracting(droppingLast: 4).array.hashValue
         guard recent[key] ?? earlier[key] ?? routing.destination == routing.destination else { return false }

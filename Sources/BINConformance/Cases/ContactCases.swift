@@ -65,7 +65,7 @@ extension ConformanceCase {
         ]
     }
 
-    static let contactCapability = "usrloc-contact-repl"
+    static let contactCapability = CapabilityName.contacts
 
     /// Sends packets about a new contact, and expects the contact `expected` times in the next sync.
     private static func stores(

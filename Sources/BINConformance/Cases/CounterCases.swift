@@ -192,7 +192,7 @@ private struct PipeMessages {
     }
 
     func requireReplication() throws {
-        guard conversation.capabilities["ratelimit-pipe-repl"] != nil else {
+        guard conversation.capabilities[CapabilityName.pipes] != nil else {
             throw SkippedCase("the target does not replicate pipes")
         }
     }

@@ -63,7 +63,7 @@ extension ConformanceCase {
     private static func stores(
         _ conversation: Conversation, state: Int32?, _ packets: (DialogMessages) throws -> [[UInt8]]
     ) async throws -> ConformanceVerdict {
-        let capability = "dialog-dlg-repl"
+        let capability = CapabilityName.dialogs
         try conversation.requireVisibleData(of: capability)
         let dialog = try DialogMessages(conversation)
         try await conversation.deliver(try packets(dialog))

@@ -98,32 +98,32 @@ extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
 // The functions that messages call. They are inlined, so that a decoder does not create labels that it ignores.
 extension FieldVisitor where Self: ~Copyable, Self: ~Escapable {
     @inline(__always)
-    mutating func integer(
+    public mutating func integer(
         _ name: StaticString, _ value: inout Int32, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try integer(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    mutating func text(
+    public mutating func text(
         _ name: StaticString, _ value: inout Text, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try text(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    mutating func fixedText(
+    public mutating func fixedText(
         _ name: StaticString, _ value: inout Text, size: Int32, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try fixedText(FieldLabel(name, note, meaning), &value, size: size) }
 
     @inline(__always)
-    mutating func value64(
+    public mutating func value64(
         _ name: StaticString, _ value: inout UInt64, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try value64(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    mutating func value32(
+    public mutating func value32(
         _ name: StaticString, _ value: inout Int32, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try value32(FieldLabel(name, note, meaning), &value) }
 
     @inline(__always)
-    mutating func rest(
+    public mutating func rest(
         _ name: StaticString, _ value: inout Text, _ meaning: Meaning, _ note: StaticString
     ) throws(WireError) { try rest(FieldLabel(name, note, meaning), &value) }
 

@@ -96,10 +96,10 @@ public enum DialogLayout: UInt8, WireLayout, Comparable {
     }
 
     /// The name in the header of dialog packets. Up to 2.3 it is a module name, later a capability.
-    var capability: String { self < .e2_4 ? "dialog" : "dialog-dlg-repl" }
+    var capability: String { self < .e2_4 ? "dialog" : CapabilityName.dialogs }
 
     /// The name in the header of profile counter packets. Up to 2.3 it is a module name, later a capability.
-    var profileCapability: String { self < .e2_4 ? "dialog" : "dialog-prof-repl" }
+    var profileCapability: String { self < .e2_4 ? "dialog" : CapabilityName.profiles }
 
     package var hasServerID: Bool { self == .b || self == .c }
     package var hasModuleFlags: Bool { self != .a && self != .b && self != .d }

@@ -39,7 +39,7 @@ public enum PipeLayout: UInt8, WireLayout, Comparable {
 
     func identity(type: Int32) -> MessageIdentity {
         .packet(
-            self < .b ? "ratelimit" : "ratelimit-pipe-repl", type: type, version: 1,
+            self < .b ? "ratelimit" : CapabilityName.pipes, type: type, version: 1,
             routing: self == .a ? .none : .trailer)
     }
 }

@@ -64,7 +64,7 @@ public enum ContactLayout: UInt8, WireLayout, Comparable {
     }
 
     /// The name in the header of contact packets. Up to 2.3 it is a module name, later a capability.
-    var capability: String { self < .d ? "ul" : "usrloc-contact-repl" }
+    var capability: String { self < .d ? "ul" : CapabilityName.contacts }
 
     package var hasServerID: Bool { self == .b }
     package var hasLabels: Bool { self == .g || self >= .i }

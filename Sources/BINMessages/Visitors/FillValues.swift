@@ -139,7 +139,7 @@ package struct FillValues: Sendable {
         case .socket: ["udp:192.0.2.1:5060", "", "tls:[2001:db8::1]:5061"]
         case .uri: ["sip:alice@192.0.2.7:5060", "", "sip:bob@example.com;transport=tcp"]
         case .addressOfRecord: ["alice", "bob@example.com"]
-        case .capability: ["usrloc-contact-repl", "dialog-dlg-repl"]
+        case .capability: [CapabilityName.contacts, CapabilityName.dialogs]
         case .sipMessage: ["OPTIONS sip:a SIP/2.0\r\n\r\n\0", "SIP/2.0 200 OK\r\n\r\n\0"]
         default: []
         }

@@ -1,3 +1,5 @@
+import BINMessages
+import BINWire
 import LibC
 
 /// The reason why a gossip node cannot use its memory file (``GossipNode/Configuration/memory``).
@@ -37,6 +39,14 @@ struct GossipMemoryFile: Sendable {
             throw .unreadable(path: path, reason: "the file is longer than 1 MiB")
         }
         return bytes
+    }
+
+    /// Returns why a content is not a memory. The file is one packet, whose version is that of the format.
+    static func fault(of bytes: [UInt8]) -> String {
+        guard let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),
+            header.version > GossipLayout.version
+        else { return "it is damaged" }
+        return "it has version \(header.version), but this build knows version \(GossipLayout.version)"
     }
 
     /// Replaces the content of the file, and returns when it is on disk.

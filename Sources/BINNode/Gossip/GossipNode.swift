@@ -128,7 +128,9 @@ public actor GossipNode: Service, MemberNode {
             case (member.cluster, member.node)?: break
             case let (cluster, node)?:
                 throw GossipMemoryError.anothers(path: configuration.memory ?? "", cluster: cluster, node: node)
-            case nil: throw GossipMemoryError.unreadable(path: configuration.memory ?? "", reason: "it is damaged")
+            case nil:
+                throw GossipMemoryError.unreadable(
+                    path: configuration.memory ?? "", reason: GossipMemoryFile.fault(of: past))
             }
         }
         self.member = GossipMember(member, memory: past, seed: UInt64.random(in: .min ... .max), at: clock.now)

@@ -34,7 +34,7 @@ final class SharedRelay: Sendable {
 
     /// The handlers that pass the packets of a node to the relay.
     var handlers: [any CapabilityHandler] {
-        (RelayAction.Subject.allCases.map(\.capability) + ["ratelimit-pipe-repl"]).map {
+        (RelayAction.Subject.allCases.map(\.capability) + [CapabilityName.pipes]).map {
             Handler(capability: $0, relay: self)
         }
     }

@@ -57,7 +57,7 @@ public final class LiveReplica: Service, ReadableReplica {
             ? ["ul", "dialog", "ratelimit"]
             : [
                 ReplicaChunks.Subject.contacts.capability, ReplicaChunks.Subject.dialogs.capability,
-                "dialog-prof-repl", "ratelimit-pipe-repl",
+                CapabilityName.profiles, CapabilityName.pipes,
             ]
         return names.map { Handler(capability: $0, replica: self) }
     }

@@ -5,7 +5,7 @@ import BINWire
 public struct PipeStore: Sendable {
     public let parameters: PipeParameters
     private let rules: PipeRules
-    private var pipes: [String: PipeCounter] = [:]
+    private(set) var pipes: [String: PipeCounter] = [:]
     private var intervalStart: ReplicaTime?
 
     init(release: Release, parameters: PipeParameters = PipeParameters()) {
@@ -82,7 +82,7 @@ public struct PipeStore: Sendable {
             nodes: pipe.peers.counts(at: now, expiry: parameters.peerExpiry), time: now)
     }
 
-    private func count(_ name: String, _ pipe: PipeCounter) -> PipeCount {
+    func count(_ name: String, _ pipe: PipeCounter) -> PipeCount {
         PipeCount(
             name: name, algorithm: pipe.algorithm, limit: pipe.limit, count: pipe.advertised, flags: pipe.flags)
     }

@@ -47,7 +47,7 @@ public struct ProfileStore: Sendable {
     public let limits: ProfileLimits
     private var valueCount = 0
     /// The names of the profiles in order of arrival.
-    private var order: [String] = []
+    private(set) var order: [String] = []
 
     /// `definitions` lists the accepted profiles. If it is nil, all profiles are accepted.
     /// The first count of a profile then shows whether the profile has values.

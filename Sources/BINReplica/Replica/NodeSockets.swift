@@ -5,7 +5,7 @@ public import BINWire
 /// A node refuses dialogs on other sockets (DL-20), and removes other sockets from contacts (UL-14).
 public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
     /// The names of all sockets; nil if they are unknown.
-    private var names: Set<String>?
+    private(set) var names: Set<String>?
     /// The addresses of all nodes; empty if they are unknown.
     private var addresses: Set<IPAddress> = []
     private var ownAddresses: Set<IPAddress> = []

@@ -14,7 +14,7 @@
             let layout: ContactLayout = isOld ? .j : .k
             let routing = ["cluster", "source", "destination"].map { (name: $0, value: JSONValue.number("1")) }
             let packet = JSONValue.object([
-                ("capability", .string("usrloc-contact-repl")), ("type", .number("3")),
+                ("capability", .string(CapabilityName.contacts)), ("type", .number("3")),
                 ("version", .number("\(layout.version ?? 1)")),
                 ("fields", .object(fields + [("matchMode", .number("-1"))])), ("routing", .object(routing)),
             ])

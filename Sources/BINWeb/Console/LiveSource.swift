@@ -1,6 +1,7 @@
 package import BINAnalysis
 package import BINCapture
 import BINCluster
+import BINEvents
 package import BINLive
 import BINMessages
 import BINNode

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINGossip
 import BINSimulation
 import BINText
 
@@ -58,7 +59,9 @@ extension GossipScale.Result {
         func times(_ times: (median: Double, maximum: Double)) -> JSONValue {
             ["median": .rounded(times.median), "maximum": .rounded(times.maximum)]
         }
+        let spreadRounds = spread.map { Duration.milliseconds($0.maximum) / GossipTiming().interval }
         var members: [(name: String, value: JSONValue)] = [
+            ("rounds", .rounded(healRounds ?? spreadRounds)), ("spreadRounds", .rounded(spreadRounds)),
             ("spreadMilliseconds", spread.map(times) ?? .null),
             ("healRounds", .rounded(healRounds)), ("bytesPerNodeSecond", .rounded(bytesPerNodeSecond)),
             ("bytesOfBusiestNodeSecond", .rounded(bytesOfBusiestNodeSecond)),

@@ -23,7 +23,7 @@ enum KaitaiExport {
 
     private static let codecs = [
         Codec(
-            layoutEnum: "contact_layout", doc: "contacts", capabilities: ["ul", "usrloc-contact-repl"],
+            layoutEnum: "contact_layout", doc: "contacts", capabilities: ["ul", CapabilityName.contacts],
             document: "usrloc.md",
             messages: [
                 Entry(
@@ -42,7 +42,8 @@ enum KaitaiExport {
                     section: "type-5-contact-delete"),
             ], records: [:]),
         Codec(
-            layoutEnum: "profile_layout", doc: "dialog profile counters", capabilities: ["dialog", "dialog-prof-repl"],
+            layoutEnum: "profile_layout", doc: "dialog profile counters",
+            capabilities: ["dialog", CapabilityName.profiles],
             document: "dialog.md",
             messages: [
                 Entry(
@@ -50,7 +51,7 @@ enum KaitaiExport {
                     section: "profile-counters")
             ], records: ["profiles": "The counter of a profile or of one of its values."]),
         Codec(
-            layoutEnum: "pipe_layout", doc: "rate-limit pipes", capabilities: ["ratelimit", "ratelimit-pipe-repl"],
+            layoutEnum: "pipe_layout", doc: "rate-limit pipes", capabilities: ["ratelimit", CapabilityName.pipes],
             document: "ratelimit.md",
             messages: [
                 Entry(

@@ -1,4 +1,5 @@
 import BINCluster
+import BINEvents
 import BINMessages
 import BINNode
 import BINReplica

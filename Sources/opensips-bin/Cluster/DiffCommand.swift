@@ -44,7 +44,17 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
 
     private var nodes: [Int32] { get throws { try membership.provisioning().nodes.filter(\.isEnabled).map(\.node) } }
 
-    func validate() throws {
+    /// The former name of the first `--from`.
+    @Option(name: .customLong("a"), help: .hidden)
+    private var first: String?
+
+    /// The former name of the second `--from`.
+    @Option(name: .customLong("b"), help: .hidden)
+    private var second: String?
+
+    mutating func validate() throws {
+        membership.neighbours += [first.take(), second.take()].compactMap { $0 }
+
         guard try (joins ? nodes.count : servers.interfaces(membership).count) > 1 else {
             throw ValidationError(
                 "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
@@ -86,7 +96,7 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
         let (ids, configuration) = (try nodes, try session.configuration())
         let ignored = ContactComparison.Field.local(to: configuration.member.release).union(ignore)
         let survey = try await ClusterSession.fetching(
-            "usrloc-contact-repl", within: .seconds(session.timeout), detectingRelease: try session.detectsRelease(),
+            CapabilityName.contacts, within: .seconds(session.timeout), detectingRelease: try session.detectsRelease(),
             configuration
         ) { fetch in
             try await ContactSurvey.take(ignoring: ignored) { _ in

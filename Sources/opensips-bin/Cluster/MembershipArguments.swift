@@ -42,6 +42,10 @@ struct MembershipArguments: ParsableArguments {
             """, valueName: "id=url"))
     var neighbours: [String] = []
 
+    /// The former name of `--from`.
+    @Option(name: .customLong("neighbour"), help: .hidden)
+    private var formerNeighbours: [String] = []
+
     @Option(
         name: .shortAndLong,
         help: """
@@ -75,7 +79,9 @@ struct MembershipArguments: ParsableArguments {
         """
 
     /// Checks the options only if some are given. Commands that read a capture or a store need none.
-    func validate() throws {
+    mutating func validate() throws {
+        neighbours += exchange(&formerNeighbours, with: [])
+
         if let retry, !(1...86_400).contains(retry) {
             throw ValidationError("--retry is a number of seconds from 1 to 86400")
         }

@@ -52,7 +52,13 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
     @Option(help: "Seconds to wait for announcements.")
     var seconds = 3
 
-    func validate() throws {
+    /// The former name of `--seconds`.
+    @Option(name: .customLong("wait"), help: .hidden)
+    private var wait: Int?
+
+    mutating func validate() throws {
+        seconds = wait ?? seconds
+
         let source = try servers.source(membership, hasFile: file != nil)
         if file == nil {
             if source == .member { _ = try session.target() }

@@ -47,7 +47,13 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
     @Flag(help: "Print one JSON object per cluster.")
     var json = false
 
-    func validate() throws {
+    /// The former name of `--seconds`.
+    @Option(name: .customLong("wait"), help: .hidden)
+    private var wait: Int?
+
+    mutating func validate() throws {
+        seconds = wait ?? seconds
+
         if dot, json { throw ValidationError("--dot and --json cannot be combined") }
         if file != nil, session.membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")

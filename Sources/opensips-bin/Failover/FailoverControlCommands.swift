@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINNode
 import BINProvisioning
+import BINTagCommands
 import BINText
 import BINWeb
 import BINWire

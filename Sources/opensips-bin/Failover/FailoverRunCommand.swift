@@ -1,8 +1,10 @@
 import ArgumentParser
+import BINEvents
 import BINGossip
 import BINMessages
 import BINNode
 import BINProvisioning
+import BINTagCommands
 import BINText
 import BINTransport
 import BINWeb

@@ -1,3 +1,4 @@
+import BINEvents
 import BINGossip
 import BINNode
 import BINText

@@ -27,12 +27,17 @@ struct StateGetCommand: AsyncParsableCommand {
     @Option(help: "Print only the state of this node.")
     var node: Int32?
 
+    /// The former name of `--node`.
+    @Option(name: .customLong("of"), help: .hidden)
+    private var formerNode: Int32?
+
     @OptionGroup var member: RunningMemberArguments
 
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
     func run() async throws {
+        let node = node ?? formerNode
         let query = [node.map { "node=\($0)" }, key.map { "key=\(RequestTarget.encode($0))" }].compactMap { $0 }
         let path = "/state" + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
         let entries = try await member.client.object(path)["state"]?.array ?? []

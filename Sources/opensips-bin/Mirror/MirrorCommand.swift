@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINCluster
 import BINMessages
+import BINMirror
 import BINNode
 import BINReplica
 import BINStore
@@ -76,11 +77,6 @@ struct MirrorCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    /// The kinds of records that a sync contains, each with its capability.
-    static let capabilities: [(kind: RecordKind, name: String)] = [
-        (.contacts, "usrloc-contact-repl"), (.dialogs, "dialog-dlg-repl"),
-    ]
-
     func validate() throws {
         try validating { _ = try ClusterMember(member()) }
         if restore, replace { throw ValidationError("--restore and --replace exclude each other") }
@@ -92,9 +88,9 @@ struct MirrorCommand: AsyncParsableCommand {
     private func member() throws -> MemberConfiguration {
         var member = try membership.member()
         let counters = CounterKind.allCases.map { $0.capability(of: member.release) }
-        for name in Self.capabilities.map(\.name) + counters {
+        for name in MirrorSession.capabilities.map(\.name) + counters {
             // A server that starts empty waits until a node offers contacts. With `--restore`, this node offers them.
-            let serves = restore && name == Self.capabilities[0].name
+            let serves = restore && name == MirrorSession.capabilities[0].name
             member.replicate(name, syncs: !counters.contains(name), serves: serves)
         }
         member.isSeed = member.isSeed || restore
@@ -127,7 +123,7 @@ struct MirrorCommand: AsyncParsableCommand {
         var services: [any Service] = [
             replica,
             MirrorSession(
-                mirror: mirror, replica: replica, node: node, restores: restore, events: node.events(),
+                mirror: mirror, replica: replica, node: node, restores: restore,
                 printer: printer),
         ]
         if let http {
@@ -137,67 +133,5 @@ struct MirrorCommand: AsyncParsableCommand {
         try await membership.run(node, for: member, with: services, printer)
         guard let status = mirror?.currentStatus else { return }
         Terminal.complain("\(status.written) records written, \(status.waiting) not written")
-    }
-}
-
-private struct MirrorSession: Service {
-    /// The mirror; nil with `--to memory:`.
-    let mirror: Mirror?
-    let replica: LiveReplica
-    let node: ClusterNode
-    /// Whether to send the stored contacts to the cluster after the first sync.
-    let restores: Bool
-    let events: AsyncStream<NodeEvent>
-    let printer: EventPrinter
-
-    func run() async throws {
-        await withDiscardingTaskGroup { group in
-            group.addTask { await cancelWhenGracefulShutdown { await mirror?.run() } }
-            group.addTask {
-                await cancelWhenGracefulShutdown {
-                    var restores = restores
-                    for await event in events {
-                        guard case .sync(let name, .finished) = event.event,
-                            let kind = MirrorCommand.capabilities.first(where: { $0.name == name.description })?.kind
-                        else { continue }
-                        if restores, kind == .contacts {
-                            restores = false
-                            await restore()
-                        }
-                        mirror?.synced(kind)
-                    }
-                }
-            }
-            group.addTask {
-                await cancelWhenGracefulShutdown {
-                    let metrics = MirrorMetrics()
-                    var last = (Mirror.Status(), UInt64(0))
-                    while !Task.isCancelled {
-                        try? await Task.sleep(for: .seconds(1))
-                        let status = mirror?.currentStatus ?? Mirror.Status()
-                        let (counts, sequence) = replica.read { (MirroredCounts($0), $0.sequence) }
-                        guard (status, sequence) != last else { continue }
-                        metrics.record(status, counts)
-                        last = (status, sequence)
-                        printer.show(EventReport(status, counts))
-                    }
-                }
-            }
-        }
-    }
-
-    private func restore() async {
-        do throws(StoreFailure) {
-            let contacts = try await mirror?.storedContacts(at: replica.now.seconds) ?? []
-            let restored = await replica.restore(contacts, over: node)
-            Terminal.complain(
-                "\(restored.count - restored.refused) contacts restored on \(restored.nodes) nodes"
-                    + (restored.refused > 0 ? "; \(restored.refused) cannot be replicated by this release" : ""))
-            for (node, failure) in restored.failures.sorted(by: { $0.key < $1.key }) {
-                Terminal.complain("node \(node) did not get all contacts: \(failure)")
-            }
-        } catch {
-            Terminal.complain("cannot restore the contacts: \(error)")
-        }
     }
 }

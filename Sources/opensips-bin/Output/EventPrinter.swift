@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINCluster
+import BINEvents
 import BINMessages
 import BINNode
 import BINText
@@ -99,4 +100,8 @@ final class EventPrinter: CapabilityHandler {
             state.output.flush()
         }
     }
+}
+
+extension EventPrinter: EventOutput {
+    func complain(_ sentence: String) { Terminal.complain(sentence) }
 }

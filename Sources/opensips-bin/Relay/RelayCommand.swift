@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINCluster
+import BINEvents
 import BINMessages
 import BINNode
 import BINProvisioning

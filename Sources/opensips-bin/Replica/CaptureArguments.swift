@@ -34,7 +34,13 @@ struct CaptureArguments: ParsableArguments {
             """)
     var ownSocket: [String] = []
 
-    func validate() throws {
+    /// The former name of the argument.
+    @Option(name: .customLong("capture"), help: .hidden)
+    private var namedFiles: [String] = []
+
+    mutating func validate() throws {
+        capture += exchange(&namedFiles, with: [])
+
         guard !capture.isEmpty else {
             let options = [
                 ("--node", node != nil), ("--at", at != nil), ("--since", since != nil),

@@ -136,9 +136,9 @@ enum CounterKind: CaseIterable {
     func capability(of release: Release) -> String {
         switch (self, release < Release(2, 4, 0)) {
         case (.profiles, true): "dialog"
-        case (.profiles, false): "dialog-prof-repl"
+        case (.profiles, false): CapabilityName.profiles
         case (.pipes, true): "ratelimit"
-        case (.pipes, false): "ratelimit-pipe-repl"
+        case (.pipes, false): CapabilityName.pipes
         }
     }
 }

@@ -33,8 +33,8 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
         }
     }
 
-    private static let contacts = "usrloc-contact-repl"
-    private static let dialogs = "dialog-dlg-repl"
+    private static let contacts = CapabilityName.contacts
+    private static let dialogs = CapabilityName.dialogs
 
     /// Whether the records come from a live node.
     var isLive: Bool { capture.capture.isEmpty && store == nil }

@@ -28,7 +28,13 @@ struct NodeArguments: ParsableArguments {
     @Option(help: "With --as-member: the maximum number of unconfirmed packets.")
     var window = 200
 
-    func validate() throws {
+    /// The former name of `--id`.
+    @Option(name: .customLong("node-id"), help: .hidden)
+    private var formerID: Int32?
+
+    mutating func validate() throws {
+        nodeId = nodeId ?? formerID
+
         for id in [cluster, nodeId, toNode].compactMap({ $0 }) where id < 1 {
             throw ValidationError("'\(id)' is not an id: ids are 1 or more")
         }

@@ -77,7 +77,13 @@ struct SendContactCommand: AsyncParsableCommand {
     @Option(help: "The number of contacts.")
     var count = 1
 
-    func validate() throws {
+    /// The former name of `--call-id`.
+    @Option(name: .customLong("callid"), help: .hidden)
+    private var formerCallID: String?
+
+    mutating func validate() throws {
+        callid = callid ?? formerCallID
+
         _ = try nodes.routing()
         guard count > 0 else { throw ValidationError("--count must be above 0") }
         if let q, !(0...1).contains(q) { throw ValidationError("--q must be from 0 to 1") }

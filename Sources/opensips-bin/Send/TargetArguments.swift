@@ -27,7 +27,20 @@ struct TargetArguments: ParsableArguments {
 
     @OptionGroup var log: LogArguments
 
-    func validate() throws {
+    /// The former name of `--bind`.
+    @Option(name: .customLong("from"), help: .hidden)
+    private var formerBind: String?
+
+    /// The timeout for the first connection, in seconds.
+    @Option(help: .hidden)
+    private var connectTimeout: Int?
+
+    mutating func validate() throws {
+        bind = bind ?? formerBind
+        guard (1...86_400).contains(connectTimeout ?? 1) else {
+            throw ValidationError("--connect-timeout is a number of seconds from 1 to 86400")
+        }
+
         guard timeout > 0 else { throw ValidationError("--timeout must be above 0") }
         try validating {
             try certificates.check([try endpoint], listening: false)
@@ -59,6 +72,11 @@ struct TargetArguments: ParsableArguments {
         configuration.protectsServers = !unchecked
         configuration.window = nodes.window
         configuration.answerTimeout = .seconds(timeout)
+        if let connectTimeout {
+            (configuration.connectTimeout, configuration.answerTimeout) = (
+                .seconds(connectTimeout), .seconds(connectTimeout)
+            )
+        }
         configuration.logger = log.logger
         try certificates.apply(to: &configuration)
         let delivery = PacketDelivery(configuration)

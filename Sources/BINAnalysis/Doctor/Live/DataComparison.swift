@@ -93,7 +93,7 @@ struct DataComparison: Sendable {
             known[key, default: Record(name: name, holders: [])].holders.insert(node)
             counts[source, default: 0] += 1
         }
-        if capability == CapabilityRank.contacts {
+        if capability == CapabilityName.contacts {
             // Servers keep expired contacts for up to a minute, and contacts may expire during the comparison.
             let time = UInt64(max(0, start.nanosecondsSinceEpoch / 1_000_000_000)) + 60
             for handle in replica.contacts.registered(at: 0) {

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let capabilityMissing = DiagnosticRule(
@@ -47,10 +48,10 @@ extension DiagnosticRule {
     /// Returns the setting that turns a capability on; nil if it is not known.
     private static func setting(for capability: String, in cluster: Int32) -> String? {
         let parameters = [
-            "usrloc-contact-repl": ("usrloc", "location_cluster"),
-            "dialog-dlg-repl": ("dialog", "dialog_replication_cluster"),
-            "dialog-prof-repl": ("dialog", "profile_replication_cluster"),
-            "ratelimit-pipe-repl": ("ratelimit", "pipe_replication_cluster"),
+            CapabilityName.contacts: ("usrloc", "location_cluster"),
+            CapabilityName.dialogs: ("dialog", "dialog_replication_cluster"),
+            CapabilityName.profiles: ("dialog", "profile_replication_cluster"),
+            CapabilityName.pipes: ("ratelimit", "pipe_replication_cluster"),
             "load_balancer-status-repl": ("load_balancer", "cluster_id"),
             "dispatcher-status-repl": ("dispatcher", "cluster_id"),
             "drouting-status-repl": ("drouting", "cluster_id"), "cachedb-local-repl": ("cachedb_local", "cluster_id"),

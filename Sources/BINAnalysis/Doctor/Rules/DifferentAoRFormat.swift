@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let differentAoRFormat = DiagnosticRule(
@@ -22,7 +23,7 @@ extension DiagnosticRule {
         let value = wrong == plain ? 1 : 0
         return wrong.sorted().map { id in
             Finding(
-                "different-aor-format", .critical, Finding.Place(node: id, capability: CapabilityRank.contacts),
+                "different-aor-format", .critical, Finding.Place(node: id, capability: CapabilityName.contacts),
                 since: cluster.nodes[id]?.aors.exampleTime,
                 summary:
                     "\(cluster.name(id).capitalizedFirst) names phones "

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let differentData = DiagnosticRule(
@@ -14,7 +15,7 @@ extension DiagnosticRule {
             """
     ) { cluster in
         let compared = cluster.live.differences.map { difference -> Finding in
-            let noun = difference.capability == CapabilityRank.dialogs ? "call" : "phone"
+            let noun = difference.capability == CapabilityName.dialogs ? "call" : "phone"
             func names(_ names: [String]) -> String {
                 let more = names.count > 3 ? ["\(names.count - 3) more"] : []
                 return (names.prefix(3) + more).listed
@@ -37,15 +38,15 @@ extension DiagnosticRule {
 
     /// Compares the numbers of contacts in the reports of management interfaces, unless the contacts were compared.
     private static func differentCounts(in cluster: ObservedCluster) -> [Finding] {
-        guard !cluster.live.differences.contains(where: { $0.capability == CapabilityRank.contacts }) else { return [] }
-        let counts = cluster.live.servers.filter { $0.value.capabilities[CapabilityRank.contacts] != nil }
+        guard !cluster.live.differences.contains(where: { $0.capability == CapabilityName.contacts }) else { return [] }
+        let counts = cluster.live.servers.filter { $0.value.capabilities[CapabilityName.contacts] != nil }
             .compactMapValues(\.contacts)
         guard counts.count > 1, let most = counts.values.max() else { return [] }
         // Servers keep expired contacts for up to a minute.
         let lacking = counts.filter { most - $0.value > max(2, most / 10) }
         return lacking.sorted { $0.key < $1.key }.map { node, count in
             finding(
-                node, CapabilityRank.contacts, at: cluster.end, "has \(count.counted("phone")), another node \(most)",
+                node, CapabilityName.contacts, at: cluster.end, "has \(count.counted("phone")), another node \(most)",
                 hasMissing: true,
                 counts.sorted { $0.key < $1.key }.map { "node \($0) has \($1.counted("phone"))" }, in: cluster)
         }
@@ -55,7 +56,7 @@ extension DiagnosticRule {
         _ node: Int32, _ capability: String, at time: CaptureTime, _ difference: String, hasMissing: Bool,
         _ evidence: [String], in cluster: ObservedCluster
     ) -> Finding {
-        let isAboutCalls = capability == CapabilityRank.dialogs
+        let isAboutCalls = capability == CapabilityName.dialogs
         // A sync of contacts removes none.
         let canSync = hasMissing || isAboutCalls
         return Finding(

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let differentPipeLimits = DiagnosticRule(
@@ -37,7 +38,7 @@ extension DiagnosticRule {
             let names = pipes.prefix(3).map { "\($0.pipe) (\($0.own.limit) instead of \($0.usual))" }
             let more = pipes.count > 3 ? ["\(pipes.count - 3) more"] : []
             return Finding(
-                "different-pipe-limits", .warning, Finding.Place(node: node, capability: CapabilityRank.pipes),
+                "different-pipe-limits", .warning, Finding.Place(node: node, capability: CapabilityName.pipes),
                 since: pipes.map(\.own.since).min(),
                 summary:
                     "\(cluster.name(node).capitalizedFirst) has another limit for "

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 import BINReplica
 
 extension DiagnosticRule {
@@ -40,7 +41,7 @@ extension DiagnosticRule {
         let node = nodes.count > 2 && single.count == 1 ? single.first : nil
         return [
             Finding(
-                "foreign-dialog-socket", .warning, Finding.Place(node: node, capability: CapabilityRank.dialogs),
+                "foreign-dialog-socket", .warning, Finding.Place(node: node, capability: CapabilityName.dialogs),
                 since: first.time,
                 summary: "Calls of \(cluster.names(senders)) are on sockets that the other nodes do not have.",
                 effect: "The other nodes refuse these calls. If a node fails, no other node can continue "

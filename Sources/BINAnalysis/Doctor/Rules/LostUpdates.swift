@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let lostUpdates = DiagnosticRule(
@@ -17,13 +18,13 @@ extension DiagnosticRule {
                 cluster.nodes[loss.node]?.restartedAt.map { $0 < loss.time } ?? true
             }, by: \.node)
         return missed.sorted { $0.key < $1.key }.compactMap { node, losses in
-            let capability = CapabilityRank.sorted(Set(losses.map(\.capability))).first ?? CapabilityRank.contacts
+            let capability = CapabilityRank.sorted(Set(losses.map(\.capability))).first ?? CapabilityName.contacts
             guard let first = losses.first(where: { $0.capability == capability }) else { return nil }
             func count(_ capability: String, isRemoval: Bool) -> Int {
                 losses.count { $0.capability == capability && $0.isRemoval == isRemoval }
             }
-            let contacts = CapabilityRank.contacts
-            let dialogs = CapabilityRank.dialogs
+            let contacts = CapabilityName.contacts
+            let dialogs = CapabilityName.dialogs
             let effects = [
                 (count(contacts, isRemoval: false), "phone", "missing or outdated"),
                 (count(contacts, isRemoval: true), "phone", "gone but still listed"),

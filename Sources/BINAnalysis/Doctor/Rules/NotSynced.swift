@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let notSynced = DiagnosticRule(
@@ -15,7 +16,7 @@ extension DiagnosticRule {
         cluster.ids.flatMap { id in
             // Other modules may accept only certain donors.
             let capabilities = (cluster.nodes[id]?.capabilities ?? [:]).filter {
-                [CapabilityRank.contacts, CapabilityRank.dialogs].contains($0.key)
+                [CapabilityName.contacts, CapabilityName.dialogs].contains($0.key)
             }
             let waiting = capabilities.filter { name, state in
                 // Servers give up an unfinished sync after 15 s.
@@ -35,7 +36,7 @@ extension DiagnosticRule {
                     },
                     remedy: "Request a sync on \(cluster.name(id)):",
                     commands: [
-                        "opensips-cli -x mi \(name == CapabilityRank.dialogs ? "dlg_cluster_sync" : "ul_cluster_sync")"
+                        "opensips-cli -x mi \(name == CapabilityName.dialogs ? "dlg_cluster_sync" : "ul_cluster_sync")"
                     ])
             }
         }

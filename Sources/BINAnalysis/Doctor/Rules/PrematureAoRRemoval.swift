@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let prematureAoRRemoval = DiagnosticRule(
@@ -18,7 +19,7 @@ extension DiagnosticRule {
         let count = Set(cluster.prematureRemovals.map(\.aor)).count
         return [
             Finding(
-                "premature-aor-removal", .warning, Finding.Place(capability: CapabilityRank.contacts),
+                "premature-aor-removal", .warning, Finding.Place(capability: CapabilityName.contacts),
                 since: first.registered,
                 summary:
                     "\(count.counted("phone")) disappeared right after registration, because another "

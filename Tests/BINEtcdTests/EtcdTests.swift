@@ -1,8 +1,9 @@
 import BINCluster
+import BINEtcd
 import BINGossip
+import BINHTTPClient
 import BINMessages
 import BINNode
-import BINWeb
 import BINWire
 import Foundation
 import Logging

@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINCluster
+import BINLive
 import BINMessages
 import BINNode
 import BINReplica

@@ -1,11 +1,11 @@
+import BINEvents
 import BINStore
 import BINText
-import BINWeb
 
 extension EventReport {
     init(_ status: Mirror.Status, _ there: MirroredCounts) {
         let counts = there.counts.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
-        let synced = MirrorCommand.capabilities.filter { status.synced.contains($0.kind) }
+        let synced = MirrorSession.capabilities.filter { status.synced.contains($0.kind) }
         self.init(
             "mirror: \(status.written) records written, \(status.waiting) wait; \(counts)", "mirror",
             [("written", .of(status.written)), ("waiting", .of(status.waiting))]

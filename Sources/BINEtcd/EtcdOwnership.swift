@@ -1,5 +1,6 @@
 import BINCluster
 public import BINGossip
+public import BINHTTPClient
 public import BINNode
 public import Logging
 public import ServiceLifecycle

@@ -1,3 +1,4 @@
+import BINHTTPClient
 import BINText
 import NIOHTTP1
 

@@ -4,7 +4,7 @@ package import BINText
 import BINWire
 
 /// An event as the commands print it: as a sentence for people, or as a JSON object for programs.
-package struct EventReport {
+package struct EventReport: Sendable {
     package var sentence: String
     /// The name of the event in the JSON object.
     package var name: String

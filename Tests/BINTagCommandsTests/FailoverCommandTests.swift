@@ -1,6 +1,7 @@
 import BINMessages
 import BINNode
 import BINProvisioning
+import BINTagCommands
 import Foundation
 import ServiceLifecycle
 import Synchronization

@@ -1,8 +1,8 @@
-import BINMessages
-import BINNode
-import BINProvisioning
+package import BINEvents
+package import BINMessages
+package import BINNode
+package import BINProvisioning
 import BINText
-import BINWeb
 import ServiceLifecycle
 import Subprocess
 
@@ -13,20 +13,31 @@ import Subprocess
 #endif
 
 /// Runs the commands of a tag: `started` while this server has the tag, then `ended`.
-struct TagCommands: Service {
+package struct TagCommands: Service {
     let plan: FailoverPlan
     let node: Int32
     let events: AsyncStream<FailoverEvent>
     /// Called after the command `ended`. The next server waits for it.
-    var whenEnded: @Sendable (WireName) async -> Void = { _ in }
-    let printer: EventPrinter
+    let whenEnded: @Sendable (WireName) async -> Void
+    let printer: any EventOutput
+
+    package init(
+        plan: FailoverPlan, node: Int32, events: AsyncStream<FailoverEvent>,
+        whenEnded: @escaping @Sendable (WireName) async -> Void = { _ in }, printer: any EventOutput
+    ) {
+        self.plan = plan
+        self.node = node
+        self.events = events
+        self.whenEnded = whenEnded
+        self.printer = printer
+    }
 
     /// The maximum duration of an `ended` command. Longer ones would delay the end of this process.
     private static let longestEnd = Duration.seconds(3)
     /// The maximum duration of the work of a tag after the server has lost the tag.
-    static let longestWork = longestEnd + .seconds(1)
+    package static let longestWork = longestEnd + .seconds(1)
 
-    func run() async {
+    package func run() async {
         await withDiscardingTaskGroup { group in
             var steps: [WireName: AsyncStream<UInt64?>.Continuation] = [:]
             for tag in plan.tags where tag.started != nil || tag.ended != nil {
@@ -81,7 +92,7 @@ struct TagCommands: Service {
     }
 
     /// Runs the command `ended` of a tag.
-    func end(_ tag: FailoverPlan.Tag, fence: UInt64) async {
+    package func end(_ tag: FailoverPlan.Tag, fence: UInt64) async {
         guard let command = tag.ended else { return }
         let work = Task { await execute(command, tag, fence) }
         let limit = Task {
@@ -115,7 +126,7 @@ struct TagCommands: Service {
                     [("tag", .string("\(tag.name)")), ("command", .string(command))]))
         } catch {
             guard !Task.isCancelled else { return }
-            Terminal.complain("\(tag.name): cannot run '\(command)': \(error)")
+            printer.complain("\(tag.name): cannot run '\(command)': \(error)")
         }
     }
 }
