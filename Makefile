@@ -14,14 +14,14 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := BINNodeTests|BINWebTests|LiveExampleTests|BINConformanceTests
+CLUSTERS := BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
 SECONDS := 10
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build release dist deb docs demo examples test test-long test-live sanitize spec screenshots format format-check coverage \
+.PHONY: help setup build release dist deb docs demo examples test test-released test-long test-live sanitize spec screenshots format format-check coverage \
     fuzz fuzz-corpus benchmark clean
 
 help: ## this list
@@ -66,6 +66,9 @@ else
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(CLUSTERS)'
 	BIN_TESTS_ALONE=1 $(SWIFT) test --skip-build $(FLAGS) --filter 'BINTransportTests.*listener that runs out of file descriptors'
 endif
+
+test-released: ## after 'make test': check that released programs, scripts and files still work
+	set -e; for check in api examples commands former outputs stored; do ./Tests/Released/$$check.py; done
 
 test-long: export BIN_TESTS_LONG = 1
 test-long: test ## run all tests with all their inputs, and faults in thousands of simulated clusters; before a release

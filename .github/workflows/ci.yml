@@ -19,8 +19,6 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y --no-install-recommends make python3
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0  # .ci/api compares with the last tag.
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
