@@ -20,6 +20,9 @@ jobs:
       - uses: actions/checkout@v4
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make dist deb
+        env:
+          MAINTAINER: ${{ vars.MAINTAINER }}
+          HOMEPAGE: ${{ github.server_url }}/${{ github.repository }}
       - name: The tag is the version
         run: test "$(dist/*/opensips-bin --version)" = "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
