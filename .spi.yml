@@ -6,4 +6,4 @@ builder:
       swift_version: '6.3'
       documentation_targets:
         [BINWire, BINMessages, BINCluster, BINGossip, BINReplica, BINRelay, BINFailover, BINCapture, BINAnalysis, BINTransport, BINNode,
-          BINWeb, BINStore]
+          BINManagement, BINWeb, BINStore]

@@ -1,4 +1,4 @@
-# Edit this file by hand, except the tables between 'BEGIN' and 'END': 'bin-dev spec export' writes them from the
+# Edit this file directly, except the tables between 'BEGIN' and 'END': 'bin-dev spec export' writes them from the
 # declarations of the messages.
 meta:
   id: opensips_bin

@@ -2,7 +2,7 @@
 --
 -- SPDX-License-Identifier: Apache-2.0
 --
--- Edit this file by hand, except the tables between 'BEGIN' and 'END': 'bin-dev spec export' writes them from the
+-- Edit this file directly, except the tables between 'BEGIN' and 'END': 'bin-dev spec export' writes them from the
 -- declarations of the messages.
 --
 -- README.md in this folder describes the installation and the filters.
