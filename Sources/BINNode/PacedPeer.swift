@@ -53,11 +53,11 @@ struct PacedPeer {
     /// - Returns: whether to send a PING now: after every `limit / 2` packets, and when the limit is reached.
     mutating func noteSent(_ packet: [UInt8]?) -> Bool {
         packets.append(packet)
-        return window.admit(window.admitted + 1)
+        return window.noteSent(window.admitted + 1)
     }
 
     /// Records that the packet ``next`` was sent again.
-    mutating func noteSentAgain() { _ = window.admit(window.admitted + 1) }
+    mutating func noteSentAgain() { _ = window.noteSent(window.admitted + 1) }
 
     /// Returns whether packets are unconfirmed, and no PING was sent since `time`.
     func isWaiting(since time: Int64) -> Bool { !isConfirmed && askedAt < time }

@@ -23,11 +23,15 @@ public struct PacingWindow: Hashable, Sendable {
     /// Call this with the number of each packet to send, even if the window is closed.
     /// - Returns: whether to ask the peer for a confirmation now, because the window is half full or full.
     public mutating func admit(_ number: UInt64) -> Bool {
-        admitted = Swift.max(admitted, number)
-        let half = UInt64(Swift.max(1, limit / 2))
-        guard admitted - Swift.max(askedAt, confirmed) >= half || unconfirmed == limit else { return false }
-        askedAt = admitted
+        guard noteSent(number) else { return false }
+        noteAsked()
         return true
+    }
+
+    /// The same for a sender whose asking can fail. It returns true until that sender calls `noteAsked()`.
+    package mutating func noteSent(_ number: UInt64) -> Bool {
+        admitted = Swift.max(admitted, number)
+        return admitted - Swift.max(askedAt, confirmed) >= UInt64(Swift.max(1, limit / 2)) || unconfirmed == limit
     }
 
     /// Whether packets are unconfirmed for which a confirmation was asked.
