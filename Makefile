@@ -14,7 +14,7 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests
+CLUSTERS := BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
@@ -61,7 +61,7 @@ ifdef FILTER
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(FILTER)'
 else
 	$(SWIFT) test --skip-build $(FLAGS) --skip '$(TRAFFIC)|$(CLUSTERS)|CommandLineTests'
-	$(SWIFT) test --skip-build $(FLAGS) --filter CommandLineTests
+	$(SWIFT) test --skip-build $(FLAGS) --filter CommandLineTests --skip '$(CLUSTERS)'
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(TRAFFIC)' --skip 'listener that runs out of file descriptors'
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(CLUSTERS)'
 	BIN_TESTS_ALONE=1 $(SWIFT) test --skip-build $(FLAGS) --filter 'BINTransportTests.*listener that runs out of file descriptors'

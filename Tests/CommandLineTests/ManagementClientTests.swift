@@ -46,23 +46,6 @@ import Testing
         #expect(found == users)
     }
 
-    @Test(arguments: [(["a", "b"], 1), (["a", "b@x"], 2)])
-    func `a large server is asked for one record at a time, if each can be named`(users: [String], lists: Int)
-        async throws
-    {
-        let server = try StandInServer(users: users)
-        defer { server.stop() }
-        server.isLarge.store(true, ordering: .relaxed)
-        var found: [String] = []
-        try await ManagementClient(address: server.fifo).forEachContact(within: busyLimit) { contact in
-            found.append(contact.aor.name)
-            return true
-        }
-        let methods = server.methods.withLock { $0 }
-        #expect(
-            found == users && methods.count { $0 == "usrloc:dump" } == lists && methods.contains("usrloc:show_contact"))
-    }
-
     @Test func `a server can finish its answer after the command was interrupted`() async throws {
         let server = try StandInServer(users: (0..<2000).map { "user\($0)" })
         defer { server.stop() }

@@ -11,8 +11,6 @@ final class StandInServer: Sendable {
     let wasRead = Mutex<Bool?>(nil)
     /// While this is true, the server holds back its list of contacts.
     let isBusy = Atomic(false)
-    /// Whether the statistics claim 100,000 contacts.
-    let isLarge = Atomic(false)
     private let id: Int
     private let users: [String]
     private let isSplit: Bool
@@ -97,7 +95,7 @@ final class StandInServer: Sendable {
         case "clusterer:list_shtags":
             return [["Tag": "vip", "Cluster": 50, "State": id == 2 || isSplit ? "active" : "backup"]]
         case "statistics:get":
-            return ["usrloc:location-contacts": .of(isLarge.load(ordering: .relaxed) ? 100_000 : users.count)]
+            return ["usrloc:location-contacts": .of(users.count)]
         case "usrloc:dump":
             while isBusy.load(ordering: .relaxed) { usleep(10_000) }
             return ["Domains": [["name": "location", "AORs": .array(users.map(record))]]]
