@@ -205,7 +205,10 @@ private func sees(_ node: GossipNode, _ others: [Int32], as status: MemberStatus
     @Test func `the memory of another node and damaged memory are refused`() throws {
         let cluster = try GossipCluster()
         try Data([1, 2, 3]).write(to: URL(fileURLWithPath: cluster.memory(1)))
-        #expect(throws: GossipMemoryError.unreadable(path: cluster.memory(1), reason: "it is damaged")) {
+        #expect(
+            throws: GossipMemoryError.unreadable(
+                path: cluster.memory(1), reason: "it is damaged, or another kind of file")
+        ) {
             try cluster.node(1, knows: [])
         }
         let now = Instant(nanoseconds: 1, unixSeconds: 1_700_000_000)

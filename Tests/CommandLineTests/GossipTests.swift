@@ -220,6 +220,8 @@ import Testing
         defer { try? FileManager.default.removeItem(atPath: path) }
         let result = try Tool.run(["gossip", "--id", "1", "--listen", "bin:127.0.0.1:5", "--memory", path])
         #expect(result.status == 1)
-        #expect(result.errors == "opensips-bin: cannot read the memory file \(path): it is damaged\n")
+        #expect(
+            result.errors
+                == "opensips-bin: cannot read the memory file \(path): it is damaged, or another kind of file\n")
     }
 }

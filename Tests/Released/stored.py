@@ -154,6 +154,10 @@ class Refusals(OnBench):
         self.refused((self.folder / "notes.db").read_bytes, "table", f"mirror {joining(9)} --to sqlite:notes.db",
                      f"console {joining(8)} --history notes.db --http {free_port()}")
 
+    def test_foreign_table_of_versions(self):
+        self.change("other.db", "CREATE TABLE version (number)")
+        self.refused((self.folder / "other.db").read_bytes, "not an OpenSIPS database", "contacts --store other.db")
+
     def test_newer_history(self):
         self.change("history.db", "PRAGMA user_version = 2")
         self.refused((self.folder / "history.db").read_bytes, "version 2",

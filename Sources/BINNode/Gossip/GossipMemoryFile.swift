@@ -45,7 +45,7 @@ struct GossipMemoryFile: Sendable {
     static func fault(of bytes: [UInt8]) -> String {
         guard let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),
             header.version > GossipLayout.version
-        else { return "it is damaged" }
+        else { return "it is damaged, or another kind of file" }
         return "it has version \(header.version), but this build knows version \(GossipLayout.version)"
     }
 

@@ -12,7 +12,7 @@
             let reply = try run(commands.map { RedisCommand(nil, key: key, $0.map { Array($0.utf8) }) }).last
             // The rights of a user may cover only the keys of version 1.
             if case .error(let text)? = reply {
-                return text.hasPrefix("WRONGTYPE") ? StoreFailure("Redis: \(key): \(text)") : nil
+                return text.hasPrefix("WRONGTYPE") ? StoreFailure("the key \(key) in Redis holds no version") : nil
             }
             guard let found = reply?.string, found != "\(Self.version)" else { return nil }
             return StoreFailure("the store in Redis", hasVersion: found, insteadOf: Self.version)

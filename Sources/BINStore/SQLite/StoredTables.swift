@@ -84,6 +84,9 @@
             guard try database.hasTable("version") else {
                 throw StoreFailure("there is no table 'version', so it is not an OpenSIPS database")
             }
+            guard try database.columns(of: "version").isSuperset(of: ["table_name", "table_version"]) else {
+                throw StoreFailure("the table 'version' has other columns, so it is not an OpenSIPS database")
+            }
             try checkVersions(database)
             let counters = CounterRows.tables.sorted().map { ($0, "count,\nnodes,\ntime") }
             for (name, columns) in [("location", contactColumns), ("dialog", dialogColumns)] + counters
