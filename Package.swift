@@ -15,6 +15,7 @@ let wireSettings: [SwiftSetting] = commonSettings + [.enableExperimentalFeature(
 let package = Package(
     name: "opensips-bin",
     products: [
+        .library(name: "OpenSIPSBIN", targets: ["OpenSIPSBIN"]),
         .library(name: "BINWire", targets: ["BINWire"]),
         .library(name: "BINMessages", targets: ["BINMessages"]),
         .library(name: "BINCluster", targets: ["BINCluster"]),
@@ -132,7 +133,7 @@ let package = Package(
             name: "BINNode",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover",
-                "BINTransport", "BINManagement", "LibC",
+                "BINTransport", "BINManagement", "ManagementProtocol", "LibC",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "Logging", package: "swift-log"),
@@ -141,6 +142,14 @@ let package = Package(
             ],
             swiftSettings: commonSettings
         ),
+        .target(
+            name: "OpenSIPSBIN",
+            dependencies: [
+                "BINWire", "BINMessages", "BINCluster", "BINReplica", "BINCapture", "BINTransport", "BINManagement",
+                "BINNode",
+                .product(name: "Logging", package: "swift-log"),
+            ],
+            swiftSettings: commonSettings),
         .target(
             name: "BINEvents",
             dependencies: [
@@ -247,7 +256,7 @@ let package = Package(
                 "BINWire", "BINMessages", "BINCapture", "BINText", "BINTransport", "BINCluster", "BINGossip",
                 "BINReplica", "BINRelay", "BINFailover", "BINAnalysis", "BINNode", "BINProvisioning", "BINStore",
                 "BINWeb", "BINConformance", "BINManagement", "ManagementProtocol", "BINLive", "BINEvents", "BINMirror",
-                "BINTagCommands", "LibC",
+                "BINTagCommands", "OpenSIPSBIN", "LibC",
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -380,6 +389,8 @@ let package = Package(
             name: "DeprecatedTests",
             dependencies: ["BINHTTP", "BINCluster", "BINCapture", "BINReplica"],
             swiftSettings: commonSettings),
+        .testTarget(
+            name: "OpenSIPSBINTests", dependencies: ["OpenSIPSBIN", "TestSupport"], swiftSettings: commonSettings),
         .testTarget(name: "BINWireTests", dependencies: ["BINWire", "TestSupport"], swiftSettings: commonSettings),
         .testTarget(
             name: "BINCaptureTests", dependencies: ["BINCapture", "BINWire", "TestSupport"],
@@ -411,7 +422,7 @@ let package = Package(
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover",
                 "BINCapture", "BINAnalysis", "BINTransport", "BINNode", "BINWeb", "BINStore", "BINManagement",
-                "TestSupport",
+                "OpenSIPSBIN", "TestSupport",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ],

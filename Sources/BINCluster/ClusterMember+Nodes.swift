@@ -41,6 +41,7 @@ extension ClusterMember {
 
     /// Answers the PING of an unknown node with a request to introduce itself (CL-16).
     mutating func takeStranger(_ id: Int32, _ source: PacketSource) throws(Refusal) {
+        guard configuration.admitsStrangers else { throw Refusal(.unknownNode, node: id) }
         guard strangerLimit.allows(at: now) else { throw Refusal(.rateLimited, node: id) }
         var unknown = UnknownID()
         unknown.origin = origin
@@ -55,6 +56,7 @@ extension ClusterMember {
         let id = origin.source
         try checkStranger(id, origin.cluster)
         try checkPath(path.nodes, of: id)
+        guard configuration.admitsStrangers || !isItself else { throw Refusal(.unknownNode, node: id) }
         // A node that introduces itself must send from the address in its URL, unless the URL has a host name.
         let url = properties.url.string(in: packet).flatMap { BINEndpoint(nodeURL: $0) }
         guard isItself ? url?.address ?? source.address == source.address : table.contains(source.address) else {

@@ -184,6 +184,10 @@ extension ClusterMember {
     mutating func admitRouted(_ packet: OpenedPacket, _ source: PacketSource) throws(Refusal) -> Int? {
         let index = try admit(packet, source, directly: false)
         reviveLink(index)
+        // A busy server keeps its link through a cut, and then sends data but no PING (CL-85).
+        if table.missesLinkBack(at: index), table.onlyNode(at: source.address) == packet.node {
+            noteLinkBack(index, isUp: true)
+        }
         guard packet.routing?.destination == configuration.node else {
             try relay(packet, source)
             return nil

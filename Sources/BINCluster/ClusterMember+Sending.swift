@@ -32,7 +32,8 @@ public enum BroadcastScope: Hashable, Sendable {
 
 extension ClusterMember {
     /// Sends a packet of a module to a node, directly or through other nodes.
-    /// - Parameter packet: one packet without a routing trailer, in the layout of the receiver's release.
+    /// - Parameter packet: one packet in the layout of the receiver's release. A trailer that names this cluster and
+    ///   this node as the source is replaced.
     public mutating func send(_ packet: RawSpan, to id: Int32, at now: Instant) throws(SendFailure) {
         self.now = now
         try checkOwn(packet)
@@ -41,7 +42,7 @@ extension ClusterMember {
     }
 
     /// Sends a packet of a module to every reachable node in `scope`.
-    /// - Parameter packet: one packet without a routing trailer.
+    /// - Parameter packet: one packet, as for ``send(_:to:at:)``.
     /// - Returns: the nodes to which the packet was sent. Nodes for which it is too long are skipped.
     /// - Throws: ``SendFailure`` if the packet is invalid, or if this node or the capability is disabled.
     public mutating func broadcast(
@@ -88,9 +89,21 @@ extension ClusterMember {
         actions.append(.send(try Self.add(routing, to: packet, for: table[index].dialect), to: hop))
     }
 
+    /// Returns the size of the trailer that a producer of this node has written; 0 if the packet has none.
+    private static func trailerSize(of packet: RawSpan, like own: Routing) -> Int {
+        guard let header = try? PacketHeader(datagram: packet, framing: .v2_3),
+            let trailer = try? Routing(trailerOf: packet, header: header),
+            trailer.cluster == own.cluster, trailer.source == own.source,
+            // The last fields of a message can have the same numbers.
+            (try? OpenedPacket(packet, header))?.isWholeMessage == true
+        else { return 0 }
+        return trailer.size
+    }
+
     private static func add(
         _ routing: Routing, to packet: RawSpan, for dialect: Dialect
     ) throws(SendFailure) -> [UInt8] {
+        let packet = packet.extracting(droppingLast: trailerSize(of: packet, like: routing))
         let length = packet.byteCount + routing.size
         guard length <= dialect.maximumLength else { throw .tooLong }
         var bytes: [UInt8] = []
@@ -105,7 +118,7 @@ extension ClusterMember {
     }
 
     /// Sends a packet of a module to another cluster (Spec/clusterer.md, bridges).
-    /// - Parameter packet: one packet without a routing trailer.
+    /// - Parameter packet: one packet, as for ``send(_:to:at:)``.
     public mutating func sendOverBridge(_ packet: RawSpan, to cluster: Int32) throws(SendFailure) {
         guard dialect.hasBridges else { throw .notInRelease }
         try checkOwn(packet)

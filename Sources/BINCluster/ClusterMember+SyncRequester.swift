@@ -222,6 +222,7 @@ extension ClusterMember {
         guard let donor = capabilities[index].phase.donor else { return }
         releaseHeld(index)
         actions.append(.event(.sync(capabilities[index].name, .failed(from: donor, failure))))
+        guard capabilities[index].configuration.repeatsSyncs else { return stopSync(index) }
         capabilities[index].tried.insert(donor)
         let next = self.donor(for: capabilities[index])
         let isRepeated = next.map { capabilities[index].tried.contains($0) } ?? false

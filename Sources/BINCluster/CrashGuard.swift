@@ -43,22 +43,26 @@ package struct CrashGuard: Sendable {
         guard kind == .profileCounters else { return .harmless }
         var verdict = Verdict.harmless
         for (name, value) in counts(in: packet) {
-            switch (hasValues[name], value) {
-            case (true?, nil):
-                return .refused(reason: "the profile '\(name)' has values; a count without one crashes servers")
-            case (false?, _?):
-                return .refused(reason: "the profile '\(name)' has no values; servers drop a count with one")
-            // Servers broadcast each profile without values all the time, and the others only while they have calls.
-            case (nil, nil) where !hasValues.isEmpty:
-                return .refused(
-                    reason:
-                        "the server shares no profile '\(name)' without values; if it has values, a count without one crashes servers"
-                )
-            case (nil, nil): verdict = .unknown(profile: name)
-            default: break
-            }
+            let single = self.verdict(onProfile: name, hasValue: value != nil)
+            if case .refused = single { return single }
+            if single != .harmless { verdict = single }
         }
         return verdict
+    }
+
+    package func verdict(onProfile name: String, hasValue: Bool) -> Verdict {
+        switch (hasValues[name], hasValue) {
+        case (true?, false): .refused(reason: "the profile '\(name)' has values; a count without one crashes servers")
+        case (false?, true): .refused(reason: "the profile '\(name)' has no values; servers drop a count with one")
+        // Servers broadcast each profile without values all the time, and the others only while they have calls.
+        case (nil, false) where !hasValues.isEmpty:
+            .refused(
+                reason:
+                    "the server shares no profile '\(name)' without values; if it has values, a count without one crashes servers"
+            )
+        case (nil, false): .unknown(profile: name)
+        default: .harmless
+        }
     }
 
     /// Reads a packet of the modules `dialog` and `ratelimit` into ``description``. Returns nil for other packets.

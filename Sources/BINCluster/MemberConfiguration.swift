@@ -21,6 +21,8 @@ public struct MemberConfiguration: Hashable, Sendable {
     public var nodes: [NodeConfiguration] = []
     /// Whether unknown nodes may join by introducing themselves, as with servers that have no database (CL-16).
     public var discoversNodes = false
+    /// Whether ``discoversNodes`` also admits nodes that no known node has described.
+    package var admitsStrangers = true
     /// Whether this node relays packets for other nodes (CL-36). If not, it also reports no links.
     public var relays = true
     /// Whether this node reports its links, so that other nodes route packets through it (CL-83).
@@ -94,6 +96,8 @@ public struct CapabilityConfiguration: Hashable, Sendable {
     public var syncsFromOwnSiteOnly = false
     /// Whether live packets wait until a running sync has ended (RX-14). Otherwise, the handler must merge both.
     public var delaysLivePackets = true
+    /// Whether the member repeats a failed sync. Otherwise its caller decides.
+    package var repeatsSyncs = true
     /// The silence after which a node's packets are ignored for a while (only in release 2.2, CL-4); nil for no limit.
     public var silenceLimit: Duration?
 

@@ -178,6 +178,11 @@ struct NodeTable: Hashable, Sendable {
         for other in nodes.indices { nodes[other].neighbours.remove(id) }
     }
 
+    /// Returns whether a neighbour knows this run of the member, but has not shown a link to it.
+    func missesLinkBack(at index: Int) -> Bool {
+        !nodes[index].linksBack && nodes[index].knowsThisRun && nodes[index].isNeighbour
+    }
+
     func contains(_ address: IPAddress) -> Bool { nodes.contains { $0.addresses.contains(address) } }
 
     /// Returns the node that may connect from `address`; nil if no node or several nodes may do so.

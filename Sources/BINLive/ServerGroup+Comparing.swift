@@ -1,6 +1,6 @@
 package import BINAnalysis
 import BINCapture
-import BINManagement
+package import BINManagement
 package import BINMessages
 import BINReplica
 import ManagementProtocol

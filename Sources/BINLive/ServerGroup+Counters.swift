@@ -1,6 +1,6 @@
 import BINAnalysis
 import BINCapture
-import BINManagement
+package import BINManagement
 import BINMessages
 import BINNode
 package import BINReplica

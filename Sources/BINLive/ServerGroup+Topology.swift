@@ -1,4 +1,5 @@
 package import BINAnalysis
+package import BINManagement
 import BINMessages
 import BINNode
 import BINWire

@@ -119,6 +119,7 @@ extension ClusterNode {
             case .connectFailed:
                 act { $0.sendFailed(to: node, at: $1) }
             case .disconnected(let reason, _, _) where reason != .shutdown:
+                configuration.source?.noteBreak(of: node)
                 act { $0.connectionClosed(to: node, at: $1) }
             default: break
             }
@@ -144,6 +145,7 @@ extension ClusterNode {
                 "refused", metadata: ["reason": "\(refusal.reason.rawValue)", "node": "\(refusal.node)"])
         default: break
         }
+        configuration.source?.note(event)
         metrics.noted(event)
         hub.post(NodeEvent(time: now, event: event))
     }

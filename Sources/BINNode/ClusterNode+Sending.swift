@@ -13,7 +13,8 @@ extension ClusterNode {
     // MARK: Sending
 
     /// Queues a packet for a node. Without a direct link, other nodes forward the packet.
-    /// - Parameter packet: a packet in the layout of the receiver's release, without routing trailer.
+    /// - Parameter packet: a packet in the layout of the receiver's release. It may have the routing trailer of a
+    ///   `ReplicationProducer` for this cluster and node.
     public func send(_ packet: [UInt8], to node: Int32) throws(NodeError) {
         try attempt { member, now throws(SendFailure) in try member.send(packet.span.bytes, to: node, at: now) }
     }
@@ -37,7 +38,7 @@ extension ClusterNode {
 
     /// Sends several packets, and removes those that were sent. This is faster than one by one, because callers switch to this
     /// actor only once.
-    func sendPaced(_ packets: inout ArraySlice<[UInt8]>, to node: Int32) async throws(NodeError) {
+    package func sendPaced(_ packets: inout ArraySlice<[UInt8]>, to node: Int32) async throws(NodeError) {
         while !packets.isEmpty {
             let room = try await makeRoom(for: node)
             var sent = 0
@@ -65,10 +66,13 @@ extension ClusterNode {
         }
     }
 
+    /// Drops the unconfirmed packets of a node. They could undo later changes if they were sent when it returns.
+    package func abandonTransfer(to node: Int32) { pacing[node] = nil }
+
     /// Waits until the node is reachable and has fewer than ``Configuration/window`` unconfirmed packets.
     /// - Returns: the number of packets that may be sent now.
     @discardableResult
-    func makeRoom(for node: Int32) async throws(NodeError) -> Int {
+    package func makeRoom(for node: Int32) async throws(NodeError) -> Int {
         while true {
             if route(to: node) == nil {
                 if configuration.sendsDirectly {
@@ -87,7 +91,7 @@ extension ClusterNode {
 
     /// Records that a packet of a bulk transfer or a sync was sent to a node.
     /// - Parameter packet: the packet to send again if the connection breaks; nil for packets of syncs.
-    func noteSent(_ packet: [UInt8]?, to node: Int32) {
+    package func noteSent(_ packet: [UInt8]?, to node: Int32) {
         if pacing[node]?.noteSent(packet) == true { askForConfirmation(of: node) }
     }
 

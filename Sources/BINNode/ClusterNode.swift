@@ -43,6 +43,8 @@ public actor ClusterNode: Service, MemberNode {
         public var reportObstacle: (@Sendable (NodeObstacle) -> Void)?
         /// Called with every packet from another node, before it is processed.
         public var observePacket: (@Sendable (_ packet: RawSpan, PacketHeader, _ source: IPAddress) -> Void)?
+        /// The source that feeds a follower from this node.
+        package var source: MemberSource?
         public var logger = Logger(label: "bin.node")
         #if TLS
             /// The certificates for `bins:` URLs.
@@ -64,12 +66,15 @@ public actor ClusterNode: Service, MemberNode {
     let connections: PeerConnections
     let inbox = PacketInbox()
     var member: ClusterMember
+    /// The connection of the previous packet that ``Configuration/source`` was told about.
+    var lastConnection: UInt64?
     var isPerforming = false
     var pacing: [Int32: PacedPeer] = [:]
     var waits = Waits()
     /// The nodes for which ``Configuration/reportObstacle`` is not called again.
     var reportedObstacles: Set<Int32> = []
     var isStopped = false
+    private var isListening = false
 
     /// Creates a node. It opens no connections until ``run()`` is called.
     /// - Parameters:
@@ -119,10 +124,17 @@ public actor ClusterNode: Service, MemberNode {
         configuration.logger.info(
             "member of cluster \(configuration.member.cluster)",
             metadata: ["node": "\(configuration.member.node)", "address": "\(server.localAddress.logName)"])
+        isListening = true
         tasks.start { try? await server.run() }
         tasks.start { await self.keepTime() }
         tasks.start { await self.takePackets() }
         await tasks.run { await self.leave() }
+    }
+
+    /// Waits until ``run()`` listens. Returns false if it has failed.
+    package func waitUntilListening() async -> Bool {
+        while !isListening, !isStopped, (try? await Task.sleep(for: .milliseconds(2))) != nil {}
+        return isListening
     }
 
     private func leave() async {
@@ -146,6 +158,7 @@ public actor ClusterNode: Service, MemberNode {
         waits.expire(at: clock.now.nanoseconds)
         repeatQuestions(after: .milliseconds(50))
         reportObstacles()
+        if let source = configuration.source { act { source.tick(&$0, at: $1) } }
     }
 
     func receive(
@@ -154,6 +167,12 @@ public actor ClusterNode: Service, MemberNode {
     ) {
         if member.checkCertificate(naming: connection.certifiedNodes ?? [], of: source, at: now) {
             configuration.observePacket?(bytes, header, source.address)
+            if connection.id != lastConnection, let follower = configuration.source,
+                let node = (try? OpenedPacket(bytes, header))?.node, member.isAddress(source.address, of: node)
+            {
+                lastConnection = connection.id
+                follower.note(connection: connection.id, of: node)
+            }
             member.receive(bytes, header, from: source, at: now)
         }
         perform(at: now, answering: connection)

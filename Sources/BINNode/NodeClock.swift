@@ -13,7 +13,7 @@ public struct NodeClock: Sendable {
             unixSeconds: Int64(NodeClock.unixMilliseconds / 1000))
     }
 
-    static var unixMilliseconds: UInt64 {
+    package static var unixMilliseconds: UInt64 {
         var time = timespec()
         clock_gettime(CLOCK_REALTIME, &time)
         return UInt64(max(0, time.tv_sec)) * 1000 + UInt64(time.tv_nsec) / 1_000_000

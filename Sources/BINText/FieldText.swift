@@ -63,7 +63,7 @@ package struct FieldText {
     /// Appends a text without quotes. Escapes control characters and invalid UTF-8, and shows at most `limit` bytes.
     package func plain(_ text: RawSpan, limit: Int = FieldText.longestText) {
         let shown = text.byteCount > limit ? text.extracting(0..<limit) : text
-        if let string = shown.validatedString(), !string.unicodeScalars.contains(where: FieldText.isUnsafe) {
+        if let string = shown.validatedString(), !string.unicodeScalars.contains(where: \.isUnsafe) {
             output.append(string)
         } else {
             shown.withUnsafeBytes { bytes in
@@ -89,13 +89,5 @@ package struct FieldText {
         let output = OutputBuffer(descriptor: -1, flushThreshold: 256)
         FieldText(output: output).plain(Array(text.utf8).span.bytes)
         return output.string
-    }
-
-    /// Returns whether a character could control the terminal or change the direction of the text.
-    package static func isUnsafe(_ scalar: Unicode.Scalar) -> Bool {
-        switch scalar.properties.generalCategory {
-        case .control, .format, .lineSeparator, .paragraphSeparator, .privateUse, .surrogate, .unassigned: true
-        default: false
-        }
     }
 }

@@ -43,6 +43,16 @@ import Testing
         }
     }
 
+    @Test func `a value is a number only if that changes nothing`() async throws {
+        let listener = try RunningTool(["listen", "--tcp", "127.0.0.1:0", "--json", "--count", "2"])
+        let address = try #require(try await listener.addresses().first)
+        let options =
+            "-r 4.0 --id 7 --to-node 1 --aor a --contact sip:x --kv a=007 --kv b=+4930123 --kv c=-7 --kv-text d=7"
+        #expect(try Tool.run(["send", "contact", "--to", address] + options.components(separatedBy: " ")).status == 0)
+        #expect(try await listener.end() == 0)
+        #expect(listener.output.contains(#"{"a":"007","b":"+4930123","c":-7,"d":"7"}"#))
+    }
+
     @Test func `packets for 2.1 are sent as datagrams`() async throws {
         let listener = try RunningTool(["listen", "--udp", "127.0.0.1:0", "--json", "--count", "2"])
         let address = try #require(try await listener.addresses().first)

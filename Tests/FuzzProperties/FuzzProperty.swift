@@ -54,7 +54,8 @@ extension FuzzProperty {
     public static let all: [FuzzProperty] =
         [.splitter] + Framing.allCases.map { .framing($0) }
         + [
-            .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .inflate, .envelope, .sync,
+            .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .follower, .inflate, .envelope,
+            .sync,
             .dialogText,
             .keyValues,
             .captureFile, .reassembly, .cluster, .gossip, .failover, .address, .requestTarget, .provisioning,

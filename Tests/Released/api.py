@@ -25,7 +25,7 @@ def obligations(released, present):
     return [f"added to a released type: {match[0]}" for match in added if match and match[1] in types]
 
 
-products = set(re.findall(r'\.library\(name: "(BIN\w+)"', (symbols.ROOT / "Package.swift").read_text()))
+products = set(re.findall(r'\.library\(name: "([A-Z]\w+)"', (symbols.ROOT / "Package.swift").read_text()))
 faults = [f"the product {file.stem} is gone" for file in (HERE / "api").iterdir() if file.stem not in products]
 for product in sorted(products):
     promise = Promise(f"api/{product}.txt")

@@ -86,6 +86,7 @@ def files():
         command(name, "--store mirror-4.0.db")
     for capture in ("usrloc", "dialog", "ratelimit"):
         command("inspect", f"{CAPTURES}/{capture}.pcap")
+        command("watch", f"{CAPTURES}/{capture}.pcap")
     command("contacts", f"--node 1 {CAPTURES}/usrloc.pcap")
     command("inspect --stats", FAULT)
     command("doctor", FAULT)

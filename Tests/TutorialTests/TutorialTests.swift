@@ -19,6 +19,7 @@ import Testing
         ("BINTransport/BINTransport.docc/BINTransport.md", "PacketCopies"),
         ("BINWeb/BINWeb.docc/BINWeb.md", "RegistrationSite"),
         ("BINWire/BINWire.docc/BINWire.md", "PacketCounter"),
+        ("OpenSIPSBIN/OpenSIPSBIN.docc/OpenSIPSBIN.md", "Publisher"),
     ]
 
     /// Returns the text of a file of the package.
@@ -35,7 +36,7 @@ import Testing
     }
 
     @Test func `every library product has an article with an example`() throws {
-        let products = try text("Package.swift").matches(of: /\.library\(name: "(BIN\w+)"/).map { String($0.1) }
+        let products = try text("Package.swift").matches(of: /\.library\(name: "([A-Z]\w+)"/).map { String($0.1) }
         // BINHTTP is only the former name of BINWeb.
         #expect(products.filter { $0 != "BINHTTP" }.sorted() == Self.articles.map { String($0.0.prefix { $0 != "/" }) })
     }

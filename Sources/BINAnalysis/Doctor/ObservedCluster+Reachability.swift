@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINWire
 
 /// The questions about links that several rules ask.
 extension ObservedCluster {
@@ -120,16 +121,4 @@ enum CapabilityRank {
         default: "data of \(capability) are missing"
         }
     }
-}
-
-extension [String] {
-    /// The elements as a list in a sentence, such as `a, b and c`.
-    package var listed: String {
-        count < 2 ? joined() : dropLast().joined(separator: ", ") + " and " + self[count - 1]
-    }
-}
-
-extension Int {
-    /// Returns the number with a noun, such as `1 phone` or `2 phones`.
-    package func counted(_ noun: String) -> String { self == 1 ? "1 \(noun)" : "\(self) \(noun)s" }
 }

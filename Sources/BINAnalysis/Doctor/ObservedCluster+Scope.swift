@@ -1,3 +1,5 @@
+import BINWire
+
 extension ObservedCluster {
     /// The parts of the cluster about which the observations say too little, as phrases after "not checked".
     package func blindSpots(beside findings: [Finding]) -> [String] {

@@ -1,4 +1,5 @@
 import BINMessages
+import BINReplica
 package import BINWire
 
 /// Turns the traffic of a server into what a member would receive: each change once, and no sync of others.
@@ -9,14 +10,11 @@ package struct ServerFeed: Sendable {
         package let source: IPAddress
     }
 
-    /// The destination of the first copy of each recent packet, by its bytes before the destination.
-    private var recent: [Int: Int32] = [:]
-    private var earlier: [Int: Int32] = [:]
+    private var copies = BroadcastCopies()
     /// The changes that wait while a server lists its records; nil if none does.
     private var held: [Packet]?
     private var heldBytes = 0
 
-    private static let recentLimit = 4096
     private static let heldLimit = 64 << 20
 
     package init() {}
@@ -31,10 +29,7 @@ package struct ServerFeed: Sendable {
         guard let name = header.capability.string(in: bytes),
             [CapabilityName.contacts, CapabilityName.dialogs].contains(name)
         else { return true }
-        let key = bytes.extracting(droppingLast: 4).array.hashValue
-        guard recent[key] ?? earlier[key] ?? routing.destination == routing.destination else { return false }
-        if recent.count == Self.recentLimit { (earlier, recent) = (recent, [:]) }
-        recent[key] = routing.destination
+        guard copies.isFirst(bytes.extracting(droppingLast: 4), to: Int(routing.destination)) else { return false }
         guard held != nil else { return true }
         heldBytes += bytes.byteCount
         if heldBytes <= Self.heldLimit { held?.append(Packet(bytes: bytes.array, header: header, source: source)) }

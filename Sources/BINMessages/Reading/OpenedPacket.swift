@@ -76,6 +76,16 @@ public struct OpenedPacket: ~Escapable {
         get { bytes.extracting(header.capability.range) }
     }
 
+    /// Whether the body is a whole message in some release. It is not if its last fields were mistaken for a trailer.
+    package var isWholeMessage: Bool {
+        guard let family else { return false }
+        for candidate in Catalogue.declared.index.families[family].candidates.reversed()
+        where candidate.framing == header.framing && candidate.identity.version == version {
+            if candidate.check(bytes, body) != .fails { return true }
+        }
+        return false
+    }
+
     /// The version in the header; nil in 2.1, which has none.
     public var version: Int16? { header.hasVersion ? header.version : nil }
 }

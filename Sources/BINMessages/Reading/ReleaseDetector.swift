@@ -7,6 +7,9 @@ package struct ReleaseDetector: Sendable {
 
     package init() {}
 
+    /// The releases that fit all packets from the sender of the latest one.
+    package var releases: ReleaseSet { description.releases }
+
     /// Returns the newest release that fits all packets of the sender so far; nil if this packet cannot be read.
     package mutating func release(ofSenderOf bytes: RawSpan, _ header: PacketHeader) -> Release? {
         interpreter.interpret(bytes, header, from: .unspecified, into: &description)

@@ -118,17 +118,20 @@ package struct JSONScanner: ~Escapable {
 
     /// Reads a string. Returns nil if it is missing or not valid.
     @_lifetime(self: copy self)
-    package mutating func string() -> String? {
+    package mutating func string(ofAnyBytes: Bool = false) -> String? {
         let start = position
         guard take(UInt8(ascii: "\"")) else { return nil }
         while let byte = next, byte >= 0x20, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\") { position += 1 }
         let beginning = text.extracting((start + 1)..<position)
-        if take(UInt8(ascii: "\"")) { return beginning.validatedString() ?? rewind(start) }
+        if take(UInt8(ascii: "\"")) {
+            return ofAnyBytes ? String(wire: beginning) : beginning.validatedString() ?? rewind(start)
+        }
         var bytes = beginning.array
         while let byte = next {
             position += 1
             switch byte {
             case UInt8(ascii: "\""):
+                if ofAnyBytes { return String(wire: bytes) }
                 guard let string = String(validating: bytes, as: UTF8.self) else { return rewind(start) }
                 return string
             case UInt8(ascii: "\\"):

@@ -27,7 +27,7 @@ extension KeyValues {
     public var text: String {
         var bytes: [UInt8] = []
         append(to: &bytes)
-        return String(decoding: bytes, as: UTF8.self)
+        return String(wire: bytes)
     }
 
     /// Returns whether a text has the form of ``text``. For some rare texts of this form, the answer is false.
@@ -63,10 +63,13 @@ extension KeyValues {
         let backslash = UInt8(ascii: "\\")
         bytes.append(UInt8(ascii: "\""))
         defer { bytes.append(UInt8(ascii: "\"")) }
-        guard string.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == backslash }) else {
+        guard
+            string.mayHaveEscapes
+                || string.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == backslash })
+        else {
             return bytes.append(contentsOf: string.utf8)
         }
-        for byte in string.utf8 {
+        for byte in string.wireBytes {
             switch byte {
             case UInt8(ascii: "\""), backslash: bytes += [backslash, byte]
             case 0x08: bytes += [backslash, UInt8(ascii: "b")]

@@ -37,11 +37,11 @@ public struct KeyValues: Hashable, Sendable {
         if !scanner.take(UInt8(ascii: "}")) {
             repeat {
                 scanner.skipSpaces(if: isTolerant)
-                guard let key = scanner.string() else { return nil }
+                guard let key = scanner.string(ofAnyBytes: isTolerant) else { return nil }
                 scanner.skipSpaces(if: isTolerant)
                 guard scanner.take(UInt8(ascii: ":")) else { return nil }
                 scanner.skipSpaces(if: isTolerant)
-                if let string = scanner.string() {
+                if let string = scanner.string(ofAnyBytes: isTolerant) {
                     entries.append((key, .string(string)))
                 } else if let integer = scanner.integer() {
                     entries.append((key, .integer(integer)))

@@ -11,8 +11,8 @@ package struct TextArena: Sendable {
 
     init(_ bytes: RawSpan) { self.bytes = bytes.array }
 
-    /// A text as a string; empty if it is not UTF-8.
-    subscript(text: Text) -> String { text.isEmpty ? "" : bytes(of: text).validatedString() ?? "" }
+    /// A text as a string that keeps all its bytes.
+    subscript(text: Text) -> String { text.isEmpty ? "" : String(wire: bytes(of: text)) }
 
     /// Returns the bytes of a text; none if it does not lie in this arena.
     @_lifetime(borrow self)
@@ -27,6 +27,7 @@ package struct TextArena: Sendable {
     mutating func clear() { bytes.removeAll(keepingCapacity: true) }
 
     package mutating func add(_ string: borrowing String) -> Text {
+        if string.mayHaveEscapes { return add(string.wireBytes) }
         let start = bytes.count
         bytes.append(contentsOf: string.utf8)
         return Text(start..<bytes.count)
@@ -55,7 +56,7 @@ package struct TextArena: Sendable {
         let start = bytes.count
         for (index, name) in names.enumerated() {
             if index > 0 { bytes.append(UInt8(ascii: " ")) }
-            bytes.append(contentsOf: name.utf8)
+            _ = add(name)
         }
         return Text(start..<bytes.count)
     }

@@ -47,9 +47,7 @@ extension LiveReplica {
                     var packets = ContactInserts(missing, other.release, from: cluster, to: other.node)
                     do throws(NodeError) {
                         while let packet = packets?.next() {
-                            // Removes the routing trailer, because the node appends a new one.
-                            guard let body = try? Routing.removed(from: packet) else { continue }
-                            try await node.sendPaced(body, to: other.node)
+                            try await node.sendPaced(packet, to: other.node)
                         }
                         try await node.confirmAll(of: other.node)
                         return (other.node, nil)
@@ -69,9 +67,9 @@ extension LiveReplica {
 /// The packets that insert contacts on a node, each AoR before its first contact (UL-21).
 private struct ContactInserts: ~Copyable {
     private let contacts: [Contact]
-    private var producer: ReplicationProducer
+    private var publisher: ContactPublisher
     private var index = 0
-    private var lastAoR: AddressOfRecord?
+    private var pending: [[UInt8]] = []
     /// The number of contacts that the release cannot replicate.
     private(set) var refused = 0
 
@@ -80,22 +78,14 @@ private struct ContactInserts: ~Copyable {
         let routing = Routing(cluster: cluster.cluster, source: cluster.node, destination: node)
         guard let producer = try? ReplicationProducer(for: release, routing: routing) else { return nil }
         self.contacts = contacts
-        self.producer = producer
+        publisher = ContactPublisher(producer)
     }
 
     mutating func next() -> [UInt8]? {
-        while index < contacts.count {
-            let contact = contacts[index]
-            if lastAoR != contact.aor,
-                let packet = try? producer.insert(AoRRecord(contact.aor, label: contact.sentID.recordLabel))
-            {
-                lastAoR = contact.aor
-                return packet
-            }
+        while pending.isEmpty, index < contacts.count {
+            if (try? publisher.append(.insert, contacts[index], to: &pending)) == nil { refused += 1 }
             index += 1
-            if let packet = try? producer.insert(contact) { return packet }
-            refused += 1
         }
-        return nil
+        return pending.isEmpty ? nil : pending.removeFirst()
     }
 }

@@ -2,7 +2,7 @@ import BINCluster
 public import BINMessages
 public import BINReplica
 import BINTransport
-import BINWire
+package import BINWire
 public import ServiceLifecycle
 import Synchronization
 
@@ -102,7 +102,7 @@ public final class LiveReplica: Service, ReadableReplica {
         }
     }
 
-    func apply(_ packet: [UInt8], _ header: PacketHeader, from node: Int32, chunks: Int?) -> Int {
+    package func apply(_ packet: [UInt8], _ header: PacketHeader, from node: Int32, chunks: Int?) -> Int {
         state.withLock { state in
             state.changes.removeAll()
             let detected = state.detector?.release(ofSenderOf: packet.span.bytes, header)

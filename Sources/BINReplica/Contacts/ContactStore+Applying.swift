@@ -33,6 +33,8 @@ extension ContactStore {
         if rules.isStrict { return changes.ignore(.addressOfRecord(aor), .carriesNothing) }
         if !isEmpty(place) {
             while case let contact = firstContact(of: place), contact != 0 {
+                // A node deletes the contacts that it knows before their AoR (UL-21).
+                if mayBeNewer(contact, than: nil, message) { changes.mayBeOutOfOrder = true }
                 changes.append(.contact(handle(contact: contact), of: aor), .deleted)
                 removeContact(contact, of: place)
             }
@@ -65,6 +67,7 @@ extension ContactStore {
         let hash = hash(name, number)
         let aor = findAoR(name, number, hash)
         if rules.isStrict { return try merge(record, aor, number, hash, message, &changes) }
+        if wasRemoved(record, message) { changes.mayBeOutOfOrder = true }
         guard let mode = searchMode(message.layout.hasMatch ? record.match : nil, in: message.packet) else {
             return changes.ignore(.contact(nil, of: aor.map { handle(aor: $0) }), .unknownMatchMode)
         }
@@ -93,6 +96,7 @@ extension ContactStore {
     ) throws(ReplicaChange.Reason) {
         reclaim()
         if rules.isStrict { return try merge(delete, message, &changes) }
+        noteRemoval(delete, at: nil, message)
         let aor = try find(message.bytes(delete.aor), message.bytes(delete.domain))
         guard let mode = searchMode(message.layout.hasMatch ? delete.match : nil, in: message.packet) else {
             return changes.ignore(.contact(nil, of: handle(aor: aor)), .unknownMatchMode)
@@ -106,6 +110,9 @@ extension ContactStore {
         case .old(let place): ignore(place, of: aor, .olderCSeq, &changes)
         case .same(let place): ignore(place, of: aor, .sameCSeq, &changes)
         case .match(let place):
+            noteRemoval(delete, at: place, message)
+            let isSameCall = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(message.bytes(delete.callID))
+            if !isSameCall, mayBeNewer(place, than: nil, message) { changes.mayBeOutOfOrder = true }
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .deleted)
             removeContact(place, of: aor)
             if isEmpty(aor) { appendEmpty(aor, message.now) }
@@ -178,12 +185,15 @@ extension ContactStore {
         if record.keyValues.isEmpty { unsafe texts.keep(.keyValues, of: scratch.span.bytes) }
         let callID = message.bytes(record.callID)
         let keepsCallID = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(callID)
+        if !keepsCallID, mayBeNewer(place, than: record.lastModified, message) { changes.mayBeOutOfOrder = true }
         guard keepsCallID || calls.hasRoom(keys.hash(callID)) else {
             return ignore(place, of: aor, .limit(.memory), &changes)
         }
         do throws(ReplicaChange.Reason) {
+            let former = keepsCallID || changes.replaced == nil ? nil : exactCopy(of: handle(contact: place))
             let place = try rewrite(
                 place, of: aor, numbers, texts, keepsKeys: keepsCallID, packet: message.packet, due: record.expires)
+            if let former { changes.noteReplaced(former) }
             let aor = takeAoRKeyValues(record, of: aor, message)
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .updated)
         } catch {

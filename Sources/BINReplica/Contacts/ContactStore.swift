@@ -30,6 +30,8 @@ public struct ContactStore: Sendable {
     /// Deleted records, which stay readable until the next change.
     var deleted: [DeletedRecord] = []
     var scratch: [UInt8] = []
+    /// The latest deletion of a contact by each node; nil unless a follower has this store.
+    var removals: RecentValues<[Removal]>?
 
     /// The number of contacts, including expired ones that are not removed yet.
     public internal(set) var count = 0
@@ -72,7 +74,7 @@ public struct ContactStore: Sendable {
     }
 
     public func addressOfRecord(_ name: String, domain: String = "location") -> AoRHandle? {
-        unsafe addressOfRecord(Array(name.utf8).span.bytes, domain: Array(domain.utf8).span.bytes)
+        unsafe addressOfRecord(name.wireBytes.span.bytes, domain: domain.wireBytes.span.bytes)
     }
 
     /// Returns the contacts of an address of record in order of arrival, including expired ones.
@@ -114,30 +116,36 @@ public struct ContactStore: Sendable {
     }
 
     /// Returns a copy of a contact, or nil if it was deleted. Invalid UTF-8 is replaced.
-    public func copy(of handle: ContactHandle) -> Contact? {
+    public func copy(of handle: ContactHandle) -> Contact? { copy(of: handle) { $0.add(repairing: $1) } }
+
+    /// Returns a copy of a contact with all its bytes, or nil if it was deleted.
+    func exactCopy(of handle: ContactHandle) -> Contact? { copy(of: handle) { $0.add($1) } }
+
+    @inline(__always)
+    private func copy(of handle: ContactHandle, _ add: (inout TextArena, RawSpan) -> Text) -> Contact? {
         guard let view = contact(handle), let owner = addressOfRecord(of: handle), let aor = aor(owner),
             Int(aor.domain) < domains.count
         else { return nil }
         let domain = domains[Int(aor.domain)]
         var record = ContactRecord()
         var texts = TextArena(capacity: 256)
-        record.domain = unsafe texts.add(repairing: domain.span.bytes)
-        record.aor = texts.add(repairing: aor.name)
-        record.contact = texts.add(repairing: view.uri)
+        record.domain = unsafe add(&texts, domain.span.bytes)
+        record.aor = add(&texts, aor.name)
+        record.contact = add(&texts, view.uri)
         record.contactID = ContactID(view.contactID).value
-        record.callID = texts.add(repairing: view.callID)
-        record.userAgent = texts.add(repairing: view.userAgent)
-        record.path = texts.add(repairing: view.path)
-        record.attributes = texts.add(repairing: view.attributes)
-        record.received = texts.add(repairing: view.received)
-        record.instance = texts.add(repairing: view.instance)
+        record.callID = add(&texts, view.callID)
+        record.userAgent = add(&texts, view.userAgent)
+        record.path = add(&texts, view.path)
+        record.attributes = add(&texts, view.attributes)
+        record.received = add(&texts, view.received)
+        record.instance = add(&texts, view.instance)
         record.expires = view.expires
         record.q = view.q
-        record.socket = texts.add(repairing: view.socket)
+        record.socket = add(&texts, view.socket)
         record.cseq = view.cseq
         record.flags = view.flags
         record.branchFlags = view.branchFlags
-        record.branchFlagNames = texts.add(repairing: view.branchFlagNames)
+        record.branchFlagNames = add(&texts, view.branchFlagNames)
         record.methods = view.methods
         record.lastModified = view.lastModified
         record.keyValues = texts.add(view.keyValues)
@@ -149,7 +157,7 @@ public struct ContactStore: Sendable {
     public func record(of handle: AoRHandle) -> AoRRecord? {
         guard let view = aor(handle), let domain = domain(of: handle) else { return nil }
         return AoRRecord(
-            AddressOfRecord(ContactStore.string(view.name), domain: domain), label: view.label,
+            AddressOfRecord(String(wire: view.name), domain: domain), label: view.label,
             nextContactLabel: view.nextContactLabel, keyValues: KeyValues(received: view.keyValues))
     }
 

@@ -8,7 +8,7 @@ public struct DialogHandle: Hashable, Sendable {
 }
 
 /// The membership of a dialog in a profile.
-public struct ProfileLink: Hashable, Sendable {
+public struct ProfileLink: Hashable, Codable, Sendable {
     /// The name of the profile, without the ``suffix``.
     public var profile: String
     /// `/b` if the profile is replicated over BIN, `/s` if it is shared through a cachedb, otherwise empty.
@@ -26,8 +26,8 @@ public struct ProfileLink: Hashable, Sendable {
     package init(name: [UInt8], value: [UInt8]) {
         let (profile, suffix) = DialogProfile.split(name)
         self.init(
-            profile: String(decoding: profile, as: UTF8.self), suffix: suffix,
-            value: String(decoding: value, as: UTF8.self))
+            profile: String(wire: profile), suffix: suffix,
+            value: String(wire: value))
     }
 }
 
@@ -64,7 +64,13 @@ public struct Dialog: Sendable {
         return texts[start..<min(start + Int(text.length), texts.count)]
     }
 
-    public var callID: String { text(\.callID) }
+    func string(_ text: Text) -> String { String(wire: Array(bytes(text))) }
+
+    public var callID: String { string(state.callID) }
+    public var fromURI: String { string(state.fromURI) }
+    public var toURI: String { string(state.toURI) }
+    public var fromTag: String { string(state.fromTag) }
+    public var toTag: String { string(state.toTag) }
 
     /// The id of the dialog: hash bucket × 2³² + number in the bucket (DL-4).
     public var id: UInt64 { UInt64(bucket) << 32 | UInt64(UInt32(bitPattern: state.hashID)) }
@@ -83,7 +89,7 @@ public struct Dialog: Sendable {
 
     /// The profile memberships as records for packets (DL-9).
     package var profileRecords: [DialogText.Record] {
-        links.map { DialogText.Record(name: Array("\($0.profile)\($0.suffix)".utf8), value: Array($0.value.utf8)) }
+        links.map { DialogText.Record(name: ($0.profile + $0.suffix).wireBytes, value: $0.value.wireBytes) }
     }
 
     // MARK: Changes

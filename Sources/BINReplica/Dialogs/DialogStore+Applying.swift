@@ -22,6 +22,11 @@ extension DialogMessage {
         }
     }
 
+    /// Returns the hash of what a deletion says about its dialog.
+    func key(_ callID: Text, _ fromTag: Text, _ toTag: Text, hashID: Int32) -> Int {
+        [array(callID), array(fromTag), array(toTag)].hashValue ^ (layout.hasDialogID ? Int(hashID) : 0)
+    }
+
     func array(_ text: Text) -> [UInt8] { bytes(text).array }
 
     func records(_ text: Text) -> [DialogText.Record] {
@@ -81,6 +86,9 @@ extension DialogStore {
     ) {
         guard sockets.contains(message.bytes(state.caller.socket)), sockets.contains(message.bytes(state.callee.socket))
         else { return changes.ignore(.packet, .foreignSocket) }
+        if ended?[message.key(state.callID, state.fromTag, state.toTag, hashID: state.hashID)] == true {
+            return changes.ignore(.dialog(nil), .endedDialog)
+        }
         guard dialogs.count < limits.dialogs else { return changes.ignore(.packet, .limit(.dialogs)) }
         guard bytes + message.packet.byteCount < limits.bytes else { return changes.ignore(.packet, .limit(.memory)) }
         let variables = message.records(state.variables)
@@ -175,6 +183,7 @@ extension DialogStore {
         removed.removeAll(keepingCapacity: true)
         let found = find(
             callID: delete.callID, delete.fromTag, delete.toTag, hashID: delete.hashID, message)
+        ended?.set(true, for: message.key(delete.callID, delete.fromTag, delete.toTag, hashID: delete.hashID))
         guard let found else { return changes.ignore(.dialog(nil), .unknownDialog) }
         remove(found)
         changes.append(.dialog(DialogHandle(serial: found)), .deleted)

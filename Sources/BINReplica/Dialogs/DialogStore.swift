@@ -13,6 +13,8 @@ public struct DialogStore: Sendable {
     var linkCounts: [ProfileLink: Int] = [:]
     var timeouts = DueHeap()
     var nextSerial: UInt64 = 1
+    /// The latest deleted dialogs, which a late packet must not create again; nil unless a follower has this store.
+    var ended: RecentValues<Bool>?
     /// The dialogs that the last change deleted. They stay readable until the next change.
     var removed: [UInt64: Dialog] = [:]
     /// The approximate memory of all dialogs in bytes.
@@ -36,7 +38,7 @@ public struct DialogStore: Sendable {
     public func dialog(_ handle: DialogHandle) -> Dialog? { dialogs[handle.serial] ?? removed[handle.serial] }
 
     public func dialogs(callID: String) -> [DialogHandle] {
-        (serialsByCallID[Array(callID.utf8)] ?? []).map { DialogHandle(serial: $0) }
+        (serialsByCallID[callID.wireBytes] ?? []).map { DialogHandle(serial: $0) }
     }
 
     public func dialog(id: UInt64) -> DialogHandle? { serialsByID[id].map { DialogHandle(serial: $0) } }

@@ -6,6 +6,8 @@ public struct PipeStore: Sendable {
     public let parameters: PipeParameters
     private let rules: PipeRules
     private(set) var pipes: [String: PipeCounter] = [:]
+    /// Whether names that are not UTF-8 are accepted.
+    var keepsAllNames = false
     private var intervalStart: ReplicaTime?
 
     init(release: Release, parameters: PipeParameters = PipeParameters()) {
@@ -119,7 +121,7 @@ public struct PipeStore: Sendable {
     private mutating func make(
         _ record: Pipe, _ packet: RawSpan, _ hasFlags: Bool, _ now: ReplicaTime, _ changes: inout ReplicaChanges
     ) -> String? {
-        guard let name = record.name.string(in: packet) else {
+        guard let name = record.name.name(in: packet, keepsAllNames) else {
             changes.ignore(.packet, .nameNotUTF8)
             return nil
         }

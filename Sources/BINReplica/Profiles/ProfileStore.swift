@@ -45,6 +45,8 @@ public struct ProfileStore: Sendable {
     /// Whether a profile that is not replicated ends the processing of a packet, as in all releases except 2.3.
     private let leavesPacketAtLocalProfile: Bool
     public let limits: ProfileLimits
+    /// Whether names that are not UTF-8 are accepted.
+    var keepsAllNames = false
     private var valueCount = 0
     /// The names of the profiles in order of arrival.
     private(set) var order: [String] = []
@@ -108,7 +110,9 @@ public struct ProfileStore: Sendable {
         _ changes: inout ReplicaChanges
     ) {
         for record in message.profiles {
-            guard let name = record.profile.string(in: packet), let value = record.value.string(in: packet) else {
+            guard let name = record.profile.name(in: packet, keepsAllNames),
+                let value = record.value.name(in: packet, keepsAllNames)
+            else {
                 changes.ignore(.packet, .nameNotUTF8)
                 continue
             }

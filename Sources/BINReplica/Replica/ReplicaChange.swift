@@ -1,3 +1,4 @@
+import BINMessages
 public import BINWire
 
 /// A change of a replica, or the reason why a message changed nothing.
@@ -124,11 +125,17 @@ public struct ReplicaChanges: Sendable {
     var sequence: UInt64 = 0
     /// The ``ReplicaChange/message`` of the changes that are appended next.
     var message = Text()
+    /// The former states of contacts that got another Call-ID, by the index of the change; nil if they are not wanted.
+    var replaced: [Int: Contact]?
+    /// Whether a message may have undone a later one of another node.
+    var mayBeOutOfOrder = false
 
     public init() {}
 
     public mutating func removeAll() {
         changes.removeAll(keepingCapacity: true)
+        if replaced?.isEmpty == false { replaced = [:] }
+        mayBeOutOfOrder = false
         message = Text()
     }
 
@@ -137,6 +144,8 @@ public struct ReplicaChanges: Sendable {
         if case .ignored = action {} else { sequence &+= 1 }
         changes.append(ReplicaChange(subject: subject, action: action, message: message, sequence: sequence))
     }
+
+    mutating func noteReplaced(_ contact: Contact) { replaced?[changes.count] = contact }
 
     mutating func ignore(_ subject: ReplicaChange.Subject, _ reason: ReplicaChange.Reason) {
         append(subject, .ignored(reason))
@@ -153,7 +162,7 @@ extension ReplicaChanges {
 
 extension ReplicaChange.Action {
     /// Whether a sync chunk was ignored because the replica could not read or store it.
-    fileprivate var isLoss: Bool {
+    var isLoss: Bool {
         guard case .ignored(let reason) = self else { return false }
         switch reason {
         case .unreadable, .versionNotAccepted, .notOfRelease, .notKept, .limit: return true

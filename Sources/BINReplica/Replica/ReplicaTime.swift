@@ -1,5 +1,5 @@
 /// A point in time. Callers pass it to replicas, which read no clock.
-public struct ReplicaTime: Hashable, Comparable, Sendable {
+public struct ReplicaTime: Hashable, Codable, Comparable, Sendable {
     /// Milliseconds since 1970.
     public var milliseconds: UInt64
 

@@ -64,7 +64,7 @@ public struct ReplicaChunks: ~Copyable, Sendable {
         while true {
             if let handle = pending.popLast() {
                 guard contacts.contact(handle)?.isValid(at: now.seconds) == true,
-                    var contact = contacts.copy(of: handle)
+                    var contact = contacts.exactCopy(of: handle)
                 else { continue }
                 if prepare?(&contact) != false, let chunk = try? contents.content(of: contact) { return chunk }
                 leftOut += 1

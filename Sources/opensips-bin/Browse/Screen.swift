@@ -1,4 +1,5 @@
 import BINText
+import BINWire
 
 /// The contents of a terminal: a grid of characters with styles.
 struct Screen: Equatable {
@@ -26,7 +27,7 @@ struct Screen: Equatable {
         for character in text {
             let width = character.width
             guard column + width <= columns else { return }
-            let isSafe = !character.unicodeScalars.contains(where: FieldText.isUnsafe)
+            let isSafe = !character.unicodeScalars.contains(where: \.isUnsafe)
             cells[row][column].character = isSafe ? character : "·"
             cells[row][column].style = style
             if width == 2 { cells[row][column + 1].character = nil }

@@ -8,6 +8,7 @@ import BINNode
 import BINProvisioning
 import BINReplica
 import BINText
+import BINWire
 import ManagementProtocol
 
 struct DiffCommand: AsyncParsableCommand, JoinsBriefly {

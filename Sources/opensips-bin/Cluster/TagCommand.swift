@@ -3,6 +3,7 @@ import BINAnalysis
 import BINCapture
 import BINCluster
 import BINLive
+import BINManagement
 import BINMessages
 import BINNode
 import BINText

@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINProvisioning
+import BINWire
 
 /// The findings in one cluster, and the limits of the look.
 struct Diagnosis: Sendable {

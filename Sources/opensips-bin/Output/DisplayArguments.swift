@@ -15,7 +15,7 @@ struct DisplayArguments: ParsableArguments {
         help: "Use colors: always, never, or auto, which means on a terminal and without NO_COLOR.")
     var colour = Colour.auto
 
-    /// Only for the help: ``OpenSIPSBIN/main()`` handles this option for all commands.
+    /// Only for the help: ``RootCommand/main()`` handles this option for all commands.
     @Flag(help: "Use UTC instead of local time.")
     var utc = false
 

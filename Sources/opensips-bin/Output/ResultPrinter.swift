@@ -1,5 +1,6 @@
 import BINAnalysis
 import BINText
+import BINWire
 
 struct ResultPrinter {
     private let output = OutputBuffer()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINAnalysis
 import BINLive
+import BINManagement
 import BINReplica
 import BINText
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINAnalysis
 import BINCluster
 import BINLive
+import BINManagement
 import BINMessages
 import BINNode
 import BINReplica

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINLive
+import BINManagement
 import BINMessages
 import BINReplica
 import BINText
@@ -83,14 +84,7 @@ struct PipesCommand: AsyncParsableCommand, ReadsCounters {
         let counters = try await self.counters.read(.pipes, named: pipe?.withoutReplicationSuffix, on: group)
         var printer = CounterPrinter(["pipe", "algorithm", "limit", "flags"], names: counters.names, json: json)
         for record in counters.pipes where pipe == nil || [pipe, pipe?.withoutReplicationSuffix].contains(record.name) {
-            let flags = FlagNames.pipe.names(in: record.flags.rawValue)
-            let algorithm = Meaning.algorithm.name(of: Int64(record.algorithm.rawValue))
-            let row: [(name: String, value: JSONValue)] = [
-                ("pipe", .string(record.name)),
-                ("algorithm", algorithm.map { .string($0) } ?? .of(record.algorithm.rawValue)),
-                ("limit", .of(record.limit)), ("flags", .array(flags.map { .string($0) })),
-            ]
-            printer.print(row, record.total, record.nodes)
+            printer.print(record.columns, record.total, record.nodes)
         }
         printer.finish()
     }
@@ -133,8 +127,7 @@ private struct CounterPrinter {
 
     /// Prints a counter, with its `total` (nil if no node broadcast it) and its `counts` by node id.
     mutating func print(_ columns: [(name: String, value: JSONValue)], _ total: Int?, _ counts: [Int32: Int]) {
-        let nodes = counts.sorted { $0.key < $1.key }.map { (names[$0.key] ?? "\($0.key)", JSONValue.of($0.value)) }
-        let members = columns + [("count", total.map { .of($0) } ?? .null), ("nodes", .object(nodes))]
+        let members = columns + ClusterRecord.counts(total, counts, names: names)
         results.print(members.map { Self.cell($0.value) }, .object(members))
     }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINAnalysis
 import BINLive
+import BINManagement
 import BINMessages
 import BINNode
 import BINReplica

@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINCapture
-import BINMessages
+package import BINMessages
 import BINNode
 import BINWire
 
@@ -20,16 +20,12 @@ struct SendContactCommand: AsyncParsableCommand {
             Exit status: see send --help.
             """)
 
-    enum Action: String, ExpressibleByArgument, CaseIterable {
-        case insert, update, delete
-    }
-
     @OptionGroup var target: TargetArguments
 
     @OptionGroup(title: "Nodes") var nodes: NodeArguments
 
     @Option(help: "insert, update or delete.")
-    var action = Action.insert
+    var action = ContactPublisher.Action.insert
 
     @Option(help: "The address of record: USER, or USER@DOMAIN if the nodes use domains.")
     var aor: String
@@ -71,8 +67,13 @@ struct SendContactCommand: AsyncParsableCommand {
     )
     var sock = ""
 
-    @Option(name: .customLong("kv"), help: "A key and value of the contact, KEY=VALUE; may be repeated.")
+    @Option(
+        name: .customLong("kv"),
+        help: "A key and value of the contact, KEY=VALUE; may be repeated. 7 and -7 are numbers, 007 and +7 are text.")
     var keyValues: [String] = []
+
+    @Option(name: .customLong("kv-text"), help: "Like --kv, but the value is always text.")
+    var keyTexts: [String] = []
 
     @Option(help: "The number of contacts.")
     var count = 1
@@ -87,7 +88,9 @@ struct SendContactCommand: AsyncParsableCommand {
         _ = try nodes.routing()
         guard count > 0 else { throw ValidationError("--count must be above 0") }
         if let q, !(0...1).contains(q) { throw ValidationError("--q must be from 0 to 1") }
-        guard keyValues.allSatisfy({ $0.contains("=") }) else { throw ValidationError("--kv must be KEY=VALUE") }
+        guard (keyValues + keyTexts).allSatisfy({ $0.contains("=") }) else {
+            throw ValidationError("--kv must be KEY=VALUE")
+        }
     }
 
     func run() async throws { try await target.send(try nodes.producing { NumberedContacts(self, $0, $1) }, nodes) }
@@ -103,13 +106,16 @@ struct SendContactCommand: AsyncParsableCommand {
         contact.attributes = attr
         contact.socket = sock
         contact.lastModified = now
-        for entry in keyValues {
+        for (index, entry) in (keyValues + keyTexts).enumerated() {
             let parts = entry.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            contact.keyValues[String(parts[0])] = Int32(parts[1]).map { .integer($0) } ?? .string(String(parts[1]))
+            let number = Int32(parts[1]).flatMap { index < keyValues.count && "\($0)" == parts[1] ? $0 : nil }
+            contact.keyValues[String(parts[0])] = number.map { .integer($0) } ?? .string(String(parts[1]))
         }
         return contact
     }
 }
+
+extension ContactPublisher.Action: ExpressibleByArgument {}
 
 /// A text in which `{n}` stands for a number.
 private struct NumberedText {
@@ -129,7 +135,7 @@ private struct NumberedText {
 
 private final class NumberedContacts: PacketSupply {
     let isImmediate = true
-    private let action: SendContactCommand.Action
+    private let action: ContactPublisher.Action
     private let count: Int
     private let template: Contact
     private let domain: String
@@ -137,12 +143,11 @@ private final class NumberedContacts: PacketSupply {
     private let uri: NumberedText
     private let callID: NumberedText
     private let received: NumberedText
-    private var producer: ReplicationProducer
+    private var publisher: ContactPublisher
     private let framing: Framing
     private var number = 0
     /// The packet of a contact. It waits here while the packet of its address of record is sent.
-    private var pending: [UInt8]?
-    private var lastAoR: AddressOfRecord?
+    private var pending: [[UInt8]] = []
 
     init(_ command: SendContactCommand, _ producer: consuming ReplicationProducer, _ framing: Framing) {
         action = command.action
@@ -153,12 +158,12 @@ private final class NumberedContacts: PacketSupply {
         uri = NumberedText(command.contact)
         callID = NumberedText(command.callid ?? "{n}-\(command.aor)")
         received = NumberedText(command.received)
-        self.producer = producer
+        publisher = ContactPublisher(producer)
         self.framing = framing
     }
 
     func next() throws -> OutgoingPacket? {
-        if let packet = pending.take() { return OutgoingPacket(bytes: packet, framing: framing) }
+        if let packet = pending.popLast() { return OutgoingPacket(bytes: packet, framing: framing) }
         guard number < count else { return nil }
         number += 1
         do throws(ProductionFailure) {
@@ -175,15 +180,7 @@ private final class NumberedContacts: PacketSupply {
         contact.uri = uri(number)
         contact.callID = callID(number)
         contact.received = received(number)
-        switch action {
-        case .insert:
-            let packet = try producer.insert(contact)
-            guard record != lastAoR else { return packet }
-            lastAoR = record
-            pending = packet
-            return try producer.insert(AoRRecord(record))
-        case .update: return try producer.update(contact)
-        case .delete: return try producer.delete(contact.key)
-        }
+        try publisher.append(action, contact, to: &pending)
+        return pending.removeFirst()
     }
 }

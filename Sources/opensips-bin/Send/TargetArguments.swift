@@ -77,7 +77,8 @@ struct TargetArguments: ParsableArguments {
                 .seconds(connectTimeout), .seconds(connectTimeout)
             )
         }
-        configuration.logger = log.logger
+        // A member refuses the packets of nodes other than the target, which is no news to the user.
+        configuration.logger = configuration.member == nil ? log.logger : log.quietLogger
         try certificates.apply(to: &configuration)
         let delivery = PacketDelivery(configuration)
         Interruption.watch { delivery.stop() }

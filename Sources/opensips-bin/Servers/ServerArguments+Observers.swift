@@ -1,5 +1,6 @@
 import BINCluster
 import BINLive
+import BINManagement
 import BINProvisioning
 
 extension ServerArguments {

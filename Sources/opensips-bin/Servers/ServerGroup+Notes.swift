@@ -2,6 +2,7 @@ import BINAnalysis
 import BINLive
 import BINManagement
 import BINText
+import BINWire
 import ManagementProtocol
 
 extension ServerGroup {

@@ -4,7 +4,7 @@ import BINNode
 import BINReplica
 import BINWire
 
-/// Joins an OpenSIPS cluster as node 9, and always knows its registrations.
+/// Joins an OpenSIPS cluster as node 9, and keeps the registrations that it hears of.
 struct LiveRegistrations {
     private let replica: LiveReplica
     private let node: ClusterNode
@@ -16,9 +16,9 @@ struct LiveRegistrations {
         var member = MemberConfiguration(cluster: 1, node: 9, url: url, release: release)
         member.nodes = [NodeConfiguration(node: 1, url: server)]
         var contacts = CapabilityConfiguration("usrloc-contact-repl")
-        contacts.isAnnounced = true
         contacts.syncsAtStart = true
         member.capabilities = [contacts]
+        member.takesPings = false
         replica = LiveReplica(ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
         node = try ClusterNode(ClusterNode.Configuration(member: member), handlers: replica.handlers)
     }

@@ -1,4 +1,5 @@
 import BINCapture
+import BINWire
 
 extension DiagnosticRule {
     static let wrongClusterID = DiagnosticRule(

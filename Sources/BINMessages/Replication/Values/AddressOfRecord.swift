@@ -1,5 +1,5 @@
 /// An address of record: the identity under which a user registers contacts (Spec/usrloc.md).
-public struct AddressOfRecord: Hashable, Sendable {
+public struct AddressOfRecord: Hashable, Codable, Sendable {
     /// The table of the contacts, usually `location`. Receivers without this table drop the packet (UL-29).
     public var domain: String
     /// The user name, or `user@domain` if the servers use domains. Never empty (UL-26).

@@ -260,7 +260,7 @@ public struct ContactKey: Hashable, Sendable {
 /// The way in which a receiver looks up a contact (Spec/usrloc.md, match block; 3.1.3 and later).
 ///
 /// Producers refuse ``parameters(_:)`` for earlier releases, which could find the wrong contact (UL-6).
-public enum ContactMatching: Hashable, Sendable {
+public enum ContactMatching: Hashable, Codable, Sendable {
     /// The receiver decides how to look up the contact. Received packets without a match block have this value.
     case receiverDefault
     case uri

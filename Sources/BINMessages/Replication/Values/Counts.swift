@@ -41,7 +41,7 @@ public struct PipeCount: Hashable, Sendable {
 }
 
 /// The algorithm that limits a pipe (Spec/ratelimit.md, flags and algorithm).
-public enum PipeAlgorithm: Int32, Hashable, Sendable, CaseIterable {
+public enum PipeAlgorithm: Int32, Hashable, Codable, Sendable, CaseIterable {
     case none = 0
     /// TAILDROP: limits the number of calls in the whole cluster per interval.
     case tailDrop = 1
@@ -56,7 +56,7 @@ public enum PipeAlgorithm: Int32, Hashable, Sendable, CaseIterable {
 }
 
 /// The ways in which a pipe is replicated (Spec/ratelimit.md, flags and algorithm).
-public struct PipeFlags: OptionSet, Hashable, Sendable {
+public struct PipeFlags: OptionSet, Hashable, Codable, Sendable {
     public let rawValue: Int32
 
     public init(rawValue: Int32) { self.rawValue = rawValue }

@@ -4,7 +4,7 @@ import BINText
 import LibC
 
 @main
-struct OpenSIPSBIN: AsyncParsableCommand {
+struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "opensips-bin",
         abstract: "Speak, inspect and test BIN, the replication protocol of OpenSIPS servers.",
@@ -46,7 +46,7 @@ struct OpenSIPSBIN: AsyncParsableCommand {
                 name: "State and mirrors",
                 subcommands: [
                     ContactsCommand.self, DialogsCommand.self, ProfilesCommand.self, PipesCommand.self,
-                    MirrorCommand.self,
+                    WatchCommand.self, MirrorCommand.self,
                 ]),
             CommandGroup(
                 name: "Upgrades and failover",
@@ -100,7 +100,7 @@ struct OpenSIPSBIN: AsyncParsableCommand {
     }
 }
 
-extension OpenSIPSBIN {
+extension RootCommand {
     /// Hides the logins of URLs on the command line. Messages about a misplaced argument repeat it.
     private static func withoutLogins(_ message: String) -> String {
         CommandLine.arguments.reduce(message) { message, argument in

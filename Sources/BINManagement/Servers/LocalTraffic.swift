@@ -1,5 +1,4 @@
 import BINCapture
-import BINManagement
 import BINMessages
 import BINTransport
 package import BINWire
@@ -43,7 +42,7 @@ package struct LocalTraffic: Sendable {
         }
     }
 
-    static func resolve(_ host: String) -> IPAddress? {
+    package static func resolve(_ host: String) -> IPAddress? {
         IPAddress(host) ?? (try? SocketAddress.makeAddressResolvingHost(host, port: 0)).map { IPAddress($0) }
     }
 
@@ -60,7 +59,7 @@ package struct LocalTraffic: Sendable {
     }
 
     /// Returns the number of bytes that TCP cannot deliver, by peer; nil if the system does not tell.
-    func blockedBytes() async -> [Int32: Int]? {
+    package func blockedBytes() async -> [Int32: Int]? {
         guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
         var bytes: [Int32: Int] = [:]
         for socket in table.sockets where socket.blockedBytes > 0 {
@@ -73,9 +72,11 @@ package struct LocalTraffic: Sendable {
     /// - Parameters:
     ///   - cluster: the only cluster to watch; nil for all.
     ///   - gap: called after the system has dropped frames.
+    ///   - broke: called with a peer whose connection has ended or lacks bytes, and whether it lacks bytes.
     /// - Throws: the reason why the traffic cannot be read.
     package func watch(
         cluster: Int32?, for duration: Duration? = nil, gap: @escaping @Sendable () -> Void = {},
+        broke: @escaping @Sendable (Int32, Bool) -> Void = { _, _ in },
         _ receive: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
     ) async throws(ServerFailure) {
         guard !isEncrypted(in: cluster) else { throw ServerFailure("bins: encrypts it") }
@@ -85,14 +86,20 @@ package struct LocalTraffic: Sendable {
         do {
             try await BlockingWork.run { (work) throws(CaptureError) in
                 var capture = try LiveCapture(interface: "any", filter: filter)
-                var (assembler, sink) = (PacketAssembler(), Sink(clusters: clusters, body: receive))
+                var (assembler, sink) = (
+                    PacketAssembler(), Sink(clusters: clusters, peers: peers, broke: broke, body: receive)
+                )
                 let end = duration.map { ContinuousClock.now + $0 }
-                var (dropped, checked) = (capture.droppedFrames, ContinuousClock.now)
+                var checked = ContinuousClock.now
                 while !work.isCancelled, end.map({ ContinuousClock.now < $0 }) ?? true {
                     if .now - checked > .seconds(1) {
-                        let count = capture.droppedFrames
-                        if count != dropped { gap() }
-                        (dropped, checked) = (count, .now)
+                        if capture.droppedFrames ?? 0 > 0 {
+                            // The assembler would wait for the missing bytes, which no one sends again.
+                            capture = try LiveCapture(interface: "any", filter: filter)
+                            assembler = PacketAssembler()
+                            gap()
+                        }
+                        checked = .now
                     }
                     guard let frame = try capture.next(timeoutMilliseconds: 50) else { continue }
                     assembler.receive(
@@ -107,7 +114,20 @@ package struct LocalTraffic: Sendable {
 
     private struct Sink: PacketSink {
         let clusters: Set<Int32>
+        let peers: [(id: Int32, endpoint: IPEndpoint)]
+        let broke: (Int32, Bool) -> Void
         let body: (RawSpan, PacketHeader, IPAddress) -> Void
+
+        func ended(from origin: PacketOrigin) { noteBreak(origin, lacksBytes: false) }
+
+        func notice(_ notice: CaptureNotice, from origin: PacketOrigin) { noteBreak(origin, lacksBytes: true) }
+
+        private func noteBreak(_ origin: PacketOrigin, lacksBytes: Bool) {
+            for peer in peers where [origin.source.address, origin.destination.address].contains(peer.endpoint.address)
+            {
+                broke(peer.id, lacksBytes)
+            }
+        }
 
         func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             guard let cluster = (try? OpenedPacket(bytes, header))?.cluster, clusters.contains(cluster) else { return }

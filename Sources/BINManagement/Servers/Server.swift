@@ -1,7 +1,6 @@
-import BINAnalysis
-package import BINManagement
 package import BINMessages
-import BINReplica
+package import BINReplica
+import BINWire
 package import ManagementProtocol
 
 /// A server that has answered on its management interface.
@@ -34,18 +33,18 @@ package struct Server: Sendable {
         }
     }
 
-    func shares(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> Bool {
+    package func shares(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> Bool {
         clusters[cluster]?.capabilities[subject.capability] != nil
     }
 
-    static let withoutClusterer =
+    package static let withoutClusterer =
         "the server belongs to no cluster: the module clusterer is not loaded, or has no nodes"
 
-    static func mismatch(_ id: Int32, claimed: Int32) -> ManagementError {
+    package static func mismatch(_ id: Int32, claimed: Int32) -> ManagementError {
         .refused("the server is node \(id), not node \(claimed)")
     }
 
-    static func absence(from cluster: Int32, in others: some Collection<Int32>) -> String {
+    package static func absence(from cluster: Int32, in others: some Collection<Int32>) -> String {
         guard !others.isEmpty else { return withoutClusterer }
         return
             "the server is not in cluster \(cluster), but in cluster\(others.count > 1 ? "s" : "") \(others.sorted().map(String.init).listed)"

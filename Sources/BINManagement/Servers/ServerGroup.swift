@@ -1,5 +1,4 @@
-package import BINManagement
-import BINReplica
+package import BINReplica
 import BINWire
 import ManagementProtocol
 
@@ -78,7 +77,7 @@ package struct ServerGroup: Sendable {
     }
 
     /// Returns the group without the servers that do not replicate a kind of records in a cluster.
-    func sharing(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> ServerGroup {
+    package func sharing(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> ServerGroup {
         var group = self
         group.servers.removeAll { $0.id == nil || !$0.shares(subject, in: cluster) }
         return group

@@ -1,13 +1,12 @@
-import BINManagement
 import BINMessages
-import BINReplica
-import BINWire
+package import BINReplica
+package import BINWire
 import ManagementProtocol
 
 extension Server {
     /// Lists the records of the server, and passes them on as the sync that a member would get. No packet is sent.
     /// - Returns: the number of records that no packet can represent.
-    func sync(
+    package func sync(
         _ subject: ReplicaChunks.Subject, in cluster: Int32, within timeout: Duration,
         _ receive: (RawSpan, PacketHeader) -> Void
     ) async throws -> Int {

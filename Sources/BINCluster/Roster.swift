@@ -1,0 +1,73 @@
+import BINMessages
+package import BINWire
+
+/// The other nodes as a program sees them that follows or publishes data: which are servers, and whether they are heard.
+package struct Roster: Sendable {
+    package struct Peer: Sendable {
+        package let id: Int32
+        /// Whether this node can send directly.
+        package var isNeighbour = false
+        /// Whether the direct link works in both directions.
+        package var isLinked = false
+        /// Whether any reachable node has a link to it.
+        package var isAlive = false
+        package var isServer = false
+        /// Whether it has said that it is not a server (Spec/extensions/guest.md).
+        package var isGuest = false
+        /// The capabilities that it announced last. The value is true if it has all data.
+        package var capabilities: [String: Bool] = [:]
+        /// The number of updates since its link came up.
+        var age = 0
+
+        /// Whether it has been linked long enough to have reported its own links.
+        package var isSettled: Bool { age > 5 }
+    }
+
+    /// The enabled nodes, ordered by id.
+    package private(set) var peers: [Peer] = []
+
+    package init() {}
+
+    package mutating func update(from member: ClusterMember) {
+        let data = [CapabilityName.contacts, CapabilityName.dialogs, CapabilityName.profiles, CapabilityName.pipes]
+        peers = member.table.nodes.filter(\.isEnabled).map { node in
+            var peer = peers.first { $0.id == node.id } ?? Peer(id: node.id)
+            (peer.isNeighbour, peer.isAlive) = (node.isNeighbour, node.isReachable)
+            peer.isLinked = node.isNeighbour && node.linksBack && node.announcesItself
+            peer.age = peer.isLinked ? peer.age + 1 : 0
+            if !node.capabilities.isEmpty {
+                peer.capabilities = Dictionary(
+                    GuestMark.resolved(node.capabilities).map { ("\($0.name)", $0.isSynced) }
+                ) { $1 }
+                peer.isGuest = node.capabilities.contains {
+                    $0.name == GuestMark.standby || $0.name == GuestMark.observer
+                }
+            }
+            // Only servers call their data complete. A named node counts as one, so that a copy can follow a copy.
+            let hasData = data.contains { peer.capabilities[$0] == true }
+            peer.isServer =
+                peer.isGuest ? node.isConfigured && hasData : peer.isServer || node.isConfigured || hasData
+            return peer
+        }
+    }
+
+    /// Returns the servers that have a capability, or have never said which they have.
+    package func servers(of capability: String) -> [Peer] {
+        peers.filter { $0.isServer && ($0.capabilities[capability] != nil || $0.capabilities.isEmpty) }
+    }
+
+    /// Returns the servers that can give all data of a capability. The one with the oldest link comes first, because a
+    /// server can come back empty and call itself synced.
+    package func donors(of capability: String) -> [Int32] {
+        servers(of: capability).filter { $0.isLinked && $0.capabilities[capability] == true }
+            .sorted { ($0.isGuest ? 0 : $0.age, $1.id) > ($1.isGuest ? 0 : $1.age, $0.id) }.map(\.id)
+    }
+}
+
+extension ClusterMember {
+    /// Returns whether a node may connect from an address.
+    package func isAddress(_ address: IPAddress, of id: Int32) -> Bool {
+        guard let index = table.index(of: id) else { return false }
+        return table[index].addresses.contains(address)
+    }
+}

@@ -1,0 +1,201 @@
+package import BINMessages
+package import BINWire
+
+/// Keeps a copy of a cluster's state, knows whether it is current, and tells readers how it changes.
+///
+/// A source passes packets and gaps, calls ``advance(to:uptime:)`` several times a second, and reads the state of each
+/// kind that is ``due``. The follower does no I/O and reads no clock.
+package struct Follower: Sendable {
+    package typealias Kind = ClusterRecord.Kind
+
+    package private(set) var replica: Replica
+    package var releases = SenderReleases()
+    /// The memory of the changes that may wait for one reader, in bytes.
+    package var queueLimit = 32 << 20
+    private var gapCounts: [Kind: Int] = [:]
+    private var followed: [Kind] = []
+    private var recoveries: [Kind: Recovery] = [:]
+    /// The earliest times of the next reads, which keep a donor from being busy with this follower.
+    private var rests: [Kind: Duration] = [:]
+    private var queues: [Int: ChangeQueue] = [:]
+    private var lastReader = 0
+    private var changes = ReplicaChanges()
+    private var uptime = Duration.zero
+
+    package init(_ configuration: ReplicaConfiguration) {
+        replica = Replica(following: configuration)
+        changes.replaced = [:]
+    }
+
+    // MARK: Currency
+
+    /// Begins to keep the records of some kinds.
+    package mutating func follow(_ kinds: [Kind]) {
+        for kind in kinds where !followed.contains(kind) {
+            followed.append(kind)
+            recoveries[kind] = Recovery(ClusterGap("the \(kind)s have not been read yet"))
+        }
+    }
+
+    /// Returns why the copy of followed kinds may be wrong; nil if it is current.
+    package func gap(in kinds: [Kind]) -> ClusterGap? {
+        for kind in kinds { if let gap = recoveries[kind]?.gap { return gap } }
+        return nil
+    }
+
+    /// Returns a number that grows with each gap.
+    package func gapCount(of kind: Kind) -> Int { gapCounts[kind] ?? 0 }
+
+    /// Notes that changes may be missing. While the cause lasts, the source repeats this before each tick.
+    package mutating func note(_ gap: ClusterGap, in kinds: [Kind] = Kind.allCases) {
+        for kind in kinds { gapCounts[kind, default: 0] += 1 }
+        for kind in kinds where followed.contains(kind) { recoveries[kind, default: Recovery(gap)].restart(after: gap) }
+        markQueues()
+    }
+
+    /// Lets records expire.
+    /// - Parameter uptime: the time on a clock that is never set.
+    package mutating func advance(to now: ReplicaTime, uptime: Duration) {
+        self.uptime = uptime
+        for kind in followed { recoveries[kind]?.tick(at: uptime) }
+        var isDone = now.seconds == replica.time.seconds
+        while !isDone {
+            let pipes = replica.pipes
+            changes.removeAll()
+            isDone = replica.advance(to: now, limit: 4096, into: &changes)
+            queueChanges(formerPipes: pipes)
+        }
+    }
+
+    // MARK: Changes
+
+    /// Applies a packet with a change.
+    /// - Parameters:
+    ///   - kind: the kind of its records; nil if the source never reads a state, and need not know.
+    ///   - known: the release of its layout; nil for that of the sender.
+    package mutating func receive(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: Kind?, from node: Int32, in known: Release? = nil
+    ) {
+        // Only the variables in a dialog tell 3.3 from 3.4.
+        let looksCloser = kind ?? .dialog == .dialog
+        if let kind, !followed.contains(kind) {
+            _ = releases.release(of: node, bytes, header, looksCloser: false)
+            return
+        }
+        let release = known ?? releases.release(of: node, bytes, header, looksCloser: looksCloser)
+        changes.removeAll()
+        replica.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
+        queueChanges(formerPipes: nil)
+        if let loss {
+            releases.forget(node)
+            note(ClusterGap("a packet of node \(node) is lost: \(loss)", node: node), in: kind.map { [$0] } ?? followed)
+        } else if let kind, changes.mayBeOutOfOrder {
+            note(ClusterGap("a change of node \(node) may have arrived after a later one", node: node), in: [kind])
+        } else if let kind, !recoveries.isEmpty {
+            recoveries[kind]?.hold(
+                Recovery.Packet(bytes: bytes.array, header: header, sender: node, release: release, arrival: uptime))
+        }
+    }
+
+    /// The reason why records of the latest packet could not be kept.
+    private var loss: ReplicaChange.Reason? {
+        changes.changes.first { $0.action.isLoss && $0.action != .ignored(.notKept) }?.action.reason
+    }
+
+    // MARK: Reading the state
+
+    /// The kinds whose state the source must read now. Counters have none: their read ends at once.
+    package var due: [Kind] {
+        followed.filter { recoveries[$0]?.isDue(at: uptime) == true && uptime >= rests[$0] ?? .zero }
+    }
+
+    package func isReading(_ kind: Kind) -> Bool { recoveries[kind]?.readingSince != nil }
+
+    package mutating func beginReading(_ kind: Kind) {
+        recoveries[kind]?.readingSince = uptime
+        if kind.subject != nil { recoveries[kind]?.dropSettled(at: uptime) }
+        recoveries[kind]?.fresh = Replica(following: replica.configuration)
+    }
+
+    /// Applies a sync packet of the running read.
+    /// - Returns: the number of applied chunks.
+    @discardableResult
+    package mutating func read(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: Kind, from node: Int32, chunks: Int? = nil
+    ) -> Int {
+        guard var fresh = recoveries[kind]?.fresh.take() else { return chunks ?? 0 }
+        let release = releases.release(of: node, bytes, header, looksCloser: fresh.contacts.count == 0)
+        changes.removeAll()
+        fresh.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
+        recoveries[kind]?.fresh = fresh
+        if let loss {
+            recoveries[kind]?.failures += 1
+            note(ClusterGap("\(kind)s of node \(node) are lost: \(loss)", node: node), in: [kind])
+        }
+        return chunks ?? changes.changes.count
+    }
+
+    /// Ends a read. The copy is current unless the read failed, or a gap came after its beginning.
+    package mutating func endReading(_ kind: Kind, failure: ClusterGap? = nil) {
+        guard let start = recoveries[kind]?.readingSince.take() else { return }
+        if let failure {
+            recoveries[kind]?.failures += 1
+            note(failure, in: [kind])
+        }
+        guard var fresh = recoveries[kind]?.fresh.take() else {
+            rests[kind] = uptime + .seconds(1 << min(recoveries[kind]?.failures ?? 0, 8)) / 2
+            return
+        }
+        rests[kind] = uptime + (uptime - start) * 2
+        for packet in recoveries[kind]?.held ?? [] {
+            changes.removeAll()
+            unsafe fresh.apply(
+                packet.bytes.span.bytes, packet.header, from: packet.sender, release: packet.release, at: replica.time,
+                into: &changes)
+            if let loss { return note(ClusterGap("\(kind)s are lost: \(loss)"), in: [kind]) }
+        }
+        fresh.advance(to: replica.time, into: &changes)
+        for (reader, queue) in queues where queue.kinds.contains(kind) { queues[reader]?.fallBehind(at: replica) }
+        replica.adopt(kind, of: fresh)
+        recoveries[kind] = nil
+    }
+
+    // MARK: Readers
+
+    /// Adds a reader that knows nothing yet, and returns its number.
+    /// - Parameter silence: how long the reader waits for a read to begin, before it learns why none does.
+    package mutating func addReader(of kinds: [Kind], silence: Duration = .seconds(5)) -> Int {
+        follow(kinds)
+        lastReader += 1
+        queues[lastReader] = ChangeQueue(
+            Kind.allCases.filter(kinds.contains), from: Replica(replica.configuration), quietUntil: uptime + silence)
+        return lastReader
+    }
+
+    package mutating func removeReader(_ reader: Int) { queues[reader] = nil }
+
+    /// Returns the next changes of a reader; nil if there are none yet.
+    package mutating func take(for reader: Int) -> ChangeQueue.Batch? {
+        guard let kinds = queues[reader]?.kinds else { return nil }
+        let gap = gap(in: kinds)
+        if gap != nil, let end = queues[reader]?.quietUntil, uptime < end || kinds.contains(where: isReading) {
+            return nil
+        }
+        return queues[reader]?.take(towards: replica, gap: gap)
+    }
+
+    private mutating func markQueues() {
+        for reader in Array(queues.keys) {
+            let gap = gap(in: queues[reader]?.kinds ?? [])
+            queues[reader]?.mark(gap)
+        }
+    }
+
+    private mutating func queueChanges(formerPipes: PipeStore?) {
+        var index = queues.startIndex
+        while index != queues.endIndex {
+            queues.values[index].append(changes, of: replica, formerPipes: formerPipes, limit: queueLimit)
+            queues.formIndex(after: &index)
+        }
+    }
+}

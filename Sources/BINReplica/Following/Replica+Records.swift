@@ -1,0 +1,94 @@
+package import BINMessages
+import BINWire
+
+extension Replica {
+    /// Creates an empty replica that accepts every readable record.
+    init(following configuration: ReplicaConfiguration) {
+        var configuration = configuration
+        configuration.refusesOtherVersions = false
+        configuration.contactIDs = .fromPacket
+        self.init(configuration)
+        contacts.removals = RecentValues()
+        dialogs.ended = RecentValues()
+        profiles.keepsAllNames = true
+        pipes.keepsAllNames = true
+    }
+
+    /// Replaces all records of a kind.
+    mutating func adopt(_ kind: ClusterRecord.Kind, of other: Replica) {
+        switch kind {
+        case .contact: contacts = other.contacts
+        case .dialog: dialogs = other.dialogs
+        case .profile: profiles = other.profiles
+        case .pipe: pipes = other.pipes
+        }
+    }
+
+    /// Passes the latest changes to `body` as values. The replica must not have changed since.
+    /// - Parameter formerPipes: the pipes before the changes, if some may have expired.
+    func values(of changes: ReplicaChanges, formerPipes: PipeStore?, _ body: (ClusterChange) -> Void) {
+        for (index, change) in changes.changes.enumerated() {
+            // A new pipe is inserted, and then gets its first count.
+            if case .pipe = change.subject, index > 0, changes.changes[index - 1].subject == change.subject { continue }
+            if case .ignored = change.action { continue }
+            guard let record = value(of: change.subject, formerPipes) else { continue }
+            if case .dialog(let dialog) = record, dialog.hasEnded {
+                if change.action == .updated { body(.removed(record)) }
+            } else if let former = changes.replaced?[index] {
+                body(survivor(of: .contact(former)) ?? .removed(.contact(former)))
+                body(.added(record))
+            } else {
+                switch change.action {
+                case .inserted: body(.added(record))
+                case .updated, .ignored: body(.updated(record))
+                case .deleted: body(survivor(of: record) ?? .removed(record))
+                case .expired: body(survivor(of: record) ?? .expired(record))
+                }
+            }
+        }
+    }
+
+    /// Returns the contact that has the id of a removed one. Nodes that match in different ways can create such twins.
+    private func survivor(of record: ClusterRecord) -> ClusterChange? {
+        guard case .contact(let contact) = record else { return nil }
+        return contacts.siblings(of: contact).map(ClusterRecord.contact).first { $0.id == record.id }.map {
+            .updated($0)
+        }
+    }
+
+    private func value(of subject: ReplicaChange.Subject, _ formerPipes: PipeStore?) -> ClusterRecord? {
+        switch subject {
+        case .contact(let handle?, _): contacts.exactCopy(of: handle).map { .contact($0) }
+        case .dialog(let handle?): dialogs.dialog(handle).map { .dialog($0) }
+        case .profile(let name, let value): .profile(profiles.record(of: name, value: value, at: time))
+        case .pipe(let name):
+            (pipes.record(of: name, at: time) ?? formerPipes?.record(of: name, at: time)).map { .pipe($0) }
+        default: nil
+        }
+    }
+}
+
+extension Dialog {
+    var hasEnded: Bool { state.state == 5 }
+}
+
+extension ContactStore {
+    /// Returns the contacts of an address of record, with all their bytes.
+    package func values(of aor: AoRHandle?) -> [Contact] {
+        guard let aor else { return [] }
+        return contacts(of: aor).compactMap { exactCopy(of: $0) }
+    }
+
+    /// Returns the stored contacts that have the AoR of a contact.
+    package func siblings(of contact: Contact) -> [Contact] {
+        let (texts, record) = (contact.texts, contact.record)
+        return values(of: addressOfRecord(texts.bytes(of: record.aor), domain: texts.bytes(of: record.domain)))
+    }
+
+    /// Looks up an address of record of another store.
+    func counterpart(of handle: AoRHandle, in other: borrowing ContactStore) -> AoRHandle? {
+        guard aorCount > 0, let view = other.aor(handle) else { return nil }
+        let domain = other.domains[Int(view.domain)]
+        return unsafe addressOfRecord(view.name, domain: domain.span.bytes)
+    }
+}

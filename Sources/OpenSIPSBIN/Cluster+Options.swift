@@ -1,0 +1,43 @@
+public import BINMessages
+import BINReplica
+
+extension Cluster {
+    /// The settings that most programs leave as they are.
+    public struct Options: Sendable {
+        /// The id of the cluster to join.
+        public var cluster: Int32
+        /// The release of the servers; nil to detect that of each. Joining servers before 3.3 needs it.
+        public var release: Release?
+        /// The timeout for joining, for a current copy, and for each confirmation.
+        public var timeout: Duration
+        /// Whether contacts count as published although a server is down. It gets them only if it syncs later.
+        public var skipsDownServers = false
+        /// The contact tables of the servers, besides those that have contacts.
+        public var tables = ["location"]
+        /// Whether the servers tell contacts apart by their Call-IDs (`matching_mode` 1).
+        public var matchesCallID = false
+        /// The address to listen on, if the servers reach this program through another one.
+        public var bindAddress: String?
+        /// The memory of the changes that may wait for one reader, in bytes.
+        public var queueLimit = 32 << 20
+        #if TLS
+            /// The certificates for `bins:` addresses.
+            public var tls: TLSOptions?
+        #endif
+
+        public init(cluster: Int32 = 1, release: Release? = nil, timeout: Duration = .seconds(30)) {
+            self.cluster = cluster
+            self.release = release
+            self.timeout = timeout
+        }
+
+        var follower: Follower {
+            var rules = ReplicaConfiguration(release: .newest, seed: .random(in: 0 ... .max))
+            rules.matchingMode = matchesCallID ? .uriAndCallID : .uri
+            var follower = Follower(rules)
+            follower.releases.common = release
+            follower.queueLimit = queueLimit
+            return follower
+        }
+    }
+}

@@ -1,0 +1,104 @@
+public import BINMessages
+import BINNode
+public import BINReplica
+
+/// The contacts, calls and counters that OpenSIPS servers share.
+///
+/// Get one from ``join(_:as:listeningOn:options:_:)`` or ``observe(_:options:_:)``. Any task may use it until their closure
+/// returns. Contacts and dialogs are read from a server when they are first needed.
+public struct Cluster: Sendable {
+    let follower: LiveFollower
+    let options: Options
+    /// The way to the servers; nil if the cluster is only observed.
+    let outlet: Outlet?
+
+    /// Returns the present records, then `current`, and then each change. Each loop gets all of these.
+    /// - Parameter kinds: the kinds of records; none for all.
+    public func changes(of kinds: ClusterRecord.Kind...) -> ClusterChanges { changes(of: kinds) }
+
+    /// Returns the stream for kinds in an array.
+    public func changes(of kinds: [ClusterRecord.Kind]) -> ClusterChanges {
+        ClusterChanges { LiveReader(follower, kinds.orAll) }
+    }
+
+    /// Returns the changes in a pcap or pcapng file.
+    ///
+    /// A capture does not show the state before it. So the stream begins with `stale`, and is never `current`.
+    /// - Parameters:
+    ///   - kinds: the kinds of records; none for all.
+    ///   - cluster: the id of the only cluster to read.
+    public static func changes(
+        inCapture path: String, of kinds: [ClusterRecord.Kind] = [], cluster: Int32? = nil, release: Release? = nil
+    ) -> ClusterChanges {
+        ClusterChanges { CaptureReader(path, kinds.orAll, cluster: cluster, Options(release: release).follower) }
+    }
+
+    // MARK: Questions
+
+    /// Returns the registered contacts of an address of record, such as `alice` or `alice@example.org`.
+    ///
+    /// Like all questions, it waits until the copy is current, and throws after ``Options/timeout``.
+    public func contacts(of aor: String, table: String = "location") async throws(ClusterError) -> [Contact] {
+        try await read(.contact) { replica in
+            replica.contacts.values(of: replica.contacts.addressOfRecord(aor, domain: table))
+                .filter { $0.isValid(at: replica.time.seconds) }
+        }
+    }
+
+    /// Returns the number of calls in a dialog profile on all nodes, including this one.
+    /// - Parameter value: the only value to count.
+    public func size(ofProfile name: String, value: String? = nil) async throws(ClusterError) -> Int {
+        try await read(.profile) { $0.size(ofProfile: name, value: value) }
+    }
+
+    /// Returns the sum of the counts that all nodes report for a rate-limit pipe, including this one.
+    public func count(ofPipe name: String) async throws(ClusterError) -> Int {
+        try await read(.pipe) { $0.count(ofPipe: name) }
+    }
+
+    /// Returns all records of a kind.
+    public func records(of kind: ClusterRecord.Kind) async throws(ClusterError) -> [ClusterRecord] {
+        try await read(kind) { $0 }.records(of: kind)
+    }
+
+    /// Calls `body` as soon as the records of a kind are current.
+    func read<Answer: Sendable>(
+        _ kind: ClusterRecord.Kind, _ body: (Replica) -> Answer
+    ) async throws(ClusterError) -> Answer {
+        let start = ContinuousClock.now
+        while !follower.isEnded {
+            var gap: ClusterGap?
+            let answer: Answer? = follower.act {
+                $0.follow([kind])
+                gap = $0.gap(in: [kind])
+                return gap == nil ? .some(body($0.replica)) : .none
+            }
+            if let answer { return answer }
+            if let gap, .now - start > options.timeout {
+                throw ClusterError(.stale, "the \(kind)s are not current: \(gap)", nodes: gap.node.map { [$0] } ?? [])
+            }
+            do { try await Task.sleep(for: .milliseconds(20)) } catch { break }
+        }
+        throw .ended
+    }
+}
+
+extension Replica {
+    func size(ofProfile name: String, value: String?) -> Int {
+        let name = name.withoutReplicationSuffix
+        return value.map { profiles.size(of: name, value: $0, at: time) } ?? profiles.size(of: name, at: time)
+    }
+
+    func count(ofPipe name: String) -> Int { pipes.record(of: name.withoutReplicationSuffix, at: time)?.total ?? 0 }
+
+    func records(of kind: ClusterRecord.Kind) -> [ClusterRecord] {
+        var difference = ReplicaDifference(from: Replica(configuration), to: self, of: [kind])
+        var records: [ClusterRecord] = []
+        while let changes = difference.next() { records += changes.compactMap(\.record) }
+        return records
+    }
+}
+
+extension [ClusterRecord.Kind] {
+    fileprivate var orAll: Self { isEmpty ? Element.allCases : self }
+}

@@ -1,0 +1,134 @@
+import BINCluster
+import BINMessages
+import BINNode
+import BINReplica
+import BINWire
+
+extension Outlet {
+    private typealias Step = (action: ContactPublisher.Action, contact: Contact)
+
+    func check(_ contacts: [Contact], removing: Bool) throws(ClusterError) {
+        _ = try plan(contacts, removing: removing, for: receivers(of: .contact))
+    }
+
+    func send(_ contacts: [Contact], removing: Bool) async throws(ClusterError) {
+        await turns.take()
+        defer { turns.pass() }
+        guard !Task.isCancelled else { throw .ended }
+        let receivers = receivers(of: .contact)
+        let steps = try plan(contacts, removing: removing, for: receivers)
+        let gaps = follower.act { $0.gapCount(of: .contact) }
+        async let kept: Void = keep(steps, in: receivers.filter(\.peer.isServer).map(\.release).max() ?? .newest)
+        var failure: ClusterError?
+        do throws(ClusterError) {
+            try await deliver(to: receivers, skipsDown: options.skipsDownServers) { [node] receiver in
+                do {
+                    try await Self.packets(of: steps, receiver.release, receiver.routing) { packets in
+                        var rest = packets[...]
+                        try await node.sendPaced(&rest, to: receiver.peer.id)
+                    }
+                    try await node.confirmAll(of: receiver.peer.id)
+                } catch {
+                    await node.abandonTransfer(to: receiver.peer.id)
+                    throw error
+                }
+            }
+        } catch {
+            failure = error
+        }
+        await kept
+        // A server that was down all the time is not the one whose state the copy shows.
+        let wasExpected =
+            failure?.kind != .ended
+            && !receivers.contains { $0.peer.isAlive && failure?.nodes.contains($0.peer.id) == true }
+        follower.act {
+            guard !wasExpected || $0.gapCount(of: .contact) != gaps else { return }
+            $0.note(ClusterGap("published contacts may not have reached the servers"), in: [.contact])
+        }
+        if let failure { throw failure }
+    }
+
+    /// Applies the changes to the copy of this node.
+    private func keep(_ steps: [Step], in release: Release) async {
+        try? await Self.packets(of: steps, release, own) { packets in
+            follower.act { $0.receive(own: packets, of: .contact, from: own.source, in: release) }
+            await Task.yield()
+        }
+    }
+
+    private static func packets(
+        of steps: [Step], _ release: Release, _ routing: Routing, _ body: ([[UInt8]]) async throws -> Void
+    ) async throws {
+        var publisher = try ContactPublisher(for: release, routing: routing)
+        let hasFlagNames = ReplicationLayouts(release).contact?.hasFlagNames == true
+        var packets: [[UInt8]] = []
+        for (action, var contact) in steps {
+            // Only a guest can lack the form of the flags here, because the contacts were checked for each server.
+            if contact.record.branchFlagNames.isEmpty != (contact.record.branchFlags == 0),
+                contact.record.branchFlagNames.isEmpty == hasFlagNames
+            {
+                contact.branchFlags = BranchFlags()
+            }
+            try publisher.append(action, contact, to: &packets)
+            if packets.count >= 80 { try await body(exchange(&packets, with: [])) }
+        }
+        try await body(packets)
+    }
+
+    /// Decides what to send for each contact, and refuses what a server would ignore.
+    private func plan(_ contacts: [Contact], removing: Bool, for receivers: [Receiver]) throws(ClusterError) -> [Step] {
+        try requireServer(of: .contact, among: receivers)
+        let (store, isCurrent) = follower.act { ($0.replica.contacts, $0.gap(in: [.contact]) == nil) }
+        let (tables, now) = (options.tables + store.tables, NodeClock.unixMilliseconds / 1000)
+        var steps: [Step] = []
+        var inserted = Set<ContactID>(minimumCapacity: contacts.count)
+        steps.reserveCapacity(contacts.count)
+        for var contact in contacts {
+            guard tables.contains(contact.aor.domain) else {
+                throw Self.refusal(
+                    contact, "the table '\(contact.aor.domain)' is unknown; name it in the option 'tables'")
+            }
+            let stored = store.siblings(of: contact).filter { $0.uri == contact.uri }
+            let same = stored.first { $0.callID == contact.callID }
+            if removing {
+                // The stored Call-ID and CSeq make servers accept the removal, however they match contacts.
+                for var meant in same.map({ [$0] }) ?? (stored.isEmpty ? [contact] : stored) {
+                    if !stored.isEmpty { meant.matching = .uriAndCallID }
+                    meant.branchFlags = BranchFlags()
+                    steps.append((.delete, meant))
+                }
+                continue
+            }
+            if let flaw = contact.flaw(at: now) { throw Self.refusal(contact, flaw) }
+            if let same, same.cseq > contact.cseq {
+                throw Self.refusal(contact, "its CSeq is below the stored \(same.cseq)")
+            }
+            let id = contact.sentID
+            contact.id = id
+            // Servers ignore the insert of a contact that they have, but insert the update of one that they lack.
+            steps.append((isCurrent && stored.isEmpty && inserted.insert(id).inserted ? .insert : .update, contact))
+        }
+        let servers = receivers.filter { $0.peer.isServer && ($0.peer.isAlive || !isCurrent) }
+        for (release, group) in Dictionary(grouping: servers, by: \.release) {
+            try checkLayout(of: steps, in: release, of: group.map(\.peer.id))
+        }
+        return steps
+    }
+
+    private func checkLayout(of steps: [Step], in release: Release, of nodes: [Int32]) throws(ClusterError) {
+        guard var publisher = try? ContactPublisher(for: release, routing: own) else { return }
+        for step in steps {
+            do { try publisher.check(step.contact) } catch {
+                let hint =
+                    error == .branchFlagsWithoutBits
+                    ? "; if all servers run 3.6 or later, set the option 'release'" : ""
+                throw Self.refusal(step.contact, "for node \(nodes[0]), \(error)\(hint)", nodes: nodes)
+            }
+        }
+    }
+
+    private static func refusal(_ contact: Contact, _ reason: String, nodes: [Int32] = []) -> ClusterError {
+        let name = "'\(contact.uri.prefix(200))' of '\(contact.aor.name.prefix(200))'"
+        return ClusterError(.refused, "the contact \(name) is refused: \(reason)".printable, nodes: nodes)
+    }
+}

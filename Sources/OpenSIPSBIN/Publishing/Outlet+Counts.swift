@@ -1,0 +1,84 @@
+import BINCluster
+import BINMessages
+import BINNode
+import BINReplica
+import BINWire
+
+extension Outlet {
+    func set(_ count: OwnCount) async throws(ClusterError) {
+        let receivers = receivers(of: count.kind)
+        try requireServer(of: count.kind, among: receivers)
+        // Every release accepts the length that 3.4 does.
+        _ = try OwnCounts.packets(of: [count], Release(3, 4, 0), own)
+        if counts.act({ $0[count.key] == nil }) { try await check(count) }
+        if let error = counts.act({ $0.set(count) }) { throw error }
+        await keep(count, on: node)
+        try await deliver(to: receivers, skipsDown: true) { try await self.send(count, to: $0, on: self.node) }
+    }
+
+    private func check(_ count: OwnCount) async throws(ClusterError) {
+        if case .pipe(let pipe) = count {
+            let known = follower.act { $0.replica.pipes.record(of: pipe.name, at: $0.replica.time)?.algorithm }
+            guard let known, known != pipe.algorithm else { return }
+            throw ClusterError(.refused, "the pipe '\(pipe.name)' has the algorithm \(known), not \(pipe.algorithm)")
+        }
+        guard case .profile(let profile) = count else { return }
+        // Only a server that was heard for a while has shown all its profiles.
+        try await Cluster(follower: follower, options: options, outlet: nil).read(.profile) { _ in }
+        for peer in source.roster.servers(of: CapabilityName.profiles) where peer.isLinked {
+            let reason: String
+            switch source.crashGuard(of: peer.id).verdict(onProfile: profile.profile, hasValue: profile.value != nil) {
+            case .harmless: continue
+            case .refused(let text): reason = text
+            case .unknown(let name): reason = "the server shares no profile '\(name)' without values"
+            }
+            throw ClusterError(.refused, "the count is refused for node \(peer.id): \(reason)", nodes: [peer.id])
+        }
+    }
+
+    // The following functions read the latest counts on the actor of the node, so that no older one is sent later.
+
+    private func keep(_ count: OwnCount, on node: isolated ClusterNode) {
+        keep([counts.act { $0[count.key] } ?? count], of: count.kind)
+    }
+
+    private func send(_ count: OwnCount, to receiver: Receiver, on node: isolated ClusterNode) async throws {
+        let id = receiver.peer.id
+        try await node.makeRoom(for: id)
+        for packet in packets(of: [counts.act { $0[count.key] } ?? count], for: receiver) {
+            try node.send(packet, to: id)
+            // The next round replaces a packet that is lost.
+            node.noteSent(nil, to: id)
+        }
+        try await node.confirmAll(of: id)
+    }
+
+    /// Repeats the counts until the task is cancelled.
+    func repeatCounts() async {
+        while (try? await Task.sleep(for: .milliseconds(500))) != nil { await sendRound(on: node) }
+    }
+
+    private func sendRound(on node: isolated ClusterNode) {
+        for (kind, counts) in Dictionary(grouping: counts.act { $0.round() }, by: \.kind) {
+            keep(counts, of: kind)
+            for receiver in receivers(of: kind) where receiver.peer.isNeighbour {
+                for packet in packets(of: counts, for: receiver) { try? node.send(packet, to: receiver.peer.id) }
+            }
+        }
+    }
+
+    private func keep(_ counts: [OwnCount], of kind: ClusterRecord.Kind) {
+        let packets = (try? OwnCounts.packets(of: counts, .newest, own)) ?? []
+        follower.act { $0.receive(own: packets, of: kind, from: own.source, in: .newest) }
+    }
+
+    /// Leaves out counts that could crash the receiver (DL-36). It may have restarted with other profiles.
+    private func packets(of counts: [OwnCount], for receiver: Receiver) -> [[UInt8]] {
+        let crashGuard = source.crashGuard(of: receiver.peer.id)
+        let harmless = counts.filter { count in
+            guard receiver.peer.isServer, case .profile(let count) = count else { return true }
+            return crashGuard.verdict(onProfile: count.profile, hasValue: count.value != nil) == .harmless
+        }
+        return (try? OwnCounts.packets(of: harmless, receiver.release, receiver.routing)) ?? []
+    }
+}

@@ -1,0 +1,151 @@
+import BINCluster
+import BINMessages
+import BINNode
+import BINReplica
+import BINWire
+
+/// The member through which a program publishes, and the nodes that it sends to.
+final class Outlet: Sendable {
+    /// A node that gets published values.
+    struct Receiver: Sendable {
+        let peer: Roster.Peer
+        let release: Release
+        let routing: Routing
+    }
+
+    let node: ClusterNode
+    let source: MemberSource
+    let follower: LiveFollower
+    let options: Cluster.Options
+    /// The routing of the packets that the follower gets from this node. Servers do not send them back.
+    let own: Routing
+    /// The kinds whose state was current once.
+    let known = SharedValue<Set<ClusterRecord.Kind>>([])
+    let counts = SharedValue(OwnCounts())
+    /// Gives all servers the changes of contacts in the same order.
+    let turns = Turns()
+
+    init(_ configuration: ClusterNode.Configuration, _ follower: LiveFollower, _ options: Cluster.Options)
+        throws(ClusterError)
+    {
+        let member = configuration.member
+        guard member.release >= Release(2, 4, 0) else {
+            throw ClusterError(.invalidSetting, "servers of \(member.release) cannot send their state; that needs 2.4")
+        }
+        guard !["0.0.0.0", "::"].contains(member.url.host) else {
+            throw ClusterError(
+                .invalidSetting, "servers cannot connect to \(member.url): name an address of this machine")
+        }
+        var configuration = configuration
+        configuration.confirmationTimeout = options.timeout
+        // Leaves room for the repeated counts in the 200 packets that a server can queue (TR-10).
+        configuration.window = 200 - OwnCounts.packetLimit
+        source = MemberSource(follower)
+        do { node = try source.makeNode(configuration) } catch { throw ClusterError(.invalidSetting, "\(error)") }
+        (self.follower, self.options) = (follower, options)
+        own = Routing(cluster: member.cluster, source: member.node, destination: member.node)
+        follower.act {
+            for node in member.nodes { $0.releases.stated[node.node] = node.release }
+            $0.follow([.profile, .pipe])
+        }
+    }
+
+    /// Waits until one of some nodes is linked with this one.
+    func reachAny(of ids: [Int32]) async throws(ClusterError) {
+        let reasons: [String]? = await withTaskGroup(of: String?.self) { [node, options] group in
+            for id in ids {
+                group.addTask {
+                    do { try await node.reach(id, directly: true, within: options.timeout) } catch { return "\(error)" }
+                    return nil
+                }
+            }
+            defer { group.cancelAll() }
+            var reasons: [String] = []
+            for await reason in group {
+                guard let reason else { return nil }
+                reasons.append(reason)
+            }
+            return reasons.sorted()
+        }
+        if let reasons {
+            throw Task.isCancelled ? .ended : ClusterError(.unavailable, reasons.joined(separator: "; "), nodes: ids)
+        }
+    }
+
+    /// Returns all servers of a kind, and the other linked members that may keep a copy.
+    func receivers(of kind: ClusterRecord.Kind) -> [Receiver] {
+        let roster = source.roster
+        let guests = roster.peers.filter {
+            !$0.isServer && $0.isNeighbour && ($0.isGuest || $0.capabilities[kind.capability] != nil)
+        }
+        let releases = follower.act { $0.releases }
+        return (roster.servers(of: kind.capability) + guests).map { peer in
+            // Servers read the layouts of earlier releases, so the oldest possible release is safe.
+            let possible = releases.possible(on: peer.id).releases
+            return Receiver(
+                peer: peer, release: possible.first { $0 >= Release(3, 3, 0) } ?? possible.last ?? .newest,
+                routing: Routing(cluster: own.cluster, source: own.source, destination: peer.id))
+        }
+    }
+
+    /// Throws an error unless a server would keep records of a kind.
+    func requireServer(of kind: ClusterRecord.Kind, among receivers: [Receiver]) throws(ClusterError) {
+        guard !receivers.contains(where: \.peer.isServer) else { return }
+        throw ClusterError(.refused, "no server shares \(kind)s in cluster \(own.cluster)")
+    }
+
+    /// Runs `send` for all receivers at once, each until it has confirmed.
+    /// - Parameter skipsDown: whether a server that no node reaches may miss the change, as long as another gets it.
+    func deliver(
+        to receivers: [Receiver], skipsDown: Bool, _ send: @escaping @Sendable (Receiver) async throws -> Void
+    ) async throws(ClusterError) {
+        let failed: [Int32] = await withTaskGroup(of: Int32?.self) { group in
+            for receiver in receivers {
+                group.addTask { await self.deliver(to: receiver, send) ? nil : receiver.peer.id }
+            }
+            return await group.reduce(into: []) { if let id = $1 { $0.append(id) } }
+        }
+        let servers = receivers.filter(\.peer.isServer).map(\.peer.id)
+        var missing = servers.filter(failed.contains)
+        if skipsDown, missing.count < servers.count { missing.removeAll(where: isDown) }
+        guard !missing.isEmpty else { return }
+        if Task.isCancelled || follower.isEnded { throw .ended }
+        let reasons = missing.map { "node \($0) \(isDown($0) ? "is down" : "did not confirm the change in time")" }
+        throw ClusterError(.notConfirmed, reasons.joined(separator: "; "), nodes: missing)
+    }
+
+    private func deliver(to receiver: Receiver, _ send: @escaping @Sendable (Receiver) async throws -> Void) async
+        -> Bool
+    {
+        let id = receiver.peer.id
+        guard !isDown(id) else { return false }
+        return await withTaskGroup(of: Bool.self) { group in
+            group.addTask {
+                (try? await send(receiver)) != nil
+            }
+            group.addTask {
+                while !self.isDown(id), (try? await Task.sleep(for: .milliseconds(100))) != nil {}
+                return false
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? false
+        }
+    }
+
+    /// Returns whether waiting for a node is useless. If no server is reachable, the fault may be here, and short.
+    private func isDown(_ id: Int32) -> Bool {
+        let peers = source.roster.peers
+        guard let peer = peers.first(where: { $0.id == id }) else { return true }
+        return peer.isServer ? !peer.isAlive && peers.contains { $0.isServer && $0.isSettled } : !peer.isNeighbour
+    }
+}
+
+extension Follower {
+    /// Applies packets that this node has made.
+    mutating func receive(own packets: [[UInt8]], of kind: Kind, from node: Int32, in release: Release) {
+        for packet in packets {
+            guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { continue }
+            receive(packet.span.bytes, header, of: kind, from: node, in: release)
+        }
+    }
+}

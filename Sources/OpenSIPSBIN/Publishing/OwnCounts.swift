@@ -1,0 +1,92 @@
+import BINMessages
+import BINReplica
+import BINWire
+
+/// A count that this node adds to those of the servers.
+enum OwnCount: Sendable {
+    case profile(ProfileCount)
+    case pipe(PipeCount)
+
+    init(profile: String, value: String?, count: Int) throws(ClusterError) {
+        self = .profile(
+            ProfileCount(profile: profile.withoutReplicationSuffix, value: value, count: try Self.number(count)))
+    }
+
+    init(pipe: String, count: Int, limit: Int, _ algorithm: PipeAlgorithm) throws(ClusterError) {
+        guard algorithm != .none else { throw ClusterError(.refused, "a pipe needs an algorithm") }
+        let (count, limit) = (try Self.number(count), try Self.number(limit))
+        self = .pipe(PipeCount(name: pipe.withoutReplicationSuffix, algorithm: algorithm, limit: limit, count: count))
+    }
+
+    /// Servers add the counts of all nodes in 32 bits.
+    private static func number(_ number: Int) throws(ClusterError) -> Int32 {
+        if (0...1_000_000_000).contains(number) { return Int32(number) }
+        throw ClusterError(.refused, "\(number) is not a count or limit from 0 to 1,000,000,000")
+    }
+
+    var kind: ClusterRecord.Kind { if case .profile = self { .profile } else { .pipe } }
+
+    var key: [String] {
+        switch self {
+        case .profile(let count): [count.profile, count.value ?? ""]
+        case .pipe(let pipe): [pipe.name]
+        }
+    }
+
+    var isZero: Bool {
+        switch self {
+        case .profile(let count): count.count == 0
+        case .pipe(let pipe): pipe.count == 0
+        }
+    }
+
+    /// The most bytes that the count takes in a packet.
+    var size: Int { key.reduce(18) { $0 + $1.utf8.count } }
+}
+
+/// The counts that a node repeats, because servers forget them after ten seconds (DL-30, RL-15).
+struct OwnCounts: Sendable {
+    /// The most packets in one round.
+    static let packetLimit = 34
+    private static let packetSize = 32_000
+
+    /// The counts, each with the number of rounds that have had it.
+    private var entries: [[String]: (count: OwnCount, rounds: Int)] = [:]
+    private var bytes = 0
+
+    subscript(key: [String]) -> OwnCount? { entries[key]?.count }
+
+    /// Returns why the count is not kept.
+    mutating func set(_ count: OwnCount) -> ClusterError? {
+        if entries[count.key] == nil {
+            guard bytes + count.size <= 1_000_000 else {
+                return ClusterError(.refused, "the counts of this node exceed 1 MB; set unused ones to 0")
+            }
+            bytes += count.size
+        }
+        entries[count.key] = (count, 0)
+        return nil
+    }
+
+    /// Returns the counts to repeat now. A count of 0 is repeated a few times only.
+    mutating func round() -> [OwnCount] {
+        for (key, entry) in entries where entry.count.isZero {
+            entries[key] = entry.rounds < 4 ? (entry.count, entry.rounds + 1) : nil
+            if entries[key] == nil { bytes -= entry.count.size }
+        }
+        return entries.values.map(\.count)
+    }
+
+    static func packets(of counts: [OwnCount], _ release: Release, _ routing: Routing) throws(ClusterError) -> [[UInt8]]
+    {
+        do {
+            var producer = try ReplicationProducer(for: release, routing: routing)
+            (producer.profileChunkSize, producer.pipeChunkSize) = (packetSize, packetSize)
+            return try producer.profileCounts(
+                counts.compactMap { if case .profile(let count) = $0 { count } else { nil } })
+                + producer.pipeCounts(counts.compactMap { if case .pipe(let pipe) = $0 { pipe } else { nil } })
+        } catch {
+            throw ClusterError(.refused, "the count is refused: \(error)")
+        }
+    }
+}

@@ -1,0 +1,58 @@
+import BINMessages
+import BINReplica
+import BINStore
+import BINText
+import BINWire
+
+typealias JSONMembers = [(name: String, value: JSONValue)]
+
+extension ClusterChange {
+    var members: JSONMembers {
+        var members: JSONMembers = [("change", .string(name.rawValue))]
+        if case .stale(let gap) = self {
+            members += [("reason", .string(gap.reason)), ("node", gap.node.map { .of($0) } ?? .null)]
+        }
+        guard let record else { return members }
+        let (kind, id) = (record.kind.rawValue, JSONValue.array(record.id.parts.map { .string($0) }))
+        return members + [("kind", .string(kind)), ("id", id), (kind, record.object)]
+    }
+}
+
+extension ClusterRecord {
+    fileprivate var object: JSONValue {
+        switch self {
+        case .contact(let contact): ListedRecord(contact, node: nil).object
+        case .dialog(let dialog): ListedRecord(dialog, node: nil).object
+        case .pipe(let pipe): .object(pipe.columns + Self.counts(pipe.total, pipe.nodes))
+        case .profile(let count):
+            .object(
+                [("profile", .wire(count.profile)), ("value", count.value.map(JSONValue.wire) ?? .null)]
+                    + Self.counts(count.total, count.nodes))
+        }
+    }
+
+    /// Returns the members `count` and `nodes` of a counter.
+    static func counts(_ total: Int?, _ counts: [Int32: Int], names: [Int32: String] = [:]) -> JSONMembers {
+        let nodes = counts.sorted { $0.key < $1.key }.map { (names[$0.key] ?? "\($0.key)", JSONValue.of($0.value)) }
+        return [("count", total.map { .of($0) } ?? .null), ("nodes", .object(nodes))]
+    }
+}
+
+extension PipeRecord {
+    var columns: JSONMembers {
+        let word = Meaning.algorithm.name(of: Int64(algorithm.rawValue))
+        return [
+            ("pipe", .wire(name)), ("algorithm", word.map { .string($0) } ?? .of(algorithm.rawValue)),
+            ("limit", .of(limit)), ("flags", .array(FlagNames.pipe.names(in: flags.rawValue).map { .string($0) })),
+        ]
+    }
+}
+
+extension JSONValue {
+    /// Returns a string, or `{"hex": …}` if its bytes in packets are not UTF-8.
+    fileprivate static func wire(_ text: String) -> JSONValue {
+        let bytes = text.wireBytes
+        return String(validating: bytes, as: UTF8.self).map { .string($0) }
+            ?? .object([("hex", .string(bytes.hexadecimal))])
+    }
+}

@@ -1,0 +1,124 @@
+import ArgumentParser
+import BINCapture
+import BINCluster
+import BINManagement
+import BINMessages
+import BINNode
+import BINProvisioning
+import BINReplica
+import BINStore
+import BINText
+import OpenSIPSBIN
+
+struct WatchCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "watch",
+        abstract: "Print the contacts, calls and counters of a cluster, and then each change.",
+        discussion: """
+            sudo opensips-bin watch
+            opensips-bin watch --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555 --only contact --json
+            opensips-bin watch x.pcap
+
+            Prints the present records as added, then 'current', and then each record that is added, updated, removed or \
+            expired. If changes may be missing, it prints 'stale' with the reason, reads the state again, and prints the \
+            difference and 'current'. A capture does not show the state before it, so it is never current.
+
+            Without a capture, --from or configured nodes, the command lists the server of this machine and reads its \
+            traffic. That changes nothing in the cluster. As a member, it also admits the nodes that the named ones \
+            describe, unless --closed is given.
+
+            With --json each line is an object with change, and except for captures with time (seconds). A changed record \
+            has kind, id, and one of contact, dialog, profile and pipe, as the commands of these names print them. 'stale' \
+            has reason and node.
+
+            Exit status: 0 ended by a signal or with the capture, 1 the source cannot be read, 2 wrong usage.
+            """)
+
+    @Argument(help: "A pcap or pcapng file; '-' is standard input.")
+    var capture: String?
+
+    @Option(
+        help: "Print only records of this kind: contact, dialog, profile or pipe; may be repeated.",
+        transform: ClusterRecord.Kind.init(argument:))
+    var only: [ClusterRecord.Kind] = []
+
+    @Flag(help: "Print one JSON object per line.")
+    var json = false
+
+    @Flag(help: "Tell contacts apart by URI and Call-ID if packets do not say how, as servers with matching_mode 1 do.")
+    var matchCallID = false
+
+    @OptionGroup var servers: ServerArguments
+    @OptionGroup var membership: MembershipArguments
+
+    func validate() throws {
+        if capture != nil, !membership.neighbours.isEmpty {
+            throw ValidationError("name a capture or --from, not both")
+        }
+    }
+
+    func run() async throws {
+        let source = try servers.source(membership, hasFile: capture != nil)
+        if let capture {
+            return try await print(
+                Cluster.changes(inCapture: capture, of: only, cluster: membership.cluster, release: membership.release))
+        }
+        do { try await interruptible { try await follow(source) } } catch is Interrupted {}
+    }
+
+    private func follow(_ source: Source) async throws {
+        var options = Cluster.Options()
+        options.matchesCallID = matchCallID
+        guard source == .member else {
+            return try await Cluster.observe(servers.connect(membership), options) {
+                try await print($0.changes(of: only))
+            }
+        }
+        try membership.check()
+        let cluster = try membership.provisioning()
+        guard cluster.nodes.contains(where: \.isEnabled) else { throw ValidationError(MembershipArguments.missing) }
+        var member = try membership.observer(of: cluster)
+        (member.admitsStrangers, member.isSeed, member.tags) = (cluster.isClosed == false, false, [])
+        options.release = cluster.release
+        try await Cluster.join(membership.configuration(member), options) { try await print($0.changes(of: only)) }
+    }
+
+    private func print(_ changes: ClusterChanges) async throws {
+        var iterator = changes.makeAsyncIterator()
+        var batch: [ClusterChange] = []
+        while let change = try await iterator.next() {
+            batch.append(change)
+            guard iterator.isDrained else { continue }
+            let lines = exchange(&batch, with: [])
+            // A full pipe must block neither the member nor the capture.
+            guard await BlockingWork.run({ _ in write(lines) }) else { return }
+        }
+    }
+
+    /// Returns false if the reader has closed the output.
+    private func write(_ changes: [ClusterChange]) -> Bool {
+        let (output, now) = (OutputBuffer(), CaptureTime.now)
+        let time =
+            capture == nil
+            ? WallClock.local.text(secondsSinceEpoch: now.nanosecondsSinceEpoch / 1_000_000_000) + "  " : ""
+        for change in changes {
+            if json {
+                output.append(line: .object((capture == nil ? [("time", .seconds(now))] : []) + change.members))
+            } else {
+                output.append(line: "\(time)\(change)")
+            }
+            output.flushIfFull()
+        }
+        output.flush()
+        return !output.isClosed
+    }
+}
+
+extension ClusterRecord.Kind {
+    fileprivate init(argument: String) throws {
+        guard let kind = Self.allCases.first(where: { [$0.rawValue, $0.rawValue + "s"].contains(argument) }) else {
+            throw ValidationError("the kinds are contact, dialog, profile and pipe")
+        }
+        self = kind
+    }
+}

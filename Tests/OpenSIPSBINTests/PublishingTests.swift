@@ -1,0 +1,103 @@
+import OpenSIPSBIN
+import TestSupport
+import Testing
+
+@Suite struct PublishingTests {
+    @Test(arguments: [Release(3, 4, 18), Release(4, 0, 1)])
+    func `contacts are inserted, updated and removed on all servers`(release: Release) async throws {
+        try await TestCluster.run(servers: 2, release: release) { servers in
+            let first = "1=" + servers.address(of: 1)
+            try await Cluster.join(first, as: 9, listeningOn: servers.address(of: 9), options: patient) { cluster in
+                var changed = phone("u1")
+                changed.userAgent = "other"
+                try await cluster.publish((1...300).map { phone("u\($0)") } + [changed])
+                #expect([1, 2].map { servers.records(of: .contact, on: $0).count } == [300, 300])
+                #expect(servers.contacts(of: "u1").map(\.userAgent) == ["other"])
+                #expect(try await cluster.contacts(of: "u1").map(\.userAgent) == ["other"])
+                try await cluster.remove(phone("u2"))
+                #expect([1, 2].map { servers.records(of: .contact, on: $0).count } == [299, 299])
+            }
+        }
+    }
+
+    @Test func `a server that is down is named, and the other gets the contact`() async throws {
+        try await TestCluster.run(servers: 2) { servers in
+            try await servers.join(options: patient) { cluster in
+                try await cluster.publish(phone("alice"))
+                await servers.setReachable(false, server: 2)
+                let error = await #expect(throws: ClusterError.self) { try await cluster.publish(phone("bob")) }
+                #expect(error?.kind == .notConfirmed && error?.nodes == [2])
+                #expect(servers.contacts(of: "bob").count == 1)
+            }
+        }
+    }
+
+    @Test func `values that servers would refuse are not sent`() async throws {
+        try await TestCluster.run { servers in
+            var registered = phone("known")
+            registered.cseq = 5
+            try await servers.register(registered)
+            try await servers.setProfile("tenant", value: "acme", count: 1)
+            try await servers.setProfile("calls", count: 0)
+            try await servers.join(options: patient) { cluster in
+                var wrong = [
+                    "", "alice", "http://x", "sip:", "sip:a@", "sip:a b@x", "sip:a@x:port", "<sip:a@x>", "sip:a@x\0",
+                ]
+                .map { Contact(aor: "a", uri: $0, expiresIn: nil) }
+                wrong += [phone("known"), phone("a", for: .seconds(-1)), phone(String(repeating: "a", count: 70_000))]
+                wrong += [
+                    Contact(aor: "", uri: "sip:x", expiresIn: nil),
+                    Contact(aor: "a", uri: "sip:x", expiresIn: nil, table: "t"),
+                ]
+                for contact in wrong {
+                    let error = await #expect(throws: ClusterError.self) {
+                        try await cluster.publish([phone("good"), contact])
+                    }
+                    #expect(error?.kind == .refused)
+                }
+                #expect(servers.records(of: .contact).count == 1)
+                for uri in ["SIP:[2001:db8::1]:5060;transport=tcp", "sips:+49;x=y@host.example", "tel:+4930123"] {
+                    try await cluster.check(Contact(aor: "a", uri: uri, expiresIn: nil))
+                }
+                try #require(await happens { (try? await cluster.size(ofProfile: "tenant")) == 1 })
+                for (name, value, count) in [
+                    ("tenant", nil, 1), ("idle", nil, 1), ("tenant", "", 1), ("calls", "x", 1), ("calls", nil, -1),
+                ] {
+                    let error = await #expect(throws: ClusterError.self) {
+                        try await cluster.setProfile(name, value: value, count: count)
+                    }
+                    #expect(error?.kind == .refused)
+                }
+            }
+        }
+    }
+
+    @Test func `counts add to those of the servers, and outlast their ten seconds`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.setProfile("tenant", value: "acme", count: 3)
+            try await servers.join(options: patient) { cluster in
+                try await cluster.setProfile("tenant/b", value: "acme", count: 12)
+                try await cluster.setPipe("trunk", count: 7, limit: 100)
+                try await Task.sleep(for: .seconds(11))
+                #expect(
+                    await happens { servers.size(ofProfile: "tenant") == 15 && servers.count(ofPipe: "trunk") == 7 })
+                #expect(await happens { (try? await cluster.size(ofProfile: "tenant", value: "acme")) == 15 })
+                #expect(await happens { (try? await cluster.count(ofPipe: "trunk")) == 7 })
+                try await cluster.setProfile("tenant", value: "acme", count: 0)
+                #expect(await happens { servers.size(ofProfile: "tenant") == 3 })
+            }
+        }
+    }
+
+    @Test func `another program gets what one publishes`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.join(options: patient) { consumer in
+                let copy = Copy()
+                async let _ = copy.follow(consumer.changes(of: .contact))
+                try #require(await copy.gets("current"))
+                try await servers.join(as: 10, options: patient) { try await $0.publish(phone("alice")) }
+                #expect(await copy.gets("added contact alice"))
+            }
+        }
+    }
+}
