@@ -14,7 +14,7 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
+CLUSTERS := OpenSIPSBINTests|BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
@@ -75,9 +75,10 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 	$(SWIFT) run $(FLAGS) -c release fault-runs 2000
 	$(SWIFT) run $(FLAGS) -c release fault-runs leases 50000
 
-test-live: ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
+test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
 	@./Tests/LiveTests/live.py $(OPENSIPS)
 	@./Tests/LiveTests/busy.py $(OPENSIPS)
+	@./Tests/LiveTests/library.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests
@@ -116,7 +117,7 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark; \
 	else echo "counting instructions needs valgrind"; fi; \
 	$$built/contact-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; $$built/console-benchmark; \
-	./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; \
+	$$built/library-benchmark; ./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \
 	else echo "gossip-benchmark compares with Redis: install redis-server"; fi
 	@mkdir -p dist && ./Benchmarks/compare $(BENCHMARK_RATIOS) dist/benchmarks.json

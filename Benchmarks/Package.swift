@@ -36,6 +36,12 @@ let package = Package(
             swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
         ),
         .executableTarget(
+            name: "library-benchmark",
+            dependencies: ["Measuring"]
+                + products("OpenSIPSBIN", "BINWire", "BINMessages", "BINCluster", "BINNode", "BINTransport"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
             name: "console-benchmark",
             dependencies: products("BINWire", "BINMessages", "BINCapture", "BINAnalysis"),
             swiftSettings: [.swiftLanguageMode(.v6)]

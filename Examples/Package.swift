@@ -13,18 +13,23 @@ func example(_ name: String, _ products: [String], _ more: [Target.Dependency] =
         swiftSettings: settings)
 }
 
+let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
+
 let package = Package(
     name: "Examples",
     dependencies: [
         .package(name: "opensips-bin", path: ".."),
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
+        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
+        .package(url: "https://github.com/swiftcsv/SwiftCSV", from: "0.10.0"),
     ],
     targets: [
-        example("registration-webhook", ["BINMessages", "BINTransport"]),
-        example("csv-producer", ["BINWire", "BINMessages", "BINTransport"]),
+        example("registration-webhook", ["OpenSIPSBIN"], [arguments]),
+        example("csv-producer", ["OpenSIPSBIN"], [arguments, "SwiftCSV"]),
         example(
-            "prometheus-exporter", ["BINMessages", "BINTransport"],
-            [.product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio")]),
+            "prometheus-exporter", ["OpenSIPSBIN"], [arguments, .product(name: "Hummingbird", package: "hummingbird")]),
+        example("call-limit", ["OpenSIPSBIN"], [arguments]),
+        example("stand-in", ["OpenSIPSBIN"]),
         example("sidecar", ["BINGossip", "BINMessages", "BINNode", "BINWire"]),
         example("gossip-roles", ["BINGossip", "BINMessages", "BINNode", "BINWire"]),
     ]

@@ -1,47 +1,39 @@
-import BINMessages
-import BINTransport
-import BINWire
+import ArgumentParser
 import Foundation
+import OpenSIPSBIN
+import SwiftCSV
 
-/// Sends contacts from a CSV file to node 2 of cluster 1. Each line has a user, a contact URI, and the seconds until it
-/// expires.
-@main struct CSVProducer {
-    static func main() async throws {
-        let arguments = Array(CommandLine.arguments.dropFirst())
-        guard arguments.count == 3, let release = Release(arguments[1]) else {
-            FileHandle.standardError.write(Data("usage: csv-producer ENDPOINT RELEASE FILE\n".utf8))
-            exit(2)
-        }
-        let contacts = try String(contentsOfFile: arguments[2], encoding: .utf8).split(whereSeparator: \.isNewline)
-            .compactMap(contact)
-        var producer = try ReplicationProducer(for: release, routing: Routing(cluster: 1, source: 7, destination: 2))
-        var configuration = TCPClient.Configuration()
-        if release < Release(2, 3, 0) { configuration.framing = .v2_2 }
-        let client = try TCPClient(BINEndpoint(parsing: arguments[0]), configuration: configuration)
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await client.run() }
-            for contact in contacts {
-                // Servers accept a contact only after its address of record.
-                try await client.send(try producer.insert(AoRRecord(contact.aor)))
-                try await client.send(try producer.insert(contact))
+/// Registers the contacts of a CSV file on all servers. The file has the columns user, contact and seconds.
+@main struct CSVProducer: AsyncParsableCommand {
+    @Argument var servers: String
+    @Argument var id: Int32
+    @Argument var address: String
+    @Argument var file: String
+
+    func run() async throws {
+        guard let data = FileManager.default.contents(atPath: file) else { throw Wrong("cannot read \(file)") }
+        let encoding: String.Encoding = data.first ?? 0 >= 0xFE ? .utf16 : .utf8
+        guard let text = String(data: data, encoding: encoding) else { throw Wrong("save \(file) as UTF-8") }
+        let table = try EnumeratedCSV(string: text, loadColumns: false)
+        let rows = ([table.header] + table.rows).map { $0.map { $0.trimmingCharacters(in: .whitespaces) } }
+        let columns = ["user", "contact", "seconds"].compactMap(rows[0].map { $0.lowercased() }.firstIndex(of:))
+        guard columns.count == 3 else { throw Wrong("row 1 must name the columns user, contact and seconds") }
+        try await Cluster.join(servers, as: id, listeningOn: address) { cluster in
+            var (contacts, refused): ([Contact], [String]) = ([], [])
+            for (number, row) in zip(1..., rows).dropFirst() where !row.joined().isEmpty {
+                let cells = columns.map { $0 < row.count ? row[$0] : "" }
+                do {
+                    guard let seconds = Int(cells[2]) else { throw Wrong("the seconds are not a whole number") }
+                    let contact = Contact(aor: cells[0], uri: cells[1], expiresIn: .seconds(seconds))
+                    try await cluster.check(contact)
+                    contacts.append(contact)
+                } catch  where (error as? ClusterError)?.kind != .stale { refused.append("row \(number): \(error)") }
             }
-            // `shutdown` loses queued packets if the client is not connected, so all packets must be written first.
-            while client.writtenThrough < UInt64(contacts.count) * 2 { try await Task.sleep(for: .milliseconds(10)) }
-            client.shutdown()
+            try await cluster.publish(contacts)
+            print((refused + ["published \(contacts.count), refused \(refused.count)"]).joined(separator: "\n"))
+            if !refused.isEmpty { throw ExitCode(3) }
         }
-        print("sent \(contacts.count) contacts")
     }
 
-    /// Returns nil for lines that are no contact, such as the heading.
-    private static func contact(_ line: Substring) -> Contact? {
-        let fields = line.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) }
-        guard fields.count == 3, let lifetime = UInt64(fields[2]), lifetime <= 1_000_000_000 else { return nil }
-        let now = UInt64(Date().timeIntervalSince1970)
-        var contact = Contact(AddressOfRecord(fields[0]), uri: fields[1], expires: now + lifetime)
-        contact.callID = "\(fields[0])@csv-producer"
-        contact.cseq = 1
-        contact.socket = "udp:127.0.0.1:5060"
-        contact.lastModified = now
-        return contact
-    }
+    private typealias Wrong = ValidationError
 }
