@@ -91,7 +91,8 @@ def traffic(phones, dice, seconds, nodes=(1, 2)):
 def firewall(peer, action):
     rules = "".join(f"ip saddr {a} ip daddr {b} meta l4proto tcp tcp flags & rst == 0 {action};"
                     for a, b in itertools.permutations([address(MEMBER), peer]))
-    subprocess.run(["nft", f"table ip live {{ chain in {{ type filter hook input priority 0; {rules} }}; }}"], check=True)
+    table = f"table ip live {{ chain in {{ type filter hook input priority 0; {rules} }}; }}"
+    subprocess.run(["nft", table], check=True)
     try:
         yield
     finally:
