@@ -154,6 +154,8 @@ public actor ClusterNode: Service, MemberNode {
         inbox.finish()
     }
 
+    func batchEnded() { configuration.source?.follower.wakeReaders() }
+
     func timePassed() {
         waits.expire(at: clock.now.nanoseconds)
         repeatQuestions(after: .milliseconds(50))

@@ -22,11 +22,16 @@ protocol MemberNode: Actor {
     /// - Parameter connection: the connection for answers; nil if no received packet caused the actions.
     func perform(at now: Instant, answering connection: PacketConnection?)
 
+    /// Called after the packets that were read together.
+    func batchEnded()
+
     /// Called repeatedly while the node runs, with pauses of about 100 ms or less.
     func timePassed()
 }
 
 extension MemberNode {
+    func batchEnded() {}
+
     func act<Result, Failure: Error>(
         _ body: (inout Member, Instant) throws(Failure) -> Result
     ) throws(Failure) -> Result {
@@ -58,6 +63,7 @@ extension MemberNode {
             let source = PacketSource(connection)
             let now = clock.now
             batch.forEach { receive($0, $1, from: source, at: now, on: connection) }
+            batchEnded()
             // Lets other tasks use the actor. Without this, a steady stream of packets would block them.
             await Task.yield()
         }

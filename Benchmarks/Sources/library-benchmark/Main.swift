@@ -16,7 +16,8 @@ import Synchronization
     static func main() async throws {
         try await memory()
         let contacts = (0..<count).map(contact)
-        try await compare("stream of changes", { try await streamed(contacts) }, { try await consumed(contacts) })
+        let burst = try Burst(contacts)
+        try await compare("stream of changes", { try await streamed(burst) }, { try await consumed(burst) })
         try await compare("publishing", { try await published(contacts) }, { try await produced(contacts) })
     }
 
@@ -33,7 +34,7 @@ import Synchronization
         async throws
     {
         var best = (high: Duration.seconds(1000), low: Duration.seconds(1000))
-        for _ in 0..<3 { best = try await (min(best.high, high()), min(best.low, low())) }
+        for _ in 0..<5 { best = try await (min(best.high, high()), min(best.low, low())) }
         let rates = [best.high, best.low].map { Int(Duration.seconds(count) / $0) }
         print("\(name): \(rates[0]) contacts a second, low-level \(rates[1]), share \(decimals(best.low / best.high))")
         note("\(name), time compared with a bare member", best.high / best.low)
@@ -51,28 +52,32 @@ import Synchronization
         print("\(delivered) contacts in the stream: at most \(usage.ru_maxrss * 1024 / 1_000_000) MB")
     }
 
-    static func streamed(_ contacts: [Contact]) async throws -> Duration {
+    static func streamed(_ burst: Burst) async throws -> Duration {
         try await Peer.run { peer in
             try await peer.join { cluster in
-                var changes = cluster.changes(of: .contact).makeAsyncIterator()
-                _ = try await changes.next()
-                var left = count
-                let start = ContinuousClock.now
-                async let _ = send(contacts, from: peer.node, 1, to: 9)
-                while left > 0, let change = try await changes.next() { if case .added = change { left -= 1 } }
-                return .now - start
+                try await burst.connect { send in
+                    var changes = cluster.changes(of: .contact).makeAsyncIterator()
+                    while let change = try await changes.next(), change != .current {}
+                    var left = count
+                    let start = ContinuousClock.now
+                    async let _ = send()
+                    while left > 0, let change = try await changes.next() { if case .added = change { left -= 1 } }
+                    return .now - start
+                }
             }
         }
     }
 
-    static func consumed(_ contacts: [Contact]) async throws -> Duration {
+    static func consumed(_ burst: Burst) async throws -> Duration {
         let (stream, continuation) = AsyncStream.makeStream(of: Contact.self)
         return try await Peer.run { peer in
             try await peer.joinDirectly([Consumer(continuation)]) { _ in
-                let start = ContinuousClock.now
-                async let _ = send(contacts, from: peer.node, 1, to: 9)
-                for await _ in stream.prefix(count) {}
-                return .now - start
+                try await burst.connect { send in
+                    let start = ContinuousClock.now
+                    async let _ = send()
+                    for await _ in stream.prefix(count) {}
+                    return .now - start
+                }
             }
         }
     }
@@ -89,21 +94,21 @@ import Synchronization
     static func produced(_ contacts: [Contact]) async throws -> Duration {
         try await Peer.run { peer in
             try await peer.joinDirectly([]) { node in
-                try await ContinuousClock().measure { try await send(contacts, from: node, 9, to: 1) }
+                try await ContinuousClock().measure { try await send(contacts, from: node) }
             }
         }
     }
 
-    static func send(_ contacts: [Contact], from node: isolated ClusterNode, _ id: Int32, to receiver: Int32)
+    static func send(_ contacts: [Contact], from node: isolated ClusterNode)
         async throws
     {
         var producer = try ReplicationProducer(
-            for: .newest, routing: Routing(cluster: 1, source: id, destination: receiver))
+            for: .newest, routing: Routing(cluster: 1, source: 9, destination: 1))
         for contact in contacts {
-            try await node.sendPaced(producer.insert(AoRRecord(contact.aor)), to: receiver)
-            try await node.sendPaced(producer.insert(contact), to: receiver)
+            try await node.sendPaced(producer.insert(AoRRecord(contact.aor)), to: 1)
+            try await node.sendPaced(producer.insert(contact), to: 1)
         }
-        try await node.confirmAll(of: receiver)
+        try await node.confirmAll(of: 1)
     }
 }
 

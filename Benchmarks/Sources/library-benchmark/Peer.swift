@@ -35,7 +35,7 @@ struct Peer: Sendable {
         }
     }
 
-    private static func url(_ id: Int32) -> BINEndpoint { BINEndpoint(host: "127.0.62.\(id)", port: 29556) }
+    static func url(_ id: Int32) -> BINEndpoint { BINEndpoint(host: "127.0.62.\(id)", port: 29556) }
 
     private static func configuration(_ id: Int32, knowing other: Int32) -> ClusterNode.Configuration {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: .newest)

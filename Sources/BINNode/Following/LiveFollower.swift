@@ -37,6 +37,11 @@ package final class LiveFollower: Sendable {
         return result
     }
 
+    /// Uses the follower without waking readers, which costs more than a packet. ``wakeReaders()`` must follow.
+    func actQuietly(_ body: (inout Follower) -> Void) { state.withLock { body(&$0.follower) } }
+
+    func wakeReaders() { act { _ in } }
+
     /// Tells the follower the time.
     package func tick() {
         act { $0.advance(to: ReplicaTime(milliseconds: NodeClock.unixMilliseconds), uptime: .now - start) }

@@ -15,7 +15,7 @@ package final class MemberSource: Sendable {
         /// The latest connections on which each node has sent.
         var connections: [Int32: [UInt64]] = [:]
         /// The nodes that have sent contacts since they came up. Gaps of a producer matter like those of a server.
-        var senders: Set<Int32> = []
+        var senders = SortedIDs()
         /// The number of failed syncs in a row, which selects the next donor.
         var failures: [Kind: Int] = [:]
         var guards: [Int32: CrashGuard] = [:]
@@ -35,7 +35,7 @@ package final class MemberSource: Sendable {
         }
     }
 
-    private let follower: LiveFollower
+    let follower: LiveFollower
     private let state = SharedValue(State())
 
     package init(_ follower: LiveFollower) { self.follower = follower }
@@ -148,7 +148,7 @@ package final class MemberSource: Sendable {
                 if kind == .contact { state.senders.insert(node) }
                 if kind == .profile { state.guards[node, default: CrashGuard()].learn(from: packet.span.bytes, header) }
             }
-            source.follower.act { $0.receive(packet.span.bytes, header, of: kind, from: node) }
+            source.follower.actQuietly { $0.receive(packet.span.bytes, header, of: kind, from: node) }
         }
 
         func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
