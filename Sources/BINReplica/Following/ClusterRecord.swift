@@ -16,7 +16,7 @@ public enum ClusterRecord: Hashable, Sendable, Identifiable {
     /// The identity of a record. It is the same in every run of a program.
     public struct ID: Hashable, Codable, Sendable {
         public let kind: Kind
-        /// Table, AoR, URI and Call-ID of a contact; Call-ID and number of a dialog; name and value of a counter.
+        /// Table, AoR, URI and Call-ID of a contact; Call-ID, number and To tag of a dialog; name and value of a counter.
         public let parts: [String]
 
         /// Compares records by their bytes, as servers do. Strings can be equal although their bytes differ.
@@ -39,7 +39,7 @@ public enum ClusterRecord: Hashable, Sendable, Identifiable {
         let parts: [String] =
             switch self {
             case .contact(let contact): [contact.aor.domain, contact.aor.name, contact.uri, contact.callID]
-            case .dialog(let dialog): [dialog.callID, "\(UInt32(bitPattern: dialog.state.hashID))"]
+            case .dialog(let dialog): [dialog.callID, "\(UInt32(bitPattern: dialog.state.hashID))", dialog.toTag]
             case .profile(let count): [count.profile, count.value ?? ""]
             case .pipe(let pipe): [pipe.name]
             }
