@@ -53,6 +53,11 @@ public enum DialogText {
         return records
     }
 
+    /// Parses a text of an unknown release. The older form cannot be mistaken for the newer one, because it escapes `#`.
+    package static func records(inAnyForm text: [UInt8]) -> [Record]? {
+        unsafe records(text.span.bytes, .typed) ?? records(text.span.bytes, .untyped)
+    }
+
     public static func write(_ records: [Record], _ form: Form) -> [UInt8] {
         var text: [UInt8] = []
         for record in records {

@@ -1,21 +1,24 @@
 import BINWire
 
+// With `exact`, texts that are not UTF-8 keep their bytes. Otherwise they are errors.
+
 extension AddressOfRecord {
-    init(_ name: Text, domain: Text, in bytes: RawSpan) throws(FieldFlaw) {
+    init(_ name: Text, domain: Text, in bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
         guard !name.isEmpty else { throw FieldFlaw(.wire(.valueOutOfRange), "aor") }
-        self.init(try name.owned(in: bytes, "aor"), domain: try domain.owned(in: bytes, "domain"))
+        self.init(
+            try name.owned(in: bytes, "aor", exact: exact), domain: try domain.owned(in: bytes, "domain", exact: exact))
     }
 
-    init(_ message: AoRDelete, in layout: ContactLayout, _ bytes: RawSpan) throws(FieldFlaw) {
-        try self.init(message.aor, domain: message.domain, in: bytes)
+    init(_ message: AoRDelete, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
+        try self.init(message.aor, domain: message.domain, in: bytes, exact: exact)
     }
 }
 
 extension AoRRecord {
     /// Creates the record of a received AoR. Throws if a label is out of range (RX-30).
-    init(_ message: AoRInsert, in layout: ContactLayout, _ bytes: RawSpan) throws(FieldFlaw) {
+    init(_ message: AoRInsert, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
         self.init(
-            try AddressOfRecord(message.aor, domain: message.domain, in: bytes),
+            try AddressOfRecord(message.aor, domain: message.domain, in: bytes, exact: exact),
             label: layout.hasLabels ? UInt32(bitPattern: message.label) : nil)
         if layout.hasLabels {
             guard let next = UInt16(exactly: message.nextContactLabel), next <= AoRRecord.labelLimit else {
@@ -31,7 +34,7 @@ extension Contact {
     /// Creates a contact from a decoded record. Copies the part of `bytes` with the texts, but makes no strings.
     @inline(__always)
     private init(
-        _ decoded: ContactRecord, hasID: Bool, in layout: ContactLayout, _ bytes: RawSpan
+        _ decoded: ContactRecord, hasID: Bool, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool
     ) throws(FieldFlaw) {
         guard !decoded.aor.isEmpty else { throw FieldFlaw(.wire(.valueOutOfRange), "aor") }
         var record = decoded
@@ -48,19 +51,19 @@ extension Contact {
             end = max(end, text.offset &+ text.length)
             text.offset &-= start
         }
-        if !arePlain { try decoded.checkTexts(in: bytes) }
+        if !arePlain, !exact { try decoded.checkTexts(in: bytes) }
         let matching = layout.hasMatch ? try ContactMatching(decoded.match, in: bytes) : .receiverDefault
         self.init(
             record, TextArena(bytes.extracting(Int(start)..<Int(end))), hasID: hasID, isPlain: arePlain,
             matching: matching)
     }
 
-    init(_ message: ContactInsert, in layout: ContactLayout, _ bytes: RawSpan) throws(FieldFlaw) {
-        try self.init(message.record, hasID: layout.hasContactIDInInsert, in: layout, bytes)
+    init(_ message: ContactInsert, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
+        try self.init(message.record, hasID: layout.hasContactIDInInsert, in: layout, bytes, exact: exact)
     }
 
-    init(_ message: ContactUpdate, in layout: ContactLayout, _ bytes: RawSpan) throws(FieldFlaw) {
-        try self.init(message.record, hasID: layout.hasContactIDInUpdate, in: layout, bytes)
+    init(_ message: ContactUpdate, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
+        try self.init(message.record, hasID: layout.hasContactIDInUpdate, in: layout, bytes, exact: exact)
     }
 }
 
@@ -78,10 +81,11 @@ extension ContactRecord {
 }
 
 extension ContactKey {
-    init(_ message: ContactDelete, in layout: ContactLayout, _ bytes: RawSpan) throws(FieldFlaw) {
+    init(_ message: ContactDelete, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
         self.init(
-            try AddressOfRecord(message.aor, domain: message.domain, in: bytes),
-            uri: try message.contact.owned(in: bytes, "contact"), callID: try message.callID.owned(in: bytes, "callid"),
+            try AddressOfRecord(message.aor, domain: message.domain, in: bytes, exact: exact),
+            uri: try message.contact.owned(in: bytes, "contact", exact: exact),
+            callID: try message.callID.owned(in: bytes, "callid", exact: exact),
             cseq: message.cseq,
             matching: layout.hasMatch ? try ContactMatching(message.match, in: bytes) : .receiverDefault)
     }

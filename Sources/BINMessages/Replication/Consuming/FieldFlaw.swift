@@ -17,8 +17,11 @@ struct FieldFlaw: Error {
 
 extension Text {
     /// Returns the text as a string. Throws if it is not UTF-8.
-    func owned(in bytes: RawSpan, _ field: StaticString, _ occurrence: Int = 0) throws(FieldFlaw) -> String {
+    func owned(in bytes: RawSpan, _ field: StaticString, _ occurrence: Int = 0, exact: Bool = false) throws(FieldFlaw)
+        -> String
+    {
         guard length > 0 else { return "" }
+        if exact, let text = try? self.bytes(in: bytes) { return String(wire: text) }
         guard let string = string(in: bytes) else { throw FieldFlaw(.notUTF8, field, occurrence: occurrence) }
         return string
     }

@@ -4,9 +4,11 @@ import BINWire
 struct PacketReader: ~Escapable {
     let packet: OpenedPacket
     private let messages: ReleaseMessages
+    private let exact: Bool
 
     @_lifetime(copy packet)
-    init(_ packet: OpenedPacket, _ messages: ReleaseMessages) {
+    init(_ packet: OpenedPacket, _ messages: ReleaseMessages, exact: Bool) {
+        self.exact = exact
         self.packet = packet
         self.messages = messages
     }
@@ -38,6 +40,16 @@ struct PacketReader: ~Escapable {
             return try value(message, layout, packet.bytes)
         } catch {
             throw DecodingFailure(error, M.self, in: layout, packet.bytes, body: packet.body)
+        }
+    }
+
+    @inline(__always)
+    private func read<M: Message, Value>(
+        _ message: M.Type, _ layout: M.Layout?, _ value: (M, M.Layout, RawSpan, Bool) throws(FieldFlaw) -> Value
+    ) throws(DecodingFailure) -> Value {
+        let exact = exact
+        return try read(message, layout) { message, layout, bytes throws(FieldFlaw) in
+            try value(message, layout, bytes, exact)
         }
     }
 
@@ -97,8 +109,8 @@ struct PacketReader: ~Escapable {
         }
         do throws(FieldFlaw) {
             return chunk.kind == 0
-                ? .aorSynced(try AoRRecord(chunk.aor, in: layout, packet.bytes))
-                : .contactSynced(try Contact(chunk.contact, in: layout, packet.bytes))
+                ? .aorSynced(try AoRRecord(chunk.aor, in: layout, packet.bytes, exact: exact))
+                : .contactSynced(try Contact(chunk.contact, in: layout, packet.bytes, exact: exact))
         } catch {
             throw DecodingFailure(error, ContactSyncChunk.self, in: layout, packet.bytes, body: content)
         }

@@ -19,6 +19,8 @@ public import BINWire
 public struct ReplicationConsumer: Sendable {
     /// The release of all senders. If nil, the consumer derives the release of each sender from its packets.
     public let release: Release?
+    /// Whether contacts with texts that are not UTF-8 are returned with all their bytes, instead of being errors.
+    package var keepsAllBytes = false
     /// The maximum number of concurrent syncs whose chunks are counted. The beginning and end of further syncs are not
     /// reported, only their AoRs and contacts.
     public static let syncLimit = 1024
@@ -54,7 +56,7 @@ public struct ReplicationConsumer: Sendable {
         }
         let origin = ReplicationOrigin(packet)
         if let messages = try messages(of: packet, from: address) {
-            let reader = PacketReader(packet, messages)
+            let reader = PacketReader(packet, messages, exact: keepsAllBytes)
             let kind = messages.kind(of: packet)
             switch kind {
             case .syncPacket where packet.syncsContacts: return try syncEvents(reader, origin, isEnd: false)
