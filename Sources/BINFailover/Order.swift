@@ -12,6 +12,8 @@ public struct Order: Hashable, Sendable {
     /// When the order was given, as Unix time in milliseconds. Of two orders about the same subject, the later one counts.
     public var time: UInt64
 
+    /// The end of the year 9999. An order with the greatest time could never be replaced.
+    private static let latest: UInt64 = 253_402_300_800_000
     private static let drainPrefix = Array("failover/drain/".utf8)
     private static let movePrefix = Array("failover/move/".utf8)
 
@@ -23,7 +25,8 @@ public struct Order: Hashable, Sendable {
     /// Reads an order from a key and its value; nil if they are not an order.
     public init?(key: [UInt8], value: [UInt8]) {
         let words = String(decoding: value.prefix(64), as: UTF8.self).split(separator: " ")
-        guard words.count == 2, let number = Int32(words[0]), let time = UInt64(words[1]) else { return nil }
+        guard words.count == 2, let number = Int32(words[0]), let time = UInt64(words[1]), time <= Self.latest
+        else { return nil }
         if key.starts(with: Self.drainPrefix) {
             guard let node = Int32(String(decoding: key.dropFirst(Self.drainPrefix.count), as: UTF8.self)), node > 0,
                 number == 0 || number == 1

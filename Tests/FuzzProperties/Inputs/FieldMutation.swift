@@ -57,6 +57,10 @@ struct FieldMutation {
         case .integer, .count:
             return integer(number)
         case .value32: return length(4) + integer(number)
+        case .value64 where random.oneIn(3):
+            // The values next to the limits of both signed and unsigned numbers.
+            let edge = (random.oneIn(2) ? UInt64.max : 1 << 63) &- UInt64(random.below(3))
+            return length(8) + [UInt8](littleEndian: edge)
         case .value64: return length(8) + integer(number) + integer(random.oneIn(2) ? 0 : number)
         case .text:
             let examples = FillValues.examples(node.meaning)

@@ -6,7 +6,8 @@ extension FuzzProperty {
     /// Whatever happens to leases, to the server and to its answers: a keeper activates a tag only with a lease. When the
     /// server answers again, the tag is soon active if the node has the lease, and inactive otherwise.
     static let failover = FuzzProperty(
-        "failover", largestInput: 400, inputs: PlainInputs(examples: [Array(0...40), [0, 1, 0, 2, 0, 3, 0, 9, 0]])
+        "failover", largestInput: 400,
+        inputs: PlainInputs(examples: [Array(0...40), [0, 1, 0, 2, 0, 3, 0, 9, 0], Array("1 \(UInt64.max)".utf8)])
     ) { input throws(Violation) in
         var bench = FailoverBench()
         for byte in input.array { try bench.step(byte) }
@@ -14,6 +15,7 @@ extension FuzzProperty {
         let bytes = input.array
         if let order = Order(key: Array("failover/drain/7".utf8), value: bytes) {
             try require(Order(key: order.key, value: order.value) == order, "an order changed when it was repeated")
+            try require(order.time < .max / 2, "no later order can replace this one")
         }
     }
 }
