@@ -14,7 +14,7 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := OpenSIPSBINTests|BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
+CLUSTERS := OpenSIPSBINTests|CopyTests|BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
@@ -79,6 +79,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/live.py $(OPENSIPS)
 	@./Tests/LiveTests/busy.py $(OPENSIPS)
 	@./Tests/LiveTests/library.py $(OPENSIPS)
+	@./Tests/LiveTests/copies.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

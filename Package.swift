@@ -155,6 +155,8 @@ let package = Package(
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover", "BINNode",
                 "BINText",
+                .product(name: "Metrics", package: "swift-metrics"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             swiftSettings: commonSettings),
         .target(
@@ -169,7 +171,8 @@ let package = Package(
         .target(
             name: "BINMirror",
             dependencies: [
-                "BINMessages", "BINCluster", "BINReplica", "BINNode", "BINStore", "BINText", "BINEvents",
+                "BINWire", "BINMessages", "BINCluster", "BINReplica", "BINNode", "BINStore", "BINText", "BINEvents",
+                .product(name: "Metrics", package: "swift-metrics"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             swiftSettings: commonSettings),
@@ -289,7 +292,7 @@ let package = Package(
             name: "FuzzProperties",
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINFailover", "BINReplica", "BINProvisioning",
-                "BINCapture", "BINText", "ManagementProtocol", "TestSupport",
+                "BINCapture", "BINText", "BINRelay", "ManagementProtocol", "TestSupport",
             ],
             path: "Tests/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
         .testTarget(
@@ -303,7 +306,7 @@ let package = Package(
             swiftSettings: commonSettings),
         .testTarget(
             name: "BINRelayTests",
-            dependencies: ["BINRelay", "BINWire", "BINMessages", "BINReplica", "TestSupport"],
+            dependencies: ["FuzzProperties", "BINRelay", "BINWire", "BINMessages", "BINReplica", "TestSupport"],
             swiftSettings: commonSettings),
         .testTarget(
             name: "BINFailoverTests", dependencies: ["BINFailover", "BINMessages", "TestSupport"],
@@ -391,6 +394,13 @@ let package = Package(
             swiftSettings: commonSettings),
         .testTarget(
             name: "OpenSIPSBINTests", dependencies: ["OpenSIPSBIN", "TestSupport"], swiftSettings: commonSettings),
+        .testTarget(
+            name: "CopyTests",
+            dependencies: [
+                "OpenSIPSBIN", "BINMirror", "BINNode", "BINCluster", "BINRelay", "BINReplica", "BINStore",
+                "BINMessages",
+                "BINWire", .product(name: "Logging", package: "swift-log"),
+            ], swiftSettings: commonSettings),
         .testTarget(name: "BINWireTests", dependencies: ["BINWire", "TestSupport"], swiftSettings: commonSettings),
         .testTarget(
             name: "BINCaptureTests", dependencies: ["BINCapture", "BINWire", "TestSupport"],

@@ -98,6 +98,8 @@ public struct CapabilityConfiguration: Hashable, Sendable {
     public var delaysLivePackets = true
     /// Whether the member repeats a failed sync. Otherwise its caller decides.
     package var repeatsSyncs = true
+    /// Whether the member lacks the data at its start, although it does not request them by itself.
+    package var startsUnsynced = false
     /// The silence after which a node's packets are ignored for a while (only in release 2.2, CL-4); nil for no limit.
     public var silenceLimit: Duration?
 

@@ -24,7 +24,7 @@ struct OwnCapability: Sendable {
 
     init(_ configuration: CapabilityConfiguration) {
         self.configuration = configuration
-        isSynced = !configuration.syncsAtStart
+        isSynced = !configuration.syncsAtStart && !configuration.startsUnsynced
     }
 }
 

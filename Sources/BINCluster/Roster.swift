@@ -14,6 +14,8 @@ package struct Roster: Sendable {
         package var isServer = false
         /// Whether it has said that it is not a server (Spec/extensions/guest.md).
         package var isGuest = false
+        /// Whether it is a guest that serves contacts, also while it reads them again.
+        var isStandby = false
         /// The capabilities that it announced last. The value is true if it has all data.
         package var capabilities: [String: Bool] = [:]
         /// The number of updates since its link came up.
@@ -42,11 +44,13 @@ package struct Roster: Sendable {
                 peer.isGuest = node.capabilities.contains {
                     $0.name == GuestMark.standby || $0.name == GuestMark.observer
                 }
+                peer.isStandby = node.capabilities.contains { $0.name == GuestMark.standby }
             }
             // Only servers call their data complete. A named node counts as one, so that a copy can follow a copy.
             let hasData = data.contains { peer.capabilities[$0] == true }
             peer.isServer =
-                peer.isGuest ? node.isConfigured && hasData : peer.isServer || node.isConfigured || hasData
+                peer.isGuest
+                ? node.isConfigured && (hasData || peer.isStandby) : peer.isServer || node.isConfigured || hasData
             return peer
         }
     }

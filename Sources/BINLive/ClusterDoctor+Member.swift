@@ -3,6 +3,7 @@ import BINCapture
 import BINCluster
 import BINMessages
 import BINNode
+import BINReplica
 import BINTransport
 import BINWire
 import NIOCore
@@ -83,25 +84,34 @@ extension ClusterDoctor {
     /// Gets the contacts and dialogs of each node in one sync, one node after the other, and compares them.
     func compareData(_ node: ClusterNode) async throws {
         observer.act { $0.beginComparison() }
-        for name in ClusterDoctor.capabilities {
-            let donors = await node.snapshot.nodes.filter { peer in
-                peer.nextHop == peer.node && peer.capabilities.contains { $0.name == WireName(name) && $0.isSynced }
-            }
-            guard donors.count > 1 || configuration.readsSingleNode else { continue }
-            for donor in donors { try await fetch(name, from: donor.node, node) }
-        }
+        try await configuration.schedule.read { try await fetchAll(node) }
         // Changes from the last moment may still be on their way.
         try await Task.sleep(for: .seconds(1))
         observer.act { $0.endComparison() }
     }
 
+    /// Returns why the data are incomplete; nil if each node has sent them.
+    private func fetchAll(_ node: ClusterNode) async throws -> ClusterGap? {
+        var failure: ClusterGap?
+        for name in ClusterDoctor.capabilities {
+            let donors = await node.snapshot.nodes.filter { peer in
+                peer.nextHop == peer.node && peer.capabilities.contains { $0.name == WireName(name) && $0.isSynced }
+            }
+            guard donors.count > 1 || configuration.readsSingleNode else { continue }
+            for donor in donors.map(\.node) where try await !fetch(name, from: donor, node) {
+                failure = ClusterGap("node \(donor) did not send its records", node: donor)
+            }
+        }
+        return failure
+    }
+
     /// The maximum time for the sync of one capability from one node.
     private static let syncTimeout = Duration.seconds(60)
 
-    private func fetch(_ name: String, from donor: Int32, _ node: ClusterNode) async throws {
+    private func fetch(_ name: String, from donor: Int32, _ node: ClusterNode) async throws -> Bool {
         let capability = WireName(name)
         let events = node.events()
-        guard await node.requestSync(capability, from: donor) else { return }
+        guard await node.requestSync(capability, from: donor) else { return true }
         let isComplete = await withTaskGroup(of: Bool.self) { group in
             group.addTask {
                 for await event in events {
@@ -127,6 +137,6 @@ extension ClusterDoctor {
             await node.setSynced(capability, true)
         }
         try Task.checkCancellation()
+        return isComplete
     }
-
 }

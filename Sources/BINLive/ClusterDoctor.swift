@@ -37,6 +37,8 @@ public final class ClusterDoctor: Sendable {
         package var group: ServerGroup?
         /// Receives the data and the changes of ``group``, as the packets that a member would get.
         package var receiver: PassiveLook.Receiver?
+        /// Learns of each read of all data.
+        package var schedule = SyncSchedule()
 
         public init(cluster: Int32) { self.cluster = cluster }
 
@@ -178,7 +180,7 @@ public final class ClusterDoctor: Sendable {
                 group.addTask {
                     // The capture must run before the lists are made, or it would miss the changes in between.
                     try await Task.sleep(for: min(duration, .seconds(1)))
-                    try await self.passive?.readData()
+                    try await self.listData()
                 }
             }
             try await group.waitForAll()
@@ -219,7 +221,15 @@ public final class ClusterDoctor: Sendable {
     /// Gets the contacts and dialogs of each node, and compares them.
     public func compareData() async throws {
         if let node = session?.node { try await compareData(node) }
-        try await passive?.readData()
+        try await listData()
+    }
+
+    private func listData() async throws {
+        guard let passive else { return }
+        try await configuration.schedule.read {
+            try await passive.readData()
+            return passive.listFailure.map { ClusterGap($0) }
+        }
     }
 
     // MARK: Management interfaces

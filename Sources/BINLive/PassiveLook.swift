@@ -14,8 +14,6 @@ package final class PassiveLook: Sendable {
         var hasPackets = false
         var isListing = false
         var gaps = 0
-        /// The number of gaps before the latest list of all data.
-        var listedGaps = 0
         var dataObstacles: [ReplicaChunks.Subject: String] = [:]
     }
 
@@ -33,10 +31,11 @@ package final class PassiveLook: Sendable {
         self.receiver = receiver
     }
 
-    /// Whether the receiver has got the data of all servers, and every change since.
-    package var isCurrent: Bool {
-        state.act { $0.trafficObstacle == nil && $0.hasPackets && $0.gaps == $0.listedGaps }
-    }
+    /// The number of times that the capture lost frames; nil while it shows no traffic.
+    package var gapCount: Int? { state.act { $0.trafficObstacle == nil && $0.hasPackets ? $0.gaps : nil } }
+
+    /// Why the latest list is incomplete; nil if it is complete.
+    package var listFailure: String? { state.act { $0.dataObstacles.values.min() } }
 
     /// Whether servers are busy with lists of their records.
     var isListing: Bool { state.act { $0.isListing } }
@@ -90,7 +89,7 @@ package final class PassiveLook: Sendable {
 
     /// Passes the data of the servers to the receiver, and compares them.
     func readData() async throws {
-        state.act { ($0.listedGaps, $0.isListing) = ($0.gaps, true) }
+        state.act { $0.isListing = true }
         defer { state.act { $0.isListing = false } }
         var differences: [LiveObservations.DataDifference] = []
         for subject in ReplicaChunks.Subject.allCases {

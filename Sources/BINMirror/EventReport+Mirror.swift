@@ -1,15 +1,16 @@
-import BINEvents
-import BINStore
+package import BINEvents
+import BINReplica
+package import BINStore
 import BINText
 
 extension EventReport {
     init(_ status: Mirror.Status, _ there: MirroredCounts) {
         let counts = there.counts.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
-        let synced = MirrorSession.capabilities.filter { status.synced.contains($0.kind) }
+        let synced = RecordKind.allCases.filter(status.synced.contains).map(\.followed.capability)
         self.init(
             "mirror: \(status.written) records written, \(status.waiting) wait; \(counts)", "mirror",
             [("written", .of(status.written)), ("waiting", .of(status.waiting))]
-                + there.counts.map { ($0.name, .of($0.count)) } + [("synced", .array(synced.map { .string($0.name) }))])
+                + there.counts.map { ($0.name, .of($0.count)) } + [("synced", .array(synced.map { .string($0) }))])
         if status.refused > 0 {
             sentence += "; \(status.refused) cannot be kept"
             values.append(("refused", .of(status.refused)))
@@ -17,7 +18,7 @@ extension EventReport {
         for (kind, count) in status.kept.sorted(by: { $0.key.rawValue < $1.key.rawValue }) {
             sentence +=
                 "; the cluster lost more than half of the \(kind.rawValue), so the \(count) stored ones are kept: "
-            sentence += kind == .contacts ? "start again with --restore or --replace" : "start again with --replace"
+            sentence += "start again with --restore or --replace"
         }
         if !status.kept.isEmpty {
             values.append(("kept", .object(status.kept.map { ($0.key.rawValue, .of($0.value)) })))
@@ -25,6 +26,25 @@ extension EventReport {
         if let failure = status.failure {
             sentence += "; \(failure)"
             values.append(("failure", .string("\(failure)")))
+        }
+    }
+}
+
+/// Something that the operator of a mirror must know.
+package enum MirrorNotice: Hashable, Sendable {
+    /// A sync lacked stored records that have not expired.
+    case swept(Int, RecordKind)
+    case remark(String)
+
+    package func show(on printer: any EventOutput) {
+        switch self {
+        case .remark(let sentence): printer.complain(sentence)
+        case .swept(let count, let kind):
+            let rest = kind == .contacts ? "until they expire" : "unless the cluster has an older one"
+            printer.show(
+                EventReport(
+                    "\(count) stored \(kind.rawValue) are no longer in the cluster; --restore can give them back \(rest)",
+                    "swept", [("kind", .string(kind.rawValue)), ("count", .of(count))]))
         }
     }
 }

@@ -119,7 +119,7 @@ extension ClusterNode {
             case .connectFailed:
                 act { $0.sendFailed(to: node, at: $1) }
             case .disconnected(let reason, _, _) where reason != .shutdown:
-                configuration.source?.noteBreak(of: node)
+                configuration.observer?.noteBreak(of: node)
                 act { $0.connectionClosed(to: node, at: $1) }
             default: break
             }
@@ -133,7 +133,8 @@ extension ClusterNode {
         switch event {
         case .pong(let node, let ping, _): confirmed(node, ping)
         case .nodeUp, .nodeDown, .linkChanged, .linkedBack: routesChanged()
-        case .nodeRemoved:
+        case .nodeRemoved(let node):
+            senderConnections[node] = nil
             connections.keep(member.snapshot.nodes.map(\.url))
             routesChanged()
         case .message(let message) where !message.isRequest:
@@ -145,7 +146,8 @@ extension ClusterNode {
                 "refused", metadata: ["reason": "\(refusal.reason.rawValue)", "node": "\(refusal.node)"])
         default: break
         }
-        configuration.source?.note(event)
+        if let node = event.interruptedNode { configuration.observer?.noteBreak(of: node) }
+        configuration.observer?.note(event)
         metrics.noted(event)
         hub.post(NodeEvent(time: now, event: event))
     }

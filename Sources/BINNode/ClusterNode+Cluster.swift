@@ -83,14 +83,40 @@ extension ClusterNode {
         act { member, now in member.setCapability(capability, isEnabled: isEnabled, at: now) }
     }
 
+    /// Requests a sync, unless the node cannot give one now.
+    func requestSyncNow(_ capability: WireName, from donor: Int32) -> Bool {
+        act { member, now in
+            member.requestSync(capability, from: donor, at: now)
+            let isAsked = member.snapshot.capabilities.contains { $0.name == capability && $0.donor == donor }
+            if !isAsked { member.setSynced(capability, true, at: now) }
+            return isAsked
+        }
+    }
+
+    /// Sends a node all data of a capability unasked. Returns false if that failed.
+    func push(_ capability: WireName, to node: Int32) async -> Bool {
+        let offer: SyncOffer? = act { member, now in
+            guard (try? member.offerSync(capability, to: node, at: now)) != nil,
+                case .provideSync(let offer)? = member.actions.popLast()
+            else { return nil }
+            return offer
+        }
+        guard let offer else { return false }
+        return await serve(offer)
+    }
+
     /// Sends all data of a capability to a node that requested a sync.
-    func serve(_ offer: SyncOffer) async {
+    /// - Returns: whether all data were sent.
+    @discardableResult
+    func serve(_ offer: SyncOffer) async -> Bool {
+        // A request can arrive before the direct link is up. Packets on it would overtake those that others forward.
+        try? await waitUntilLinked(offer.node, .seconds(3))
         guard let source = handlers[offer.capability]?.chunks(for: offer.node) else {
             configuration.logger.warning(
                 "cannot serve a sync: the handler has no data",
                 metadata: ["capability": "\(offer.capability)", "node": "\(offer.node)"])
             act { member, _ in member.abandonSync(offer) }
-            return
+            return false
         }
         do throws(NodeError) {
             try await makeRoom(for: offer.node)
@@ -108,6 +134,7 @@ extension ClusterNode {
             try await makeRoom(for: offer.node)
             guard pacing[offer.node]?.damagedSyncs == damagedSyncs else { throw .notConfirmed(offer.node) }
             try endSync(offer)
+            return true
         } catch {
             configuration.logger.warning(
                 "a sync to another node failed",
@@ -115,6 +142,7 @@ extension ClusterNode {
                     "capability": "\(offer.capability)", "node": "\(offer.node)", "reason": "\(error)",
                 ])
             act { member, _ in member.abandonSync(offer) }
+            return false
         }
     }
 

@@ -43,8 +43,7 @@ public actor ClusterNode: Service, MemberNode {
         public var reportObstacle: (@Sendable (NodeObstacle) -> Void)?
         /// Called with every packet from another node, before it is processed.
         public var observePacket: (@Sendable (_ packet: RawSpan, PacketHeader, _ source: IPAddress) -> Void)?
-        /// The source that feeds a follower from this node.
-        package var source: MemberSource?
+        var observer: (any LinkObserver)?
         public var logger = Logger(label: "bin.node")
         #if TLS
             /// The certificates for `bins:` URLs.
@@ -66,7 +65,9 @@ public actor ClusterNode: Service, MemberNode {
     let connections: PeerConnections
     let inbox = PacketInbox()
     var member: ClusterMember
-    /// The connection of the previous packet that ``Configuration/source`` was told about.
+    /// The latest connections on which each node has sent, if there is an observer.
+    var senderConnections: [Int32: [UInt64]] = [:]
+    /// The connection of the previous packet, if it is among ``senderConnections``.
     var lastConnection: UInt64?
     var isPerforming = false
     var pacing: [Int32: PacedPeer] = [:]
@@ -154,13 +155,13 @@ public actor ClusterNode: Service, MemberNode {
         inbox.finish()
     }
 
-    func batchEnded() { configuration.source?.follower.wakeReaders() }
+    func batchEnded() { configuration.observer?.batchEnded() }
 
     func timePassed() {
         waits.expire(at: clock.now.nanoseconds)
         repeatQuestions(after: .milliseconds(50))
         reportObstacles()
-        if let source = configuration.source { act { source.tick(&$0, at: $1) } }
+        if let observer = configuration.observer { act { observer.tick(&$0, at: $1) } }
     }
 
     func receive(
@@ -169,11 +170,15 @@ public actor ClusterNode: Service, MemberNode {
     ) {
         if member.checkCertificate(naming: connection.certifiedNodes ?? [], of: source, at: now) {
             configuration.observePacket?(bytes, header, source.address)
-            if connection.id != lastConnection, let follower = configuration.source,
+            if connection.id != lastConnection, let observer = configuration.observer,
                 let node = (try? OpenedPacket(bytes, header))?.node, member.isAddress(source.address, of: node)
             {
                 lastConnection = connection.id
-                follower.note(connection: connection.id, of: node)
+                let known = senderConnections[node] ?? []
+                if !known.contains(connection.id) {
+                    senderConnections[node] = known.suffix(15) + [connection.id]
+                    observer.noteBreak(of: node)
+                }
             }
             member.receive(bytes, header, from: source, at: now)
         }

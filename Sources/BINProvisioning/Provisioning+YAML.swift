@@ -49,10 +49,27 @@ extension Provisioning {
                 let own = try NodeConfiguration(value)
                 (node, url) = (own.node, own.url)
             case "flags": branchFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
+            case "dialog-flags": dialogFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
+            case "sockets":
+                let tagged = try value.list { (item) throws(ProvisioningError) in try item.taggedSocket() }
+                sockets = Dictionary(tagged) { first, _ in first }
             case "relays": relays = try value.list(NodeConfiguration.init)
             default: throw value.unknownKey(key)
             }
         }
+    }
+}
+
+extension YAMLValue {
+    /// Reads a socket as the configuration of a server has it, such as `udp:10.0.0.1:5060 tag phones`.
+    fileprivate func taggedSocket() throws(ProvisioningError) -> (String, String) {
+        let words = try text().split(whereSeparator: \.isWhitespace)
+        guard let address = words.first, let colon = address.firstIndex(of: ":"),
+            address.split(separator: ":").count >= 3, address.split(separator: ":").last.flatMap({ UInt16($0) }) != nil,
+            let tag = words.drop(while: { $0.lowercased() != "tag" }).dropFirst().first
+        else { throw error("a socket needs protocol, address, port and tag, as in 'udp:10.0.0.1:5060 tag phones'") }
+        let transport = address[..<colon].lowercased()
+        return ("\(transport):\(tag)", transport + address[colon...])
     }
 }
 

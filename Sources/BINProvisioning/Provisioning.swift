@@ -29,8 +29,12 @@ package struct Provisioning: Sendable {
     /// The other clusters to which this node may send packets.
     package var bridgesOut: [OutwardBridge] = []
     package var permissions: Permissions?
-    /// The branch flags of contacts in the order of their bits. Only relays need them.
+    /// The branch flags of contacts in the order of their bits. Relays and mirrors need them.
     package var branchFlags: [String]?
+    /// The flags of dialogs in the order of their bits.
+    package var dialogFlags: [String] = []
+    /// The address of each tagged socket, by its name in packets, such as `udp:phones`.
+    package var sockets: [String: String] = [:]
     /// The PEM files with the certificate of this node, its private key, and the root certificates of its peers.
     package var certificate: String?
     package var key: String?

@@ -7,20 +7,22 @@ public import BINWire
 extension Relay {
     enum Job: Sendable {
         case reading(Reading)
-        case readingDialogs(from: Int32, since: Int64)
-        case pushing(Subject, to: Int32, since: Int64)
+        /// A read of the follower, which replaces the records of the relay.
+        case fetching(Subject, from: Int32, since: Int64)
 
         var node: Int32 {
             switch self {
             case .reading(let reading): reading.node
-            case .readingDialogs(let id, _), .pushing(_, let id, _): id
+            case .fetching(_, let id, _): id
             }
         }
+
+        var subject: Subject { if case .fetching(let subject, _, _) = self { subject } else { .contacts } }
 
         var since: Int64 {
             switch self {
             case .reading(let reading): reading.since
-            case .readingDialogs(_, let since), .pushing(_, _, let since): since
+            case .fetching(_, _, let since): since
             }
         }
     }
@@ -32,6 +34,8 @@ extension Relay {
         var since: Int64
         /// Whether contacts that only this node has are added to the relay.
         let imports: Bool
+        /// The follower's number of gaps at the start. A later gap makes the result useless.
+        let gaps: Int
         /// The serial numbers of the contacts that the node has, and of those that changed meanwhile.
         var seen: Set<UInt64> = []
         var repairs: [RelayedNode.Repair] = []
@@ -45,36 +49,40 @@ extension Relay {
 
     /// Removes expired records, and begins the next job if one is due. Call this every 200 ms.
     public mutating func tick(at now: Instant) {
-        changes.removeAll()
-        replica.advance(to: now.replicaTime, limit: 4096, into: &changes)
+        follower.advance(to: now.replicaTime, uptime: .nanoseconds(now.nanoseconds))
         sendPipes(at: now)
-        if let job {
-            guard now.nanoseconds - job.since > Relay.jobTimeout else { return }
-            switch job {
-            case .reading: readingEnded(.contacts, isComplete: false, at: now)
-            case .readingDialogs: readingEnded(.dialogs, isComplete: false, at: now)
-            case .pushing(let subject, let id, _): pushEnded(subject, to: id, isComplete: false, at: now)
-            }
+        if let job, now.nanoseconds - job.since > Relay.jobTimeout {
+            readingEnded(job.subject, isComplete: false, at: now)
         }
-        if let (subject, id) = nextReceiver(at: now) {
-            job = .pushing(subject, to: id, since: now.nanoseconds)
-            // These packets are older than the sync.
-            nodes[id]?.packets.removeAll()
+        if job == nil { recover(at: now) }
+        guard gap == nil else { return }
+        // A node that waits for records must not wait for the comparison of another one.
+        while let (subject, id) = nextReceiver(at: now) {
+            nodes[id]?.pushes[subject] = now.nanoseconds
+            // The dropped packets are older than the sync. The node gets those about other records as repairs.
+            if subject == .contacts, nodes[id]?.packets.count ?? 0 > 0 {
+                nodes[id]?.packets.removeAll()
+                nodes[id]?.lacksDialogs = true
+            }
             actions.append(.push(subject, to: id))
-        } else if !hasDialogs, let donor = nextDialogDonor {
-            job = .readingDialogs(from: donor, since: now.nanoseconds)
-            actions.append(.read(.dialogs, from: donor))
-        } else if let (id, isImported) = nextDonor(at: now) {
-            job = .reading(Reading(node: id, since: now.nanoseconds, imports: isImported))
+        }
+        guard job == nil else { return }
+        if let (id, isImported) = nextDonor(at: now) {
+            let gaps = follower.gapCount(of: .contact)
+            job = .reading(Reading(node: id, since: now.nanoseconds, imports: isImported, gaps: gaps))
             actions.append(.read(.contacts, from: id))
         } else {
             updateCompleteness(at: now)
         }
     }
 
-    /// The next server to ask for its dialogs; nil if each one has failed to send them.
-    private var nextDialogDonor: Int32? {
-        nodes.values.filter { $0.isSynced(.dialogs) && !failedDialogDonors.contains($0.id) }.map(\.id).min()
+    /// The node whose records the relay is waiting for.
+    package func donor(of subject: Subject) -> Int32? { job?.subject == subject ? job?.node : nil }
+
+    /// Ends a request that its node will not answer.
+    mutating func abandonJob(at now: Instant) {
+        if case .fetching(let subject, let id, _)? = job { fetchEnded(subject, from: id, isComplete: false, at: now) }
+        job = nil
     }
 
     // MARK: Sending all records
@@ -85,6 +93,7 @@ extension Relay {
         for node in nodes.values.sorted(by: { $0.id < $1.id }) where node.isReachable {
             for subject in Subject.allCases {
                 guard let state = node.syncs[subject], !state.isSynced else { continue }
+                if let start = node.pushes[subject], now.nanoseconds - start <= Relay.jobTimeout { continue }
                 let donors = nodes.values.filter { $0.isSynced(subject) }
                 let readsAll = donors.allSatisfy {
                     let reads = understanding(from: $0.release, to: node.release)
@@ -97,9 +106,9 @@ extension Relay {
         return nil
     }
 
-    /// Returns the sync chunks with all records of a kind for a node; nil if its release has no syncs.
+    /// Returns the sync chunks with all records of a kind for a node; nil if its release has no syncs, or they may be stale.
     public func chunks(_ subject: Subject, for id: Int32, at now: Instant) -> ReplicaChunks? {
-        guard let node = nodes[id] else { return nil }
+        guard let node = nodes[id], gap == nil else { return nil }
         let flags = flags
         return try? ReplicaChunks(of: subject, in: replica, for: node.release, at: now.replicaTime) {
             flags.complete(&$0.branchFlags)
@@ -108,8 +117,7 @@ extension Relay {
 
     /// Call this when a node has received all records unasked, or when sending them failed.
     public mutating func pushEnded(_ subject: Subject, to id: Int32, isComplete: Bool, at now: Instant) {
-        guard case .pushing(subject, id, _)? = job else { return }
-        job = nil
+        guard nodes[id]?.pushes.removeValue(forKey: subject) != nil else { return }
         // The node announces soon that it is synced. Otherwise it gets the records again.
         nodes[id]?.syncs[subject]?.since = now.nanoseconds
         if isComplete { actions.append(.event(.pushed(subject, to: id))) }
@@ -123,14 +131,15 @@ extension Relay {
         // A relay that does not translate only needs to read each node once.
         guard isActive || !isComplete else { return nil }
         let readers = nodes.values.filter { $0.isSynced(.contacts) }.map { node in
-            (
-                node: node,
-                readsAll: nodes.values.allSatisfy { understanding(from: $0.release, to: node.release).readsContacts }
-            )
+            (node: node, readsAll: readsAll(node))
         }
         let due = readers.filter { ($0.node.checkDueAt ?? .max) <= now.nanoseconds && $0.node.waiting == 0 }
         let next = due.min { ($0.readsAll ? 0 : 1, $0.node.id) < ($1.readsAll ? 0 : 1, $1.node.id) }
-        return next.map { ($0.node.id, $0.readsAll || !readers.contains(where: \.readsAll)) }
+        return next.map { ($0.node.id, $0.readsAll || doubts.trustsAll || !readers.contains(where: \.readsAll)) }
+    }
+
+    func readsAll(_ node: RelayedNode) -> Bool {
+        nodes.values.allSatisfy { understanding(from: $0.release, to: node.release).readsContacts }
     }
 
     /// Processes a sync packet that the caller requested from a node.
@@ -139,10 +148,14 @@ extension Relay {
         if let job { detectRelease(of: job.node, bytes, header) }
         guard let job, let release = nodes[job.node]?.release else { return nil }
         guard case .reading(var reading) = job else {
-            apply(bytes, header, from: job.node, release, at: now)
+            self.job = .fetching(job.subject, from: job.node, since: now.nanoseconds)
+            follower.releases.stated[job.node] = release
+            follower.read(bytes, header, of: job.subject == .contacts ? .contact : .dialog, from: job.node)
+            // A read that a gap has made useless applies nothing, and is repeated in any case.
             return changes.appliedChunks(of: changes.changes.count)
         }
         guard let chunks = changes(in: bytes, header, from: release) else { return nil }
+        guard reading.gaps == follower.gapCount(of: .contact) else { return chunks.count }
         var imported: [Contact] = []
         // Without this, changes of `reading` would copy its set.
         self.job = nil
@@ -168,7 +181,7 @@ extension Relay {
         }
         self.job = .reading(reading)
         for contact in imported { add(contact, from: reading.node, release, at: now) }
-        if imported.contains(where: { $0.lastModified + 3 < now.unixSeconds }) {
+        if imported.contains(where: { doubts.trustsAll || Relay.isSettled($0.lastModified, at: now) }) {
             // Nodes that were compared before may lack these contacts, too.
             for id in nodes.keys where id != reading.node && nodes[id]?.check != nil {
                 nodes[id]?.checkDueAt = now.nanoseconds + Relay.second
@@ -179,16 +192,21 @@ extension Relay {
 
     /// Returns whether the last change of a contact is so old that every server must have received it.
     private func isSettled(_ handle: ContactHandle, at now: Instant) -> Bool {
-        (replica.contacts.contact(handle)?.lastModified ?? 0) + 3 < now.unixSeconds
+        Relay.isSettled(replica.contacts.contact(handle)?.lastModified ?? 0, at: now)
+    }
+
+    private static func isSettled(_ lastModified: UInt64, at now: Instant) -> Bool {
+        // The time comes from a peer, so it takes part in no arithmetic.
+        lastModified < max(now.replicaTime.seconds, 3) - 3
     }
 
     /// Returns the contact of the relay with the same AoR and URI, preferably with the same Call-ID.
-    private func find(_ contact: Contact) -> ContactHandle? {
+    func find(_ contact: Contact) -> ContactHandle? {
         guard let aor = replica.contacts.addressOfRecord(contact.aor.name, domain: contact.aor.domain) else {
             return nil
         }
-        let uri = Array(contact.uri.utf8)
-        let callID = Array(contact.callID.utf8)
+        let uri = contact.uri.wireBytes
+        let callID = contact.callID.wireBytes
         var found: ContactHandle?
         for handle in replica.contacts.contacts(of: aor) {
             guard let view = replica.contacts.contact(handle), view.uri.isEqual(uri) else { continue }
@@ -200,7 +218,7 @@ extension Relay {
 
     /// Compares the age of a node's contact with that of the relay: below 0 if the node has an older state.
     private mutating func compare(_ contact: Contact, _ handle: ContactHandle) -> Int {
-        guard let own = replica.contacts.copy(of: handle) else { return 0 }
+        guard let own = replica.contacts.exactCopy(of: handle) else { return 0 }
         guard own.callID == contact.callID else {
             // CSeqs of different calls cannot be compared.
             return contact.lastModified > own.lastModified ? 1 : contact.lastModified < own.lastModified ? -1 : 0
@@ -236,19 +254,19 @@ extension Relay {
             let packet = try? producer.update(contact),
             let header = unsafe try? PacketHeader(datagram: packet.span.bytes, framing: release.framing)
         else { return }
-        unsafe apply(packet.span.bytes, header, from: id, release, at: now)
+        unsafe apply(packet.span.bytes, header, of: .contact, from: id, release, at: now)
     }
 
     /// Call this when a node has sent all records, or when reading them failed.
     public mutating func readingEnded(_ subject: Subject, isComplete: Bool, at now: Instant) {
         switch (subject, job) {
-        case (.dialogs, .readingDialogs):
-            let donor = job?.node
+        case (_, .fetching(subject, let donor, _)):
             job = nil
-            hasDialogs = isComplete
-            if !isComplete, let donor { failedDialogDonors.insert(donor) }
+            fetchEnded(subject, from: donor, isComplete: isComplete, at: now)
         case (.contacts, .reading(let reading)):
             job = nil
+            // The comparison stays due.
+            guard reading.gaps == follower.gapCount(of: .contact) else { return }
             if isComplete {
                 finish(reading, at: now)
             } else {
@@ -270,6 +288,8 @@ extension Relay {
         nodes[reading.node]?.check = reading.check
         nodes[reading.node]?.failedReadings = 0
         failedDialogDonors.remove(reading.node)
+        if reading.check.missing == 0 { doubts.restarted.remove(reading.node) }
+        if nodes.values.allSatisfy({ !$0.isSynced(.contacts) || $0.check != nil }) { doubts.trustsAll = false }
         if let node = nodes[reading.node], node.lacksDialogs { repairDialogs(of: node) }
         actions.append(.event(.checked(reading.node, reading.check)))
         // After repairs, a second comparison shows whether they have arrived.
@@ -285,7 +305,7 @@ extension Relay {
         // A server that does not answer the relay must not keep it from helping the others.
         let areRead = synced.allSatisfy { !$0.isSynced(.contacts) || $0.check != nil || $0.failedReadings > 1 }
         let hasContacts = synced.contains { $0.check != nil || !$0.isSynced(.contacts) }
-        guard !isComplete, areRead, hasContacts, hasDialogs || nextDialogDonor == nil else { return }
+        guard !isComplete, gap == nil, areRead, hasContacts, hasDialogs || nextDialogDonor == nil else { return }
         isComplete = true
         actions.append(.announce(isComplete: true))
         updateActivity(at: now)

@@ -14,7 +14,9 @@ extension Relay {
         // An AoR delete has no CSeq, so a late one could delete a new registration. It adds nothing: servers delete each
         // contact first (UL-21).
         guard kind != .aorDelete else { return }
-        apply(bytes, header, from: source, sender.release, at: now)
+        let name = opened.capability.validatedString()
+        guard let records = Relay.kinds.first(where: { $0.capability == name }) else { return }
+        apply(bytes, header, of: records, from: source, sender.release, at: now)
         guard isActive else { return }
         let receivers = nodes.values.filter { $0.id != source && $0.isReachable }
             .map { (id: $0.id, reads: understanding(from: sender.release, to: $0.release)) }
@@ -35,20 +37,31 @@ extension Relay {
 
     /// Decodes a packet of a release; nil if this fails.
     mutating func changes(in bytes: RawSpan, _ header: PacketHeader, from release: Release) -> [ReplicationChange]? {
-        let events = try? consumers[release, default: ReplicationConsumer(release: release)].events(of: bytes, header)
+        if consumers[release] == nil {
+            consumers[release] = ReplicationConsumer(release: release)
+            consumers[release]?.keepsAllBytes = true
+        }
+        let events = try? consumers[release]?.events(of: bytes, header)
         return events?.map(\.change).filter { $0 != .contactSyncBegan }
     }
 
     /// Applies a packet to the replica. ``changes`` then has the result.
     mutating func apply(
-        _ bytes: RawSpan, _ header: PacketHeader, from source: Int32, _ release: Release, at now: Instant
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind, from source: Int32, _ release: Release,
+        at now: Instant
     ) {
-        changes.removeAll()
-        replica.apply(bytes, header, from: source, release: release, at: now.replicaTime, into: &changes)
+        if replica.time.seconds != now.replicaTime.seconds {
+            follower.advance(to: now.replicaTime, uptime: .nanoseconds(now.nanoseconds))
+        }
+        let gaps = follower.gapCount(of: kind)
+        follower.receive(bytes, header, of: kind, from: source, in: release)
+        if let subject = kind.subject, follower.gapCount(of: kind) != gaps {
+            doubts.unheard[subject, default: []].insert(source)
+        }
         for change in changes.changes {
             guard case .contact(let handle?, _) = change.subject else { continue }
             if change.action == .deleted {
-                guard let contact = replica.contacts.copy(of: handle) else { continue }
+                guard let contact = replica.contacts.exactCopy(of: handle) else { continue }
                 deletions.insert(contact.key, at: now.nanoseconds)
             } else if case .reading(var reading)? = job {
                 // Without this, the assignment below would copy the set.
@@ -81,6 +94,7 @@ extension Relay {
     /// Returns the next packet for a node, without a trailer; nil if none waits.
     public mutating func nextPacket(for id: Int32, at now: Instant) -> [UInt8]? {
         if let packet = nodes[id]?.packets.popFirst() { return packet }
+        if gap != nil, nodes[id]?.repairs.isEmpty == false { deliveryFailed(to: id, at: now) }
         while let repair = nodes[id]?.repairs.popLast() {
             let packet: [UInt8]?
             switch repair {
@@ -89,7 +103,7 @@ extension Relay {
                 packet = replica.dialogs.dialog(handle).flatMap { translation(of: $0, isDeleted: false, for: id) }
             case .contact(let handle):
                 let isValid = replica.contacts.contact(handle)?.isValid(at: UInt64(clamping: now.unixSeconds)) ?? false
-                guard isValid, let contact = replica.contacts.copy(of: handle) else { continue }
+                guard isValid, let contact = replica.contacts.exactCopy(of: handle) else { continue }
                 // Unlike an insert, an update also replaces a contact with the same CSeq (UL-34).
                 packet = translation(of: .contactUpdated(contact), for: id, at: now)
             }
@@ -193,8 +207,13 @@ extension Relay {
             node.lacksDialogs
             || nodes.values.contains { !understanding(from: $0.release, to: node.release).readsDialogs }
         guard isActive, isLossy, replica.dialogs.count > 0 else { return }
+        guard gap == nil else {
+            nodes[node.id]?.lacksDialogs = true
+            return
+        }
         nodes[node.id]?.lacksDialogs = false
-        nodes[node.id]?.repairs += replica.dialogs.handles.map { .dialog($0) }
+        let handles = replica.dialogs.handles
+        nodes[node.id]?.repairs += handles.map { .dialog($0) }
         deliver(to: node.id)
     }
 

@@ -8,7 +8,7 @@ import BINWire
 /// Servers of 3.5 and earlier ignore the contacts of 3.6 and later. A relay is one more member of the cluster. It
 /// receives the packets of all servers. If a server cannot read a packet, the relay translates it into the layout of that
 /// server. It also keeps a replica of all records. After a server starts, the relay compares the contacts of both, and
-/// sends the server those that it lacks.
+/// sends the server those that it lacks. While its replica may be stale, it only translates.
 ///
 /// This type makes the decisions. It has no sockets, clocks or random sources. After each call, the caller performs the
 /// ``actions`` and removes them.
@@ -40,7 +40,7 @@ public struct Relay: Sendable {
 
     public var actions: [RelayAction] = []
     /// All records of the cluster.
-    public internal(set) var replica: Replica
+    public var replica: Replica { _read { yield follower.replica } }
     /// Whether the relay has read the records of all servers that have them.
     public internal(set) var isComplete = false
     /// Whether this relay translates. Of several complete relays, the one with the lowest ID does.
@@ -48,8 +48,10 @@ public struct Relay: Sendable {
     public internal(set) var flags: BranchFlagOrder
 
     let configuration: Configuration
+    var follower: Follower
     var nodes: [Int32: RelayedNode] = [:]
-    /// The work that concerns all records of a node. Only one such job runs at a time.
+    var doubts = RelayDoubts()
+    /// The running request for all records of a node. A member has only one at a time.
     var job: Job?
     /// Whether the dialogs of one server were read.
     var hasDialogs = false
@@ -58,7 +60,7 @@ public struct Relay: Sendable {
     /// The servers that did not send their dialogs when asked.
     var failedDialogDonors: Set<Int32> = []
     var deletions = RecentDeletions()
-    var changes = ReplicaChanges()
+    var changes: ReplicaChanges { follower.changes }
     var messages: [Release: ReleaseMessages] = [:]
     var consumers: [Release: ReplicationConsumer] = [:]
     /// The names of branch flags whose bits are unknown, and whether there are bits without a name.
@@ -73,17 +75,17 @@ public struct Relay: Sendable {
 
     /// The capability that relays announce to each other. OpenSIPS servers ignore it.
     public static let capability = "ext-relay"
+    static let kinds: [ClusterRecord.Kind] = [.contact, .dialog, .pipe]
     static let second: Int64 = 1_000_000_000
     /// How long an unknown node keeps others from being replaced after its last packet.
     private static let strangerMemory = 60 * second
 
     public init(_ configuration: Configuration) {
         self.configuration = configuration
-        // The newest rules find contacts by the match mode of the packet.
-        var rules = ReplicaConfiguration(release: .newest, seed: configuration.seed)
-        rules.refusesOtherVersions = false
-        rules.contactIDs = .fromPacket
-        replica = Replica(rules)
+        follower = Follower(release: nil, seed: configuration.seed)
+        // The first comparisons fill the replica.
+        follower.follow(Relay.kinds)
+        for kind in Relay.kinds { follower.keep(kind) }
         flags = BranchFlagOrder(configuration.flags)
         setNodes(configuration.nodes)
     }
@@ -133,6 +135,9 @@ public struct Relay: Sendable {
                 nodes[id]?.syncs[subject]?.since = now.nanoseconds
             }
         } else {
+            if nodes[id]?.isReachable == true {
+                packetsMissed(of: id, ClusterGap("node \(id) is not reachable", node: id))
+            }
             nodes[id]?.restart()
             // The node may return with another release. Until it sends packets, it gets a layout that all releases since
             // 3.1.3 read.
@@ -142,7 +147,7 @@ public struct Relay: Sendable {
                 compareReleases()
             }
             completeRelays.remove(id)
-            if id == job?.node { job = nil }
+            if id == job?.node { abandonJob(at: now) }
         }
         updateActivity(at: now)
     }
@@ -158,7 +163,13 @@ public struct Relay: Sendable {
             nodes[id]?.checkDueAt = isSynced ? now.nanoseconds + (isComplete ? Relay.second : 0) : nil
         case .dialogs: if isSynced { repairDialogs(of: node) }
         }
-        if isSynced, case .pushing(subject, id, _)? = job { job = nil }
+        if isSynced {
+            nodes[id]?.pushes[subject] = nil
+        } else {
+            if subject == .contacts { doubts.restarted.insert(id) }
+            // The node will not answer.
+            if id == job?.node, subject == job?.subject { abandonJob(at: now) }
+        }
     }
 
     /// Call this when a packet was refused because its node is unknown.
@@ -207,6 +218,8 @@ public struct Relay: Sendable {
         if flags.isContradicted { obstacles.append(.contradictedFlags) }
         if !unknownFlags.isEmpty { obstacles.append(.unknownFlags(unknownFlags.sorted())) }
         if hasUnnamedFlags { obstacles.append(.unnamedFlags) }
+        // A node that is down or starting is itself the cause of the gap.
+        if gap != nil, obstacles.isEmpty { obstacles.append(.incomplete) }
         return RelayStatus(
             contacts: replica.contacts.count, dialogs: replica.dialogs.count, isActive: isActive,
             nodes: listed.map { node in
@@ -214,7 +227,7 @@ public struct Relay: Sendable {
                     id: node.id, release: node.release, isReachable: node.isReachable,
                     isSynced: !node.syncs.isEmpty && node.syncs.values.allSatisfy(\.isSynced), check: node.check,
                     waiting: node.waiting, refused: node.refused)
-            }, obstacles: obstacles)
+            }, obstacles: obstacles, gap: gap)
     }
 }
 

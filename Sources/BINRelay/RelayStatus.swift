@@ -1,4 +1,5 @@
 public import BINMessages
+public import BINReplica
 
 /// The state of a ``Relay``, and whether the next node can be replaced.
 public struct RelayStatus: Hashable, Sendable {
@@ -24,6 +25,8 @@ public struct RelayStatus: Hashable, Sendable {
     public var nodes: [Node]
     /// The reasons to wait before the next node is replaced; empty if it can be replaced now.
     public var obstacles: [Obstacle]
+    /// Why the records of the relay may be stale; nil if it has heard everything since it read them.
+    public var gap: ClusterGap?
 
     /// A reason to wait before the next node is replaced.
     public enum Obstacle: Hashable, Sendable {
@@ -55,7 +58,7 @@ public struct RelayStatus: Hashable, Sendable {
 extension RelayStatus.Obstacle: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .incomplete: "the relay has not read the contacts and dialogs of the nodes yet"
+        case .incomplete: "the relay has not read the present contacts and dialogs of the nodes yet"
         case .passive: "another relay translates: ask that one"
         case .stranger(let node): "node \(node) is unknown to the relay: name it with --from or in the file"
         case .down(let node): "node \(node) is not reachable"

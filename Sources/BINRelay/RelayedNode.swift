@@ -25,6 +25,8 @@ struct RelayedNode: Sendable {
     var isReachable = false
     /// The kinds of records that the node replicates.
     var syncs: [RelayAction.Subject: SyncState] = [:]
+    /// The start of each running push of all records, in monotonic nanoseconds.
+    var pushes: [RelayAction.Subject: Int64] = [:]
     /// When to compare the contacts of the node next, in monotonic nanoseconds; nil for never.
     var checkDueAt: Int64?
     /// The result of the last comparison since the node became reachable.

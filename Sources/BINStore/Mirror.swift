@@ -5,6 +5,8 @@ import Synchronization
 
 /// Copies the changes of a replica to a database in batches, and retries failed batches.
 ///
+/// This type knows nothing of packets that the replica has missed. The command `mirror` also reads the state again then.
+///
 /// After the first sync, the mirror deletes records that the cluster no longer has. If the sync has less than half
 /// of the stored records, the SIP servers have probably lost the others. The mirror then keeps all stored records.
 public final class Mirror: Sendable {
@@ -29,20 +31,14 @@ public final class Mirror: Sendable {
     public let pending: PendingRecords
     private let sink: any RecordSink
     private let replica: any ReadableReplica
-    private let batchLimit: Int
     private let interval: Duration
     private let acceptsSmallSyncs: Bool
     private let executor = BlockingExecutor(label: "bin.mirror")
-    private let status = Mutex(Status())
+    private let writer: BatchWriter
     /// The kinds of records whose first sync has ended but is not completely written yet.
     private let ended = Mutex<[RecordKind]>([])
-    /// The number of records taken from ``pending`` that are not written yet.
-    private let inHand = Mutex(0)
     private let maintained = Mutex(ContinuousClock.now)
-    private let writtenCounter = Counter(label: "bin_mirror_records_written")
-    private let failures = Counter(label: "bin_mirror_failures")
     private let waiting = Gauge(label: "bin_mirror_records_waiting")
-    private let batchTime = Timer(label: "bin_mirror_batch")
 
     /// - Parameters:
     ///   - pending: the queue to which the replica's observer adds changes.
@@ -58,16 +54,15 @@ public final class Mirror: Sendable {
         self.sink = sink
         self.pending = pending
         self.replica = replica
-        self.batchLimit = max(1, batchLimit)
+        writer = BatchWriter(batchLimit: batchLimit)
         self.interval = interval
         self.acceptsSmallSyncs = acceptsSmallSyncs
     }
 
     public var currentStatus: Status {
-        status.withLock { status in
-            status.waiting = pending.count + inHand.withLock { $0 }
-            return status
-        }
+        var status = writer.status
+        status.waiting += pending.count
+        return status
     }
 
     /// Returns the stored contacts that are still valid at `time` (seconds since 1970).
@@ -84,7 +79,7 @@ public final class Mirror: Sendable {
     public func run() async { await withTaskExecutorPreference(executor) { await copyChanges() } }
 
     private func copyChanges() async {
-        await begin()
+        await writer.insist(on: sink.beginResync)
         while !Task.isCancelled {
             let kinds = ended.withLock { ended in
                 defer { ended = [] }
@@ -99,17 +94,6 @@ public final class Mirror: Sendable {
         await writePending(untilDone: false)
     }
 
-    private func begin() async {
-        while !Task.isCancelled {
-            do throws(StoreFailure) {
-                return try await sink.beginResync()
-            } catch {
-                note(error)
-                try? await Task.sleep(for: .milliseconds(500))
-            }
-        }
-    }
-
     /// Calls ``RecordSink/maintain(_:)`` if the last call was at least a second ago.
     private func maintainIfDue() async {
         let isDue = maintained.withLock { maintained in
@@ -121,72 +105,28 @@ public final class Mirror: Sendable {
         do throws(StoreFailure) {
             pending.appendMissing(try await sink.maintain(replica.snapshot))
             // The store works. Its last error is over, unless a write or sync is still waiting for a retry.
-            if inHand.withLock({ $0 == 0 }), ended.withLock({ $0.isEmpty }) { status.withLock { $0.failure = nil } }
+            if ended.withLock({ $0.isEmpty }) { writer.update { if $0.waiting == 0 { $0.failure = nil } } }
         } catch {
-            note(error)
+            writer.note(error)
         }
     }
 
     private func end(_ kind: RecordKind) async {
         do throws(StoreFailure) {
             let replica = replica.snapshot()
-            let count = kind == .contacts ? replica.contacts.count : replica.dialogs.count
-            let stored = acceptsSmallSyncs ? 0 : try await sink.count(of: kind, at: replica.time.seconds)
-            let isTooSmall = count * 2 < stored
-            if !isTooSmall { _ = try await sink.endResync(of: kind, replica) }
-            status.withLock { status in
-                status.kept[kind] = isTooSmall ? stored : nil
+            let kept = acceptsSmallSyncs ? nil : try await sink.outnumbering(kind, of: replica)
+            if kept == nil { _ = try await sink.endResync(of: kind, replica) }
+            writer.update { status in
+                status.kept[kind] = kept
                 status.synced.insert(kind)
             }
         } catch {
-            note(error)
+            writer.note(error)
             ended.withLock { $0.append(kind) }
         }
     }
 
-    /// Writes all pending changes. To isolate a record that the store rejects, failed batches are halved.
     private func writePending(untilDone: Bool = true) async {
-        var taken = pending.take()
-        var size = batchLimit
-        defer { inHand.withLock { $0 = 0 } }
-        while taken.count > 0 {
-            inHand.withLock { $0 = taken.count }
-            size = min(size, taken.count)
-            let batch = taken.prefix(size, from: replica)
-            guard !batch.isEmpty else {
-                taken.removeFirst(size)
-                continue
-            }
-            let began = ContinuousClock.now
-            do throws(StoreFailure) {
-                try await sink.write(batch)
-                taken.removeFirst(size)
-                size = min(batchLimit, size * 2)
-                writtenCounter.increment(by: batch.count)
-                batchTime.recordSeconds((ContinuousClock.now - began) / .seconds(1))
-                status.withLock { status in
-                    status.written += UInt64(batch.count)
-                    status.failure = nil
-                }
-            } catch {
-                note(error)
-                if error.concernsRecord {
-                    if size == 1 {
-                        taken.removeFirst(1)
-                        status.withLock { $0.refused += 1 }
-                    }
-                    size = max(1, size / 2)
-                    continue
-                }
-                guard untilDone, !Task.isCancelled else { return pending.putBack(taken) }
-                try? await Task.sleep(for: .milliseconds(500))
-            }
-            if untilDone { await maintainIfDue() }
-        }
-    }
-
-    private func note(_ failure: StoreFailure) {
-        failures.increment()
-        status.withLock { $0.failure = failure }
+        await writer.write(pending, of: replica, untilDone: untilDone, to: sink.write, between: maintainIfDue)
     }
 }

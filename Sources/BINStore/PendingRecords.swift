@@ -111,14 +111,14 @@ struct TakenRecords {
 
     /// Returns the first `limit` changes, with the current state of their contacts. A contact that was deleted or moved in the
     /// replica is left out, because another change of it is waiting.
-    func prefix(_ limit: Int, from replica: any ReadableReplica) -> [RecordChange] {
+    func prefix(_ limit: Int, from replica: (any ReadableReplica)?) -> [RecordChange] {
         var records = Array(changes.prefix(limit))
         var rest = contacts.prefix(limit - records.count)
         while !rest.isEmpty {
             // The replica cannot apply packets while it is read, so it is read in small steps.
-            replica.read { replica in
+            replica?.read { replica in
                 for handle in rest.prefix(1000) {
-                    guard let contact = replica.contacts.copy(of: handle) else { continue }
+                    guard let contact = replica.contacts.exactCopy(of: handle) else { continue }
                     records.append(.contact(serial: handle.serial, contact))
                 }
             }

@@ -24,7 +24,7 @@ package struct ListedRecord: Sendable {
 
     package mutating func append(_ name: StaticString, _ text: String, _ meaning: Meaning = .plain) {
         let start = bytes.count
-        bytes.append(contentsOf: text.utf8)
+        bytes += text.wireBytes
         fields.append(FieldNode(.text, name, meaning, text: Text(start..<bytes.count)))
     }
 

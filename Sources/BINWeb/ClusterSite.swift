@@ -11,7 +11,7 @@ import NIOHTTP1
 /// | `GET /metrics` | the metrics in the text format of Prometheus |
 /// | `GET /healthz` | status 200 if `problem` returns nil, otherwise 503 |
 public struct ClusterSite: Sendable {
-    private let node: ClusterNode
+    private let node: ClusterNode?
     private let metrics: PrometheusRegistry
     private let problem: @Sendable () async -> String?
 
@@ -19,6 +19,11 @@ public struct ClusterSite: Sendable {
     public init(
         _ node: ClusterNode, metrics: PrometheusRegistry, problem: @escaping @Sendable () async -> String? = { nil }
     ) {
+        self.init(of: node, metrics: metrics, problem: problem)
+    }
+
+    /// - Parameter node: nil for a program that has not joined a cluster.
+    package init(of node: ClusterNode?, metrics: PrometheusRegistry, problem: @escaping @Sendable () async -> String?) {
         self.node = node
         self.metrics = metrics
         self.problem = problem
@@ -28,19 +33,21 @@ public struct ClusterSite: Sendable {
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
         guard request.method == .GET else { return .onlyGET }
         switch request.path {
-        case "/nodes": return .json(await nodes())
+        case "/nodes":
+            guard let node else { return .text(.notFound, "this program has not joined a cluster") }
+            return .json(await nodes(of: node))
         case "/metrics": return .metrics(metrics)
         case "/healthz":
             if let problem = await problem() { return .text(.serviceUnavailable, problem) }
             // A node without reachable peers is healthy too: restarting it could lose the only copy of the data.
-            let nodes = await node.snapshot.nodes
+            let nodes = await node?.snapshot.nodes ?? []
             let isAlone = !nodes.isEmpty && !nodes.contains { $0.nextHop != nil }
             return .text(.ok, isAlone ? "ok; no other node is reachable" : "ok")
         default: return .text(.notFound, "unknown path; this server has /nodes, /metrics and /healthz")
         }
     }
 
-    private func nodes() async -> String {
+    private func nodes(of node: ClusterNode) async -> String {
         let snapshot = await node.snapshot
         let nodes = snapshot.nodes.map { other in
             JSONValue.object([

@@ -10,7 +10,7 @@ public struct RelaySite: Sendable {
 
     public init(_ relay: RelayNode, metrics: PrometheusRegistry) {
         self.relay = relay
-        cluster = ClusterSite(relay.node, metrics: metrics)
+        cluster = ClusterSite(relay.node, metrics: metrics) { relay.problem }
     }
 
     /// Answers a request. Unknown paths get status 404.

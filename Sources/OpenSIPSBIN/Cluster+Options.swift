@@ -32,10 +32,7 @@ extension Cluster {
         }
 
         var follower: Follower {
-            var rules = ReplicaConfiguration(release: .newest, seed: .random(in: 0 ... .max))
-            rules.matchingMode = matchesCallID ? .uriAndCallID : .uri
-            var follower = Follower(rules)
-            follower.releases.common = release
+            var follower = Follower(release: release, matchesCallID: matchesCallID, seed: .random(in: 0 ... .max))
             follower.queueLimit = queueLimit
             return follower
         }

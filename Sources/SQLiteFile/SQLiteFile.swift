@@ -225,13 +225,16 @@
             return String(decoding: UnsafeBufferPointer(start: text, count: count), as: UTF8.self)
         }
 
+        /// Returns the bytes of a text or blob; none if it is missing.
         package func bytes(_ name: String) -> [UInt8] {
-            guard let column = position(of: name, where: { $0 == SQLITE_BLOB }),
+            guard let column = position(of: name, where: { $0 == SQLITE_TEXT || $0 == SQLITE_BLOB }),
                 let start = sqlite3_column_blob(statement.handle, column)
             else { return [] }
             return Array(
                 UnsafeRawBufferPointer(start: start, count: Int(sqlite3_column_bytes(statement.handle, column))))
         }
+
+        package func isText(_ name: String) -> Bool { position(of: name, where: { $0 == SQLITE_TEXT }) != nil }
 
         package func integer(_ name: String) -> Int64? {
             if let column = position(of: name, where: { $0 == SQLITE_INTEGER }) {

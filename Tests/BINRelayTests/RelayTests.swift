@@ -5,6 +5,8 @@ import BINWire
 import TestSupport
 import Testing
 
+@testable import FuzzProperties
+
 /// The decisions of a relay while the servers of a cluster are replaced.
 @Suite struct RelayTests {
     private static let old = Release(3, 4, 18)

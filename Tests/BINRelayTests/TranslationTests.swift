@@ -5,6 +5,8 @@ import BINWire
 import TestSupport
 import Testing
 
+@testable import FuzzProperties
+
 /// Contacts that a relay sends again in the layout of another release.
 @Suite struct TranslationTests {
     /// One release for each layout of contacts since 2.4.7, the first release with versions that servers check.

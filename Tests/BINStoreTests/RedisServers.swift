@@ -71,6 +71,23 @@
             processes[address] = process
         }
 
+        /// Starts a Sentinel that knows the first server as `main`, and returns its address.
+        func startSentinel() async throws -> HostAndPort {
+            let (address, file) = (
+                HostAndPort("127.0.0.1", TestPort.next()), directory.appendingPathComponent("sentinel.conf")
+            )
+            try "port \(address.port)\nbind 127.0.0.1\nsentinel monitor main 127.0.0.1 \(addresses[0].port) 2\n"
+                .write(to: file, atomically: false, encoding: .utf8)
+            let process = Process()
+            process.executableURL = URL(fileURLWithPath: RedisServers.server)
+            process.arguments = [file.path, "--sentinel"]
+            process.standardOutput = FileHandle.nullDevice
+            try process.run()
+            processes[address] = process
+            try await RedisServers.wait { try RedisServers.ask(address, "PING").string == "PONG" }
+            return address
+        }
+
         /// Joins the servers to a cluster of three primaries with one replica each.
         func join() async throws {
             let process = Process()

@@ -9,7 +9,8 @@ import Testing
         (["mirror"], "--to"),
         (["mirror", "--to", "mysql:x", "--id", "9", "--listen", "bin:127.0.0.1:1", "--release", "4.0"], "mysql:x"),
         (["mirror", "--to", "redis://", "--id", "9", "--listen", "bin:127.0.0.1:1", "--release", "4.0"], "redis://"),
-        (["mirror", "--to", "sqlite:x"], "--release"),
+        (["mirror", "--to", "sqlite:x", "--id", "9"], "--listen"),
+        (["mirror", "--to", "sqlite:x", "--local", "--restore"], "--from"),
     ])
     func `invalid arguments are reported, with status 2`(arguments: [String], part: String) throws {
         let result = try Tool.run(arguments)
@@ -50,7 +51,7 @@ import Testing
                     mirror.lines.contains {
                         $0.contains("\"event\":\"mirror\"") && $0.contains("\"waiting\":0,\"contacts\":\(count),")
                             && $0.contains("\"synced\":[\"usrloc-contact-repl\"]")
-                    }
+                    } && mirror.lines.contains { $0.contains("\"event\":\"current\"") }
                 }
                 #expect(isDone, "\(mirror.output) \(mirror.errors)")
                 let page = try #require(
@@ -86,6 +87,18 @@ import Testing
             #expect(after["user7"] == nil)
             #expect(after["user8"] == 9)
             _ = try await serving.interrupt(SIGTERM)
+        }
+
+        @Test func `a restore from a mistyped path is an error, and creates no file`() throws {
+            let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
+            let url = LoopbackCluster().address(_:)
+            let result = try Tool.run([
+                "mirror", "--from", "1=bin:\(url(1))", "--id", "3", "--listen", "bin:\(url(3))", "--to",
+                "sqlite:\(file)",
+                "--restore",
+            ])
+            #expect(result.status == 1 && result.errors.contains("does not exist"), "\(result.errors)")
+            #expect(!FileManager.default.fileExists(atPath: file))
         }
 
         @Test func `a file that is not a database is reported in one sentence`() throws {

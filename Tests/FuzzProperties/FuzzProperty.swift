@@ -58,7 +58,7 @@ extension FuzzProperty {
             .sync,
             .dialogText,
             .keyValues,
-            .captureFile, .reassembly, .cluster, .gossip, .failover, .address, .requestTarget, .provisioning,
+            .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address, .requestTarget, .provisioning,
             .management, .text,
             .json,
             .jsonInput,

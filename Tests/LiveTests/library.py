@@ -88,9 +88,9 @@ def traffic(phones, dice, seconds, nodes=(1, 2)):
 
 
 @contextlib.contextmanager
-def firewall(peer, action):
+def firewall(peer, action, node=MEMBER):
     rules = "".join(f"ip saddr {a} ip daddr {b} meta l4proto tcp tcp flags & rst == 0 {action};"
-                    for a, b in itertools.permutations([address(MEMBER), peer]))
+                    for a, b in itertools.permutations([address(node), peer]))
     table = f"table ip live {{ chain in {{ type filter hook input priority 0; {rules} }}; }}"
     subprocess.run(["nft", table], check=True)
     try:

@@ -2,9 +2,10 @@ import BINMessages
 import BINReplica
 import BINWire
 import ManagementProtocol
+import ServiceLifecycle
 
 /// Feeds a follower from the server of this machine: its traffic, and its lists. The cluster notices nothing.
-package final class LocalSource: Sendable {
+package final class LocalSource: Service {
     private typealias Kind = ClusterRecord.Kind
 
     private struct State {
@@ -19,7 +20,9 @@ package final class LocalSource: Sendable {
     private let follower: LiveFollower
     private let group: ServerGroup
     private let traffic: LocalTraffic
-    private let id: Int32
+    /// The node id of the server, and the cluster in which it shares contacts.
+    package let id: Int32
+    package let cluster: Int32
     private let messages: ReleaseMessages
     private let state = SharedValue(State())
 
@@ -33,11 +36,15 @@ package final class LocalSource: Sendable {
             throw ServerFailure("cannot read the traffic of node \(id): \(error)")
         }
         (self.follower, self.group, self.traffic, self.id) = (follower, group, traffic, id)
+        let clusters = traffic.server.clusters.keys.sorted()
+        cluster = clusters.first { traffic.server.shares(.contacts, in: $0) } ?? clusters.first ?? 1
         messages = ReleaseMessages(traffic.server.release ?? .newest)
     }
 
-    /// Runs until the task is cancelled.
-    package func run() async {
+    /// Runs until the task is cancelled or a graceful shutdown begins.
+    package func run() async { await cancelWhenGracefulShutdown { await self.follow() } }
+
+    private func follow() async {
         await inspect()
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.capture() }
@@ -112,7 +119,11 @@ package final class LocalSource: Sendable {
             }
         }
         let gap = failure.map { ClusterGap("cannot list the \(kind)s of node \(id): \($0)", node: id) }
-        follower.act { $0.endReading(kind, failure: gap) }
+        let isShared = kind.subject == nil || state.act { $0.shared.contains(kind) }
+        follower.act {
+            if isShared { $0.unshared.remove(kind) } else { $0.unshared.insert(kind) }
+            $0.endReading(kind, failure: gap)
+        }
     }
 
     private func capture() async {

@@ -35,8 +35,8 @@ public final class RelayNode: Service {
         // Not announced, because servers share the pings of phones among all nodes that announce this capability.
         let subjects = RelayAction.Subject.allCases.map { subject in
             var capability = CapabilityConfiguration(WireName(subject.capability))
-            // While contacts are compared, the relay must go on translating.
-            capability.delaysLivePackets = subject != .contacts
+            // While records are read, the relay must go on translating.
+            (capability.delaysLivePackets, capability.repeatsSyncs) = (false, false)
             return capability
         }
         var own = CapabilityConfiguration(RelayNode.ownCapability)
@@ -44,7 +44,7 @@ public final class RelayNode: Service {
         own.servesSync = true
         configuration.member.capabilities = subjects + [own]
         configuration.member.allowsMisreading = true
-        // A request that gets no answer is repeated after this time.
+        // A request that gets no answer fails after this time.
         configuration.member.timing.syncTimeout = .seconds(5)
         logger = configuration.logger
         otherRelays = relays
@@ -52,6 +52,7 @@ public final class RelayNode: Service {
         settings.flags = flags
         settings.detectsReleases = detectsReleases
         relay = SharedRelay(settings)
+        configuration.report(to: relay)
         node = try ClusterNode(configuration, handlers: relay.handlers)
         events = node.events()
     }
@@ -60,6 +61,11 @@ public final class RelayNode: Service {
     public func relayEvents() -> AsyncStream<RelayEvent> { hub.stream() }
 
     public var status: RelayStatus { relay.act { $0.status(at: $1) } }
+
+    /// Why the records of the relay may be wrong; nil if they are current.
+    package var problem: String? {
+        relay.act { relay, _ in relay.gap?.reason ?? (relay.isComplete ? nil : "\(RelayStatus.Obstacle.incomplete)") }
+    }
 
     /// Runs until the task is cancelled or a graceful shutdown begins.
     public func run() async {
@@ -100,7 +106,10 @@ public final class RelayNode: Service {
             case .nodeUp(let id):
                 await updateNodes()
                 relay.act { $0.reachabilityChanged(of: id, isReachable: true, at: $1) }
-            case .nodeDown(let id): relay.act { $0.reachabilityChanged(of: id, isReachable: false, at: $1) }
+            case .nodeDown(let id):
+                // These packets would undo later changes when the node returns.
+                await node.abandonTransfer(to: id)
+                relay.act { $0.reachabilityChanged(of: id, isReachable: false, at: $1) }
             case .refused(let refusal) where refusal.reason == .unknownNode:
                 relay.act { $0.strangerHeard(refusal.node, at: $1) }
             case .capabilityChanged(let id, RelayNode.ownCapability, let isSynced):
@@ -111,12 +120,8 @@ public final class RelayNode: Service {
             case .sync(let name, let step):
                 guard let subject = RelayAction.Subject(rawValue: name.description) else { continue }
                 switch step {
-                case .finished: relay.act { $0.readingEnded(subject, isComplete: true, at: $1) }
-                case .failed:
-                    // Otherwise the member would repeat the request by itself.
-                    await node.setSynced(name, true)
-                    relay.act { $0.readingEnded(subject, isComplete: false, at: $1) }
-                case .served(let id, _): relay.act { $0.pushEnded(subject, to: id, isComplete: true, at: $1) }
+                case .finished(let id?, _): endReading(subject, from: id, isComplete: true)
+                case .failed(let id, _): endReading(subject, from: id, isComplete: false)
                 default: break
                 }
             default: break
@@ -131,10 +136,9 @@ public final class RelayNode: Service {
                 case .deliver(let id): group.addTask { await self.deliver(to: id) }
                 case .read(let subject, let id): group.addTask { await self.read(subject, from: id) }
                 case .push(let subject, let id):
-                    do throws(NodeError) {
-                        try await node.offerSync(WireName(subject.capability), to: id)
-                    } catch {
-                        relay.act { $0.pushEnded(subject, to: id, isComplete: false, at: $1) }
+                    group.addTask {
+                        let isComplete = await self.node.push(WireName(subject.capability), to: id)
+                        self.relay.act { $0.pushEnded(subject, to: id, isComplete: isComplete, at: $1) }
                     }
                 case .announce(let isComplete): await node.setSynced(RelayNode.ownCapability, isComplete)
                 case .event(let event): hub.post(event)
@@ -148,10 +152,15 @@ public final class RelayNode: Service {
         do throws(NodeError) {
             // Before, a server refuses the request, because this node does not announce the capability.
             try await node.waitUntilLinkedBack(id, .seconds(5))
-            await node.requestSync(WireName(subject.capability), from: id)
+            guard relay.act({ relay, _ in relay.donor(of: subject) }) == id else { return }
+            guard await node.requestSyncNow(WireName(subject.capability), from: id) else { throw .notReached(id) }
         } catch {
-            relay.act { $0.readingEnded(subject, isComplete: false, at: $1) }
+            endReading(subject, from: id, isComplete: false)
         }
+    }
+
+    private func endReading(_ subject: RelayAction.Subject, from id: Int32, isComplete: Bool) {
+        relay.act { if $0.donor(of: subject) == id { $0.readingEnded(subject, isComplete: isComplete, at: $1) } }
     }
 
     /// Sends the waiting packets of a node, no faster than the node reads them.
@@ -161,6 +170,7 @@ public final class RelayNode: Service {
                 try await node.sendPaced(packet, to: id)
             } catch {
                 logger.notice("cannot send contacts", metadata: ["node": "\(id)", "reason": "\(error)"])
+                await node.abandonTransfer(to: id)
                 relay.act { $0.deliveryFailed(to: id, at: $1) }
             }
         }

@@ -7,12 +7,13 @@ import BINWire
 import Synchronization
 
 /// A relay that several tasks use.
-final class SharedRelay: Sendable {
+final class SharedRelay: LinkObserver {
     /// The actions of the relay, in order. Only one task may read them.
     let actions: AsyncStream<RelayAction>
     private let queue: AsyncStream<RelayAction>.Continuation
     private let relay: Mutex<Relay>
     private let clock = NodeClock()
+    private let roster = SharedValue(Roster())
 
     init(_ configuration: Relay.Configuration) {
         relay = Mutex(Relay(configuration))
@@ -32,6 +33,22 @@ final class SharedRelay: Sendable {
 
     func stop() { queue.finish() }
 
+    func tick(_ member: inout ClusterMember, at now: Instant) {
+        let roster = roster.act { roster in
+            roster.update(from: member)
+            return roster
+        }
+        // If no server has synced, the relay has the best records that are left.
+        if let gap = roster.obstacle(to: .contact, needsDonor: false) {
+            act { relay, _ in relay.packetsMissed(of: gap.node, gap) }
+        }
+    }
+
+    func noteBreak(of node: Int32) {
+        let gap = ClusterGap("the link with node \(node) was interrupted", node: node)
+        act { relay, _ in relay.packetsMissed(of: node, gap) }
+    }
+
     /// The handlers that pass the packets of a node to the relay.
     var handlers: [any CapabilityHandler] {
         (RelayAction.Subject.allCases.map(\.capability) + [CapabilityName.pipes]).map {
@@ -48,7 +65,10 @@ final class SharedRelay: Sendable {
         }
 
         func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
-            let count = relay.act { $0.readPart(part.packet.span.bytes, part.header, at: $1) }
+            let count: Int? = relay.act { relay, now in
+                guard RelayAction.Subject(rawValue: capability).flatMap(relay.donor) == part.donor else { return nil }
+                return relay.readPart(part.packet.span.bytes, part.header, at: now)
+            }
             return count.map { part.count ?? $0 } ?? 0
         }
 

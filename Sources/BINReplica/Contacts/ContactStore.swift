@@ -119,7 +119,9 @@ public struct ContactStore: Sendable {
     public func copy(of handle: ContactHandle) -> Contact? { copy(of: handle) { $0.add(repairing: $1) } }
 
     /// Returns a copy of a contact with all its bytes, or nil if it was deleted.
-    func exactCopy(of handle: ContactHandle) -> Contact? { copy(of: handle) { $1.isEmpty ? Text() : $0.add($1) } }
+    package func exactCopy(of handle: ContactHandle) -> Contact? {
+        copy(of: handle) { $1.isEmpty ? Text() : $0.add($1) }
+    }
 
     @inline(__always)
     private func copy(of handle: ContactHandle, _ add: (inout TextArena, RawSpan) -> Text) -> Contact? {

@@ -54,12 +54,25 @@ public struct Dialog: Sendable {
         self.bucket = bucket
     }
 
+    /// Creates a dialog from stored fields, in which variables and profiles have the form of any release.
+    /// - Returns: nil if they have none of these forms.
+    package init?(_ state: DialogState, texts: [UInt8], id: UInt64) {
+        self.init(state, texts: texts, sender: 0, bucket: UInt32(id >> 32))
+        guard let variables = DialogText.records(inAnyForm: Array(bytes(state.variables))),
+            let profiles = DialogText.records(inAnyForm: Array(bytes(state.profiles)))
+        else { return nil }
+        (self.state.variables, self.state.profiles) = (Text(), Text())
+        self.state.hashID = Int32(truncatingIfNeeded: id)
+        set(variables)
+        _ = link(profiles, isNew: true)
+    }
+
     /// Returns a text of ``state``, such as `\.fromURI`. Invalid UTF-8 is replaced.
     public func text(_ text: KeyPath<DialogState, Text>) -> String {
         String(decoding: bytes(state[keyPath: text]), as: UTF8.self)
     }
 
-    func bytes(_ text: Text) -> ArraySlice<UInt8> {
+    package func bytes(_ text: Text) -> ArraySlice<UInt8> {
         let start = min(Int(text.offset), texts.count)
         return texts[start..<min(start + Int(text.length), texts.count)]
     }

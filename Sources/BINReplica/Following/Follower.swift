@@ -12,6 +12,10 @@ package struct Follower: Sendable {
     package var releases = SenderReleases()
     /// The memory of the changes that may wait for one reader, in bytes.
     package var queueLimit = 32 << 20
+    /// The kinds that no server replicates, as far as the source knows. Their copy is empty.
+    package var unshared: Set<Kind> = []
+    /// The result of the latest packet.
+    package private(set) var changes = ReplicaChanges()
     private var gapCounts: [Kind: Int] = [:]
     private var followed: [Kind] = []
     private var recoveries: [Kind: Recovery] = [:]
@@ -19,12 +23,23 @@ package struct Follower: Sendable {
     private var rests: [Kind: Duration] = [:]
     private var queues: [Int: ChangeQueue] = [:]
     private var lastReader = 0
-    private var changes = ReplicaChanges()
     private var uptime = Duration.zero
 
     package init(_ configuration: ReplicaConfiguration) {
         replica = Replica(following: configuration)
         changes.replaced = [:]
+    }
+
+    /// Creates a follower of servers.
+    /// - Parameters:
+    ///   - release: their release; nil to detect that of each.
+    ///   - matchesCallID: whether they tell contacts apart by their Call-IDs (`matching_mode` 1).
+    ///   - seed: a random number for the hash tables.
+    package init(release: Release?, matchesCallID: Bool = false, seed: UInt64) {
+        var rules = ReplicaConfiguration(release: .newest, seed: seed)
+        rules.matchingMode = matchesCallID ? .uriAndCallID : .uri
+        self.init(rules)
+        releases.common = release
     }
 
     // MARK: Currency
@@ -160,6 +175,12 @@ package struct Follower: Sendable {
         recoveries[kind] = nil
     }
 
+    /// Calls the copy current without a read, because the source knows that no server has a better one.
+    package mutating func keep(_ kind: Kind) {
+        recoveries[kind] = nil
+        markQueues()
+    }
+
     // MARK: Readers
 
     /// Adds a reader that knows nothing yet, and returns its number.
@@ -182,6 +203,13 @@ package struct Follower: Sendable {
             return nil
         }
         return queues[reader]?.take(towards: replica, gap: gap)
+    }
+
+    /// Returns the batches that bring a reader up to the present.
+    package mutating func takeAll(for reader: Int) -> [ChangeQueue.Batch] {
+        var batches: [ChangeQueue.Batch] = []
+        while let batch = take(for: reader) { batches.append(batch) }
+        return batches
     }
 
     private mutating func markQueues() {

@@ -21,6 +21,14 @@ package struct SenderReleases: Sendable {
         (stated[node] ?? common).map { ReleaseSet($0) } ?? senders[node]?.possible ?? .all
     }
 
+    /// Returns the release in whose layouts a node can get records. Servers read those of earlier releases, so the oldest
+    /// possible one is safe.
+    /// - Parameter floor: the oldest release to assume while a later one is possible.
+    package func safest(for node: Int32, from floor: Release = Release(3, 3, 0)) -> Release {
+        let possible = possible(on: node).releases
+        return possible.first { $0 >= floor } ?? possible.last ?? .newest
+    }
+
     /// Forgets what was detected, because the node may have been replaced.
     package mutating func forget(_ node: Int32) { senders[node] = nil }
 

@@ -37,9 +37,9 @@ extension Replica {
         switch (change.subject, change.action) {
         case (_, .ignored): nil
         case (.contact(let handle?, _), .deleted), (.contact(let handle?, _), .expired):
-            contacts.copy(of: handle).map { .contactRemoved(serial: handle.serial, $0) }
+            contacts.exactCopy(of: handle).map { .contactRemoved(serial: handle.serial, $0) }
         case (.contact(let handle?, _), _):
-            contacts.copy(of: handle).map { .contact(serial: handle.serial, $0) }
+            contacts.exactCopy(of: handle).map { .contact(serial: handle.serial, $0) }
         case (.dialog(let handle?), .deleted), (.dialog(let handle?), .expired):
             dialogs.dialog(handle).map { .dialogRemoved(serial: handle.serial, callID: $0.callID, id: $0.id) }
         case (.dialog(let handle?), _): dialogs.dialog(handle).map { .dialog(serial: handle.serial, $0) }

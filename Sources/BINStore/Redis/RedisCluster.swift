@@ -17,12 +17,16 @@
         }
     }
 
+    extension RedisCommand {
+        /// Creates a command whose second word is its key.
+        init(_ words: String...) { self.init(nil, key: words[1], words.map { Array($0.utf8) }) }
+    }
+
     /// A client for a Redis server or Redis Cluster that finds the server of each key. Calls block the thread.
     struct RedisCluster {
         static let slotCount = 16_384
 
-        private let seeds: [HostAndPort]
-        private let login: RedisLogin
+        let location: RedisLocation
         private let scripts: [[UInt8]]
         /// The SHA-1 digests by which `EVALSHA` calls the scripts.
         private var digests: [[UInt8]] = []
@@ -30,16 +34,19 @@
         private var connections: [HostAndPort: RedisConnection] = [:]
         /// The server of each slot; empty if there is only one server, or if the slots are not known yet.
         private var servers: [HostAndPort?] = []
+        /// Whether the servers form a Redis Cluster; nil if they must be asked again.
         private var isCluster: Bool?
-        /// The slots that may have lost recent writes, because their server restarted or the slots moved.
+        /// The server of all keys, unless the servers form a cluster.
+        private var primary: HostAndPort?
+        private var usesSentinels = false
+        /// The slots that may have lost recent writes, because their connection broke or their server changed.
         private(set) var doubtful: Set<Int> = []
         /// The run id of each server, which changes when the server restarts.
         private var runIDs: [HostAndPort: String] = [:]
 
         /// - Parameter scripts: Lua scripts, which are loaded into each server before its first command.
         init(_ location: RedisLocation, scripts: [[UInt8]], patience: Duration = .seconds(8)) {
-            seeds = location.servers
-            login = location.login
+            self.location = location
             self.scripts = scripts
             self.patience = patience
         }
@@ -62,6 +69,8 @@
 
         /// Finds servers that restarted since the last call, and adds their slots to ``doubtful``.
         mutating func findRestarts() throws(StoreFailure) {
+            // A primary that is cut off from its Sentinels goes on accepting writes.
+            if usesSentinels { try refresh() }
             for server in try primaries() {
                 // If a server does not answer, the next call asks it again.
                 let reply = try? run([["INFO", "server"].map { Array($0.utf8) }], at: server).first
@@ -69,8 +78,18 @@
                 guard let line = lines.first(where: { $0.hasPrefix("run_id:") }) else { continue }
                 let before = runIDs.updateValue(String(line), forKey: server)
                 guard let before, before != String(line) else { continue }
-                doubtful.formUnion((0..<RedisCluster.slotCount).filter { servers.isEmpty || servers[$0] == server })
+                doubt(server)
             }
+        }
+
+        private mutating func doubt(_ server: HostAndPort) {
+            guard !servers.isEmpty || server == primary else { return }
+            doubtful.formUnion((0..<RedisCluster.slotCount).filter { servers.isEmpty || servers[$0] == server })
+        }
+
+        /// Closes a connection. Its address may then lead to a server that has restarted, or to another one.
+        private mutating func disconnect(from server: HostAndPort) {
+            if connections.removeValue(forKey: server) != nil { doubt(server) }
         }
 
         mutating func doubtAll() { doubtful = Set(0..<RedisCluster.slotCount) }
@@ -81,7 +100,7 @@
         /// Returns the primary servers, which accept writes.
         mutating func primaries() throws(StoreFailure) -> [HostAndPort] {
             if isCluster == nil { try refresh() }
-            return isCluster == true ? Array(Set(servers.compactMap(\.self))) : [seeds[0]]
+            return isCluster == true ? Array(Set(servers.compactMap(\.self))) : [primary].compactMap(\.self)
         }
 
         /// Runs commands on one server. If the connection fails, the next call looks up the servers again.
@@ -89,8 +108,8 @@
             do throws(RedisDisconnection) {
                 return try connection(to: server).run(commands)
             } catch {
-                connections[server] = nil
-                isCluster = isCluster == true ? nil : isCluster
+                disconnect(from: server)
+                isCluster = nil
                 throw StoreFailure("\(server): \(error.reason)")
             }
         }
@@ -118,7 +137,7 @@
                         }
                     } catch {
                         trouble = "\(server): \(error.reason)"
-                        connections[server] = nil
+                        disconnect(from: server)
                         isStale = true
                     }
                 }
@@ -139,6 +158,8 @@
             _ trouble: inout String
         ) throws(RedisDisconnection) -> RedisReply? {
             guard case .error(let text) = answer else { return answer }
+            // Up to Redis 6, a script puts its own words before this error.
+            if text.hasPrefix("READONLY") || text.contains("-READONLY") { throw RedisDisconnection(reason: text) }
             let parts = text.split(separator: " ")
             switch parts.first {
             case "MOVED":
@@ -154,7 +175,7 @@
                 if case .error? = answers.last { return nil }
                 return answers.last
             case "NOSCRIPT": try load(at: server, connection(to: server))
-            case "TRYAGAIN", "CLUSTERDOWN", "LOADING", "READONLY", "MASTERDOWN", "NOREPLICAS", "BUSY":
+            case "TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "NOREPLICAS", "BUSY":
                 trouble = "\(server): \(text)"
                 isStale = true
             default: return answer
@@ -174,8 +195,8 @@
 
         private mutating func server(of slot: Int) throws(StoreFailure) -> HostAndPort {
             if isCluster == nil { try refresh() }
-            guard isCluster == true else { return seeds[0] }
-            guard let server = servers[slot] else { throw StoreFailure("no server has slot \(slot)") }
+            if isCluster == false, let primary { return primary }
+            guard !servers.isEmpty, let server = servers[slot] else { throw StoreFailure("no server has slot \(slot)") }
             return server
         }
 
@@ -188,7 +209,7 @@
 
         private mutating func connection(to server: HostAndPort) throws(RedisDisconnection) -> RedisConnection {
             if let known = connections[server] { return known }
-            let connection = try RedisConnection(server, login)
+            let connection = try RedisConnection(server, location.login, database: location.database)
             try load(at: server, connection)
             connections[server] = connection
             return connection
@@ -210,39 +231,57 @@
             return [Array("EVALSHA".utf8), digest] + command.arguments
         }
 
-        /// Asks the known servers which server has each slot.
+        /// Finds the primary, or the server of each slot.
         private mutating func refresh() throws(StoreFailure) {
             var trouble = "no server returned the slots of the cluster"
-            let known = Set(servers.compactMap(\.self))
-            for server in seeds + known.subtracting(seeds) {
+            var replica: HostAndPort?
+            // The present primary comes first, because a former one can return as an empty primary.
+            let first = usesSentinels ? [] : [primary].compactMap(\.self)
+            let others = Set(servers.compactMap(\.self)).subtracting(location.servers)
+            for server in first + location.servers.filter({ !first.contains($0) }) + others {
                 do throws(RedisDisconnection) {
-                    let question = [Array("CLUSTER".utf8), Array("SLOTS".utf8)]
-                    let answer = try connection(to: server).run([question])[0]
-                    if case .error(let text) = answer {
-                        guard text.contains("cluster support disabled") || text.contains("unknown command") else {
-                            trouble = "\(server): \(text)"
-                            continue
-                        }
-                        isCluster = false
-                        return
+                    let connection = try connection(to: server)
+                    switch try connection.role() {
+                    case .clusterMember: if try readSlots(from: connection, at: server) { return }
+                    case .primary: return choose(server)
+                    case .replica: replica = replica ?? server
+                    case .sentinel:
+                        let address = try connection.primary(named: location.sentinelName)
+                        usesSentinels = true
+                        return choose(address)
                     }
-                    guard let ranges = answer.array, !ranges.isEmpty else { continue }
-                    for range in ranges {
-                        guard let parts = range.array, parts.count >= 3, let first = parts[0].integer,
-                            let last = parts[1].integer, let node = parts[2].array, node.count >= 2,
-                            let host = node[0].string, let port = node[1].integer, first >= 0, first <= last,
-                            last < RedisCluster.slotCount
-                        else { continue }
-                        let address = HostAndPort(host.isEmpty ? server.host : host, Int(port))
-                        for slot in Int(first)...Int(last) { assign(slot, to: address) }
-                    }
-                    return
                 } catch {
-                    connections[server] = nil
+                    disconnect(from: server)
                     trouble = "\(server): \(error.reason)"
                 }
             }
-            throw StoreFailure("Redis: \(trouble)")
+            // Readers can use a replica. It tells writers that it is one.
+            guard let replica else { throw StoreFailure("Redis: \(trouble)") }
+            choose(replica)
+        }
+
+        private mutating func choose(_ server: HostAndPort) {
+            if let primary, primary != server { doubtAll() }
+            (primary, isCluster) = (server, false)
+        }
+
+        /// Returns false if the server knows no slots.
+        private mutating func readSlots(
+            from connection: RedisConnection, at server: HostAndPort
+        ) throws(RedisDisconnection) -> Bool {
+            let answer = try connection.ask(["CLUSTER", "SLOTS"])
+            if case .error(let text) = answer { throw RedisDisconnection(reason: text) }
+            guard let ranges = answer.array, !ranges.isEmpty else { return false }
+            for range in ranges {
+                guard let parts = range.array, parts.count >= 3, let first = parts[0].integer,
+                    let last = parts[1].integer, let node = parts[2].array, node.count >= 2,
+                    let host = node[0].string, let port = node[1].integer, first >= 0, first <= last,
+                    last < RedisCluster.slotCount
+                else { continue }
+                let address = HostAndPort(host.isEmpty ? server.host : host, Int(port))
+                for slot in Int(first)...Int(last) { assign(slot, to: address) }
+            }
+            return true
         }
     }
 #endif

@@ -28,7 +28,7 @@
         /// The timeout for connecting and for each answer, in seconds.
         static let patience = 2
 
-        init(_ address: HostAndPort, _ login: RedisLogin = RedisLogin()) throws(RedisDisconnection) {
+        init(_ address: HostAndPort, _ login: RedisLogin = RedisLogin(), database: Int = 0) throws(RedisDisconnection) {
             let wait = timeval(tv_sec: RedisConnection.patience, tv_usec: 0)
             let opened =
                 login.usesTLS
@@ -39,11 +39,17 @@
             self.context = context
             guard context.pointee.err == 0 else { throw RedisDisconnection(reason: RedisConnection.reason(context)) }
             redisSetTimeout(context, wait)
-            guard let password = login.password else { return }
-            let words = ["AUTH"] + (login.user.isEmpty ? [] : [login.user]) + [password]
-            if case .error(let text)? = try run([words.map { Array($0.utf8) }]).first {
-                throw RedisDisconnection(reason: text)
+            var greeting = login.password.map { [["AUTH"] + (login.user.isEmpty ? [] : [login.user]) + [$0]] } ?? []
+            if database != 0 { greeting.append(["SELECT", "\(database)"]) }
+            for words in greeting {
+                guard case .error(let text) = try ask(words) else { continue }
+                // A Sentinel has no databases, and often no password.
+                guard try ask(["SENTINEL", "MASTERS"]).array != nil else { throw RedisDisconnection(reason: text) }
             }
+        }
+
+        func ask(_ words: [String]) throws(RedisDisconnection) -> RedisReply {
+            try run([words.map { Array($0.utf8) }]).first ?? .null
         }
 
         /// Returns the local socket of a TLS tunnel to the server, because older versions of hiredis lack TLS.

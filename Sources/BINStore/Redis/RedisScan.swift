@@ -15,7 +15,7 @@
             _ kind: String, matching pattern: String = "*", from position: String? = nil,
             _ cluster: inout RedisCluster
         ) throws(StoreFailure) {
-            prefix = "\(kind):{"
+            prefix = "\(cluster.location.prefix)\(kind):{"
             self.pattern = pattern
             servers = try cluster.primaries().sorted { $0.description < $1.description }
             let parts = position?.split(separator: " ") ?? []
@@ -54,7 +54,11 @@
             var hashes: [(name: String, fields: [String: String])] = []
             for (key, answer) in zip(keys, answers) {
                 guard let fields = answer.fields else { continue }
-                hashes.append((RedisKey.unescape(key.dropFirst(prefix.count).dropLast()), fields))
+                hashes.append(
+                    (
+                        RedisKey.unescape(
+                            String(decoding: key.utf8.dropFirst(prefix.utf8.count).dropLast(), as: UTF8.self)), fields
+                    ))
             }
             return hashes
         }
@@ -73,10 +77,10 @@
     extension RedisCluster {
         /// Returns the fields of the hash `KIND:{NAME}`; none if it does not exist.
         mutating func hash(_ kind: String, _ name: String) throws(StoreFailure) -> [String: String] {
-            let key = "\(kind):{\(RedisKey.escape(name))}"
-            let command = RedisCommand(nil, key: key, ["HGETALL", key].map { Array($0.utf8) })
-            return try run([command]).first?.fields ?? [:]
+            try run([RedisCommand("HGETALL", key(kind, name))]).first?.fields ?? [:]
         }
+
+        func key(_ kind: String, _ name: String) -> String { "\(location.prefix)\(kind):{\(RedisKey.escape(name))}" }
 
         /// Calls `body` with the fields of each hash `KIND:{NAME}`, until `body` returns false.
         mutating func forEachHash(_ kind: String, _ body: ([String: String]) -> Bool) throws(StoreFailure) {

@@ -3,6 +3,7 @@
     public import BINReplica
     import BINText
     import BINWire
+    import LibC
 
     /// Stores the records of a replica in a Redis server or cluster.
     ///
@@ -14,28 +15,41 @@
     ///
     /// Several mirrors divide the records by a hash of the address of record or Call-ID. Each mirror registers once per
     /// second in the sorted set `mirrors`. If it does not register for ``leaseSeconds``, the others take over its
-    /// records.
+    /// records. Records that a sync removes move to `contacts-swept:{…}` and `dialogs-swept:{…}`.
     public actor RedisStore: RecordSink {
         /// The number of seconds without a registration after which a mirror counts as stopped.
         public static let leaseSeconds = 4
         /// The length of the sort key at the beginning of each value. It is fixed, so that sort keys compare as texts.
         static let sortKeyLength = 35
 
+        private static let latestKey = String(repeating: "9", count: sortKeyLength)
+
         private enum Script: Int {
             case put, delete
         }
 
+        /// How a batch treats stored records.
+        private struct Manner {
+            /// Whether it replaces versions that look newer.
+            var forces = false
+            var sweeps = false
+        }
+
         private let name: String
-        private var cluster: RedisCluster
+        /// The cluster of a follower, which decides by itself which version of a record is right; nil for other writers.
+        var claimed: Int32?
+        /// When this mirror last registered, and when it last saw the mirrors change.
+        private var registered: ContinuousClock.Instant?
+        private var divided = ContinuousClock.now
+        var cluster: RedisCluster
         /// The Call-ID with which each contact was last written, by serial number. An update may change the Call-ID.
         private var callIDs: [UInt64: String] = [:]
         /// The names of the active mirrors, including this one.
         private var mirrors: [String] = []
         /// The mirrors among which the records were last divided. If ``mirrors`` differs, they are divided again.
         private var settled: [String] = []
-        /// Set while the store has another version, because a newer mirror has migrated it.
-        private var conflict: StoreFailure?
-        private var isRegistered = false
+        /// Set while the store has another version, or belongs to another cluster.
+        var conflict: StoreFailure?
         /// The kinds of records whose first sync has ended.
         private var complete: Set<RecordKind> = []
         /// The time at which all counters were last written.
@@ -54,6 +68,23 @@
         // MARK: Writing
 
         public func write(_ changes: [RecordChange]) throws(StoreFailure) {
+            // Sort keys only matter while the former owner of a record may still be writing.
+            let isUndisputed = mirrors.count == 1 || .now - divided > .seconds(2 * RedisStore.leaseSeconds)
+            try write(changes, Manner(forces: holdsLease && isUndisputed))
+        }
+
+        package func repair(_ changes: [RecordChange]) throws(StoreFailure) {
+            try write(changes, Manner(forces: holdsLease, sweeps: true))
+        }
+
+        /// Whether other mirrors leave the records of this one alone.
+        private var holdsLease: Bool {
+            claimed != nil && registered.map { .now - $0 < .seconds(RedisStore.leaseSeconds - 1) } == true
+        }
+
+        package var mayLackRecords: Bool { !cluster.doubtful.isEmpty || mirrors != settled }
+
+        private func write(_ changes: [RecordChange], _ manner: Manner) throws(StoreFailure) {
             var commands: [RedisCommand] = []
             commands.reserveCapacity(changes.count)
             var written: [(UInt64, String?)] = []
@@ -61,22 +92,29 @@
                 switch change {
                 case .contact(let serial, let contact):
                     let before = callIDs[serial].flatMap { $0 == contact.callID ? nil : $0 }
-                    written.append((serial, contact.callID))
+                    // A follower reports a new Call-ID as another contact.
+                    if claimed == nil { written.append((serial, contact.callID)) }
                     guard isOwn(contact.aor.name) else { continue }
-                    commands.append(put(contact, insteadOf: before))
+                    commands.append(put(contact, insteadOf: before, manner))
                 case .contactRemoved(let serial, let contact):
                     written.append((serial, nil))
                     guard isOwn(contact.aor.name) else { continue }
                     let sortKey = RedisStore.deletionKey(RedisStore.sortKey(contact))
-                    let field = RedisStore.field(contact.uri, contact.callID)
-                    commands.append(delete("contacts", RedisStore.name(of: contact.aor), field, sortKey))
+                    // The contact may have got another Call-ID since it was written.
+                    for callID in Set([contact.callID, callIDs[serial] ?? contact.callID]) {
+                        let field = RedisStore.field(contact.uri, callID)
+                        let key = callID == contact.callID ? sortKey : RedisStore.latestKey
+                        commands.append(
+                            delete(
+                                "contacts", RedisStore.name(of: contact.aor), field, key, manner,
+                                retention: callID == contact.callID ? 3600 : 0))
+                    }
                 case .dialog(_, let dialog):
                     guard isOwn(dialog.callID) else { continue }
-                    commands.append(put(dialog))
+                    commands.append(put(dialog, manner))
                 case .dialogRemoved(_, let callID, let id):
                     guard isOwn(callID) else { continue }
-                    let sortKey = String(repeating: "9", count: RedisStore.sortKeyLength)
-                    commands.append(delete("dialogs", callID, "\(id)", sortKey))
+                    commands.append(delete("dialogs", callID, "\(id)", RedisStore.latestKey, manner))
                 case .profile(let record):
                     guard isOwn(record.profile) else { continue }
                     let field = RedisCounters.field(record.value)
@@ -98,7 +136,7 @@
             for (serial, callID) in written { callIDs[serial] = callID }
         }
 
-        private func run(_ commands: [RedisCommand]) throws(StoreFailure) {
+        func run(_ commands: [RedisCommand]) throws(StoreFailure) {
             if let conflict { throw conflict }
             for reply in try cluster.run(commands) {
                 if case .error(let text) = reply { throw StoreFailure("Redis: \(text)") }
@@ -106,29 +144,29 @@
         }
 
         /// - Parameter callID: the previous Call-ID of the contact, if it has changed. Its old record is deleted.
-        private func put(_ contact: Contact, insteadOf callID: String?) -> RedisCommand {
+        private func put(_ contact: Contact, insteadOf callID: String?, _ manner: Manner) -> RedisCommand {
             let seconds = RedisStore.lifetime(contact.expires, since: contact.lastModified)
             return command(
                 .put, "contacts", RedisStore.name(of: contact.aor),
                 [
                     RedisStore.field(contact.uri, contact.callID), RedisStore.sortKey(contact),
                     ListedRecord(contact, node: nil).object.text, "\(seconds)",
-                    callID.map { RedisStore.field(contact.uri, $0) } ?? "",
-                ])
+                    callID.map { RedisStore.field(contact.uri, $0) } ?? "", manner.forces ? "1" : "0",
+                ], withSwept: true)
         }
 
-        private func put(_ dialog: Dialog) -> RedisCommand {
+        private func put(_ dialog: Dialog, _ manner: Manner) -> RedisCommand {
             let timeout = UInt64(clamping: dialog.state.timeout)
             let start = UInt64(clamping: dialog.state.startTime)
             let cseqs = [dialog.text(\.caller.cseq), dialog.text(\.callee.cseq)].compactMap { Int64($0) }
             let sortKey = RedisStore.sortKey(
-                start, Int64(dialog.state.state) << 32 + cseqs.reduce(0) { $0 &+ ($1 & 0x7FFF_FFFF) }, timeout)
+                start, Int64(dialog.state.state) << 32 &+ cseqs.reduce(0) { $0 &+ ($1 & 0x7FFF_FFFF) }, timeout)
             return command(
                 .put, "dialogs", dialog.callID,
                 [
                     "\(dialog.id)", sortKey, ListedRecord(dialog, node: nil).object.text,
-                    "\(RedisStore.lifetime(timeout, since: start))", "",
-                ])
+                    "\(RedisStore.lifetime(timeout, since: start))", "", manner.forces ? "1" : "0",
+                ], withSwept: true)
         }
 
         private func putCounter(
@@ -140,15 +178,20 @@
 
         /// - Parameter retention: the number of seconds during which late writes cannot restore the record.
         private func delete(
-            _ kind: String, _ name: String, _ field: String, _ sortKey: String, retention: Int = 3600
+            _ kind: String, _ name: String, _ field: String, _ sortKey: String, _ manner: Manner = Manner(),
+            retention: Int = 3600
         ) -> RedisCommand {
-            command(.delete, kind, name, [field, sortKey, "\(retention)"])
+            // A swept record may return unchanged.
+            let arguments = [field, sortKey, "\(manner.sweeps ? 0 : retention)", manner.forces ? "1" : "0"]
+            return command(.delete, kind, name, arguments, withSwept: manner.sweeps)
         }
 
-        private func command(_ script: Script, _ kind: String, _ name: String, _ arguments: [String]) -> RedisCommand {
-            let safe = RedisKey.escape(name)
-            let keys = ["2", "\(kind):{\(safe)}", "\(kind)-gone:{\(safe)}"]
-            return RedisCommand(script.rawValue, key: keys[1], (keys + arguments).map { Array($0.utf8) })
+        private func command(
+            _ script: Script, _ kind: String, _ name: String, _ arguments: [String], withSwept: Bool = false
+        ) -> RedisCommand {
+            let keys = ([kind, "\(kind)-gone"] + (withSwept ? ["\(kind)-swept"] : [])).map { cluster.key($0, name) }
+            return RedisCommand(
+                script.rawValue, key: keys[0], (["\(keys.count)"] + keys + arguments).map { Array($0.utf8) })
         }
 
         private static func name(of aor: AddressOfRecord) -> String { "\(aor.domain)/\(aor.name)" }
@@ -204,29 +247,35 @@
         private func meet() throws(StoreFailure) {
             try cluster.findRestarts()
             conflict = try cluster.versionConflict(marks: true)
+            if conflict == nil, let claimed { conflict = try cluster.clusterConflict(with: claimed) }
             if let conflict { throw conflict }
-            let servers = try cluster.primaries()
+            let (servers, start) = (try cluster.primaries(), ContinuousClock.now)
             // All mirrors ask the same server for the time, because the clocks of their own hosts may differ.
             guard let server = servers.min(by: { $0.description < $1.description }) else { return }
-            func words(_ text: String) -> [[UInt8]] { text.split(separator: " ").map { Array($0.utf8) } }
-            guard let time = try cluster.run([words("TIME")], at: server).first?.array?.first?.string,
-                let now = Int64(time)
-            else { return }
-            let questions = [
-                words("ZADD mirrors \(now)") + [Array(name.utf8)],
-                words("ZREMRANGEBYSCORE mirrors -inf \(now - Int64(RedisStore.leaseSeconds))"),
-                words("ZRANGE mirrors 0 -1"),
-            ]
-            let answers = try cluster.run(questions.map { RedisCommand(nil, key: "mirrors", $0) })
-            guard let names = answers.last?.array?.compactMap(\.string), names.contains(name) else { return }
+            // Not every user may ask.
+            let told = try cluster.run([[Array("TIME".utf8)]], at: server).first?.array?.first?.string
+            let now = told.flatMap { Int64($0) } ?? Int64(time(nil))
+            let key = cluster.mirrorsKey
+            let answers = try cluster.run([
+                RedisCommand("ZADD", key, "\(now)", name),
+                RedisCommand("ZREMRANGEBYSCORE", key, "-inf", "\(now &- Int64(RedisStore.leaseSeconds))"),
+                RedisCommand("ZRANGE", key, "0", "-1"),
+            ])
+            // A user without the right to this key works alone.
+            if case .error(let text)? = answers.first, !text.hasPrefix("NOPERM") {
+                throw StoreFailure("Redis: \(text)")
+            }
+            let names = Set((answers.last?.array?.compactMap(\.string) ?? []) + [name]).sorted()
             // ZADD added this mirror as new: others have taken over its records, or all data were deleted.
-            if isRegistered, answers.first?.integer == 1 { cluster.doubtAll() }
-            isRegistered = true
-            mirrors = names.sorted()
+            if registered != nil, answers.first?.integer == 1 { cluster.doubtAll() }
+            if names != mirrors { divided = .now }
+            (registered, mirrors) = (start, names)
         }
 
         public func maintain(_ replica: @Sendable () -> Replica) async throws(StoreFailure) -> [RecordChange] {
+            let isFirst = registered == nil
             try meet()
+            if isFirst { settled = mirrors }
             let (before, doubtful) = (settled, cluster.doubtful)
             let isDue = mirrors != before || !doubtful.isEmpty
             let counters = ownCounters(replica, isDue: isDue)
@@ -264,7 +313,7 @@
                     isWanted("contacts", name, "\(domain)/\(name)")
                 else { return }
                 for handle in replica.contacts.contacts(of: aor) {
-                    guard let contact = replica.contacts.copy(of: handle) else { continue }
+                    guard let contact = replica.contacts.exactCopy(of: handle) else { continue }
                     records.append(.contact(serial: handle.serial, contact))
                 }
             }
@@ -279,7 +328,8 @@
         // MARK: Resync
 
         public func beginResync() async throws(StoreFailure) {
-            try meet()
+            // A follower takes its share of the work only when it is current.
+            if claimed == nil { try meet() }
             settled = mirrors
             callIDs = [:]
         }
@@ -294,10 +344,14 @@
         }
 
         public func contacts(at time: UInt64) async throws(StoreFailure) -> [Contact] {
+            try contacts(in: "contacts", at: time)
+        }
+
+        func contacts(in kind: String, at time: UInt64) throws(StoreFailure) -> [Contact] {
             var contacts: [Contact] = []
             let composer = PacketComposer()
             var unreadable: String?
-            try cluster.forEachHash("contacts") { fields in
+            try cluster.forEachHash(kind) { fields in
                 for (field, value) in fields where RedisStore.isCurrent(value, at: time) {
                     let json = String(value.dropFirst(RedisStore.sortKeyLength))
                     if let contact = Contact(stored: json, using: composer) {
@@ -325,7 +379,7 @@
             return try sweep(kind, replica)
         }
 
-        /// Deletes this mirror's records that the replica does not have, and returns their number.
+        /// Sweeps this mirror's records that the replica does not have, and returns their number.
         private func sweep(_ kind: RecordKind, _ replica: Replica) throws(StoreFailure) -> Int {
             var count = 0
             let composer = PacketComposer()
@@ -341,7 +395,8 @@
                             kind == .contacts
                                 ? Contact(stored: json, using: composer) != nil : ListedRecord(json: json) != nil
                         else { continue }
-                        commands.append(delete(kind.rawValue, name, field, RedisStore.deletionKey(value)))
+                        commands.append(
+                            delete(kind.rawValue, name, field, RedisStore.deletionKey(value), Manner(sweeps: true)))
                     }
                 }
                 count += commands.count
@@ -360,7 +415,9 @@
                 let handle = replica.contacts.addressOfRecord(aor, domain: String(name[..<slash]))
                 let contacts = handle.map { replica.contacts.contacts(of: $0) } ?? []
                 return Set(
-                    contacts.compactMap { replica.contacts.copy(of: $0) }.map { RedisStore.field($0.uri, $0.callID) })
+                    contacts.compactMap { replica.contacts.exactCopy(of: $0) }.map {
+                        RedisStore.field($0.uri, $0.callID)
+                    })
             case .dialogs:
                 guard isOwn(name) else { return nil }
                 let dialogs = replica.dialogs.dialogs(callID: name).compactMap { replica.dialogs.dialog($0) }

@@ -27,15 +27,28 @@
 
     /// A dialog as a row of the table `dialog`.
     struct DialogRow: SQLiteValue {
-        let dialog: Dialog
+        private let dialog: Dialog
+        private let scriptFlags: String
+        private let textForm: DialogText.Form
 
         static let columns = StoredTables.names(in: StoredTables.dialogColumns)
+        static let insert =
+            "INSERT OR REPLACE INTO dialog (\(columns.joined(separator: ","))) "
+            + "VALUES (\(columns.map { _ in "?" }.joined(separator: ",")))"
+
+        init(_ dialog: Dialog, in form: inout RowForm) {
+            self.dialog = dialog
+            scriptFlags = form.scriptFlags(dialog.state.userFlags)
+            textForm = form.dialogVersion >= 12 ? .typed : .untyped
+        }
 
         /// Appends the values of all ``columns``.
         func append(to row: inout Parameters) {
             let state = dialog.state
-            func text(_ path: KeyPath<DialogState, Text>) { dialog.text(path).append(to: &row) }
-            func optional(_ path: KeyPath<DialogState, Text>) { row.append(unlessEmpty: dialog.text(path)) }
+            func text(_ path: KeyPath<DialogState, Text>) { row.append(dialog.bytes(state[keyPath: path]).span.bytes) }
+            func optional(_ path: KeyPath<DialogState, Text>) {
+                if state[keyPath: path].isEmpty { row.appendNull() } else { text(path) }
+            }
             row.append(Int64(bitPattern: dialog.id))
             text(\.callID)
             text(\.fromURI)
@@ -57,9 +70,11 @@
             row.append(Int64(state.state))
             row.append(Int64(state.startTime))
             row.append(Int64(state.timeout))
-            row.append(unlessEmpty: String(decoding: DialogText.write(dialog.variables, .typed), as: UTF8.self))
-            row.append(unlessEmpty: String(decoding: dialog.profileText, as: UTF8.self))
-            "\(state.userFlags)".append(to: &row)
+            // Modules keep binary values in variables, and trust them when they are loaded.
+            (dialog.variables.isEmpty ? nil : DialogText.write(dialog.variables, textForm)).append(to: &row)
+            let profiles = DialogText.write(dialog.profileRecords, textForm)
+            row.append(unlessEmpty: profiles.span.bytes)
+            row.append(unlessEmpty: scriptFlags)
             row.append(Int64(state.moduleFlags))
             row.append(Int64(state.flags))
             optional(\.onAnswerRoute)
@@ -67,14 +82,45 @@
             optional(\.onHangupRoute)
         }
 
+        /// Returns the dialog of a row as servers replicate it; nil if they must not get it.
+        static func replicated(_ row: Row, in form: RowForm) -> Dialog? {
+            // Earlier builds stored variables as text, and replaced invalid UTF-8. Such a value crashes the module acc.
+            guard !row.isText("vars") || !row.wireText("vars").unicodeScalars.contains("\u{FFFD}"),
+                let flags = form.mask(ofScriptFlags: row), let id = row.integer("dlg_id")
+            else { return nil }
+            var (state, texts) = (DialogState(), TextArena())
+            let textColumns: [(String, WritableKeyPath<DialogState, Text>)] = [
+                ("callid", \.callID), ("from_uri", \.fromURI), ("from_tag", \.fromTag), ("to_uri", \.toURI),
+                ("to_tag", \.toTag), ("mangled_from_uri", \.mangledFromURI), ("mangled_to_uri", \.mangledToURI),
+                ("caller_cseq", \.caller.cseq), ("callee_cseq", \.callee.cseq),
+                ("caller_route_set", \.caller.routeSet), ("callee_route_set", \.callee.routeSet),
+                ("caller_contact", \.caller.contact), ("callee_contact", \.callee.contact),
+                ("caller_sock", \.caller.socket), ("callee_sock", \.callee.socket), ("vars", \.variables),
+                ("profiles", \.profiles), ("rt_on_answer", \.onAnswerRoute), ("rt_on_timeout", \.onTimeoutRoute),
+                ("rt_on_hangup", \.onHangupRoute),
+            ]
+            let numberColumns: [(String, WritableKeyPath<DialogState, Int32>)] = [
+                ("caller_ping_cseq", \.caller.generatedCSeq), ("callee_ping_cseq", \.callee.generatedCSeq),
+                ("state", \.state), ("start_time", \.startTime), ("timeout", \.timeout),
+                ("module_flags", \.moduleFlags), ("flags", \.flags),
+            ]
+            for (name, path) in textColumns { state[keyPath: path] = texts.add(row.bytes(name)) }
+            for (name, path) in numberColumns {
+                state[keyPath: path] = Int32(truncatingIfNeeded: row.integer(name) ?? 0)
+            }
+            state.userFlags = flags
+            return Dialog(state, texts: texts.bytes, id: UInt64(bitPattern: id))
+        }
+
         static func dialog(_ row: Row) -> StoredDialog {
             func integer(_ name: String) -> Int64 { row.integer(name) ?? 0 }
             return StoredDialog(
-                id: UInt64(bitPattern: integer("dlg_id")), callID: row.text("callid"), fromURI: row.text("from_uri"),
-                fromTag: row.text("from_tag"), toURI: row.text("to_uri"), toTag: row.text("to_tag"),
+                id: UInt64(bitPattern: integer("dlg_id")), callID: row.wireText("callid"),
+                fromURI: row.wireText("from_uri"),
+                fromTag: row.wireText("from_tag"), toURI: row.wireText("to_uri"), toTag: row.wireText("to_tag"),
                 state: Int32(clamping: integer("state")), startTime: Int32(clamping: integer("start_time")),
-                timeout: Int32(clamping: integer("timeout")), variables: row.text("vars"),
-                profiles: row.text("profiles"))
+                timeout: Int32(clamping: integer("timeout")), variables: row.wireText("vars"),
+                profiles: row.wireText("profiles"))
         }
     }
 #endif

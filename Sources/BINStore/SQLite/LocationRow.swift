@@ -30,7 +30,7 @@
         }
 
         /// Reads the column `cflags`: the names of the branch flags, separated by spaces. Flags of OpenSIPS up to 3.5 have no names,
-        /// and are a bit mask such as `0x5`.
+        /// and are a bit mask such as `0x5`, which servers ignore.
         private static func branchFlags(_ text: String) -> BranchFlags {
             var flags = BranchFlags()
             for word in text.split(separator: " ") {
@@ -44,27 +44,27 @@
         }
 
         static func contact(_ row: Row, _ table: String) -> Contact {
-            let domain = row.text("domain")
-            let aor = domain.isEmpty ? row.text("username") : "\(row.text("username"))@\(domain)"
+            let domain = row.wireText("domain")
+            let aor = domain.isEmpty ? row.wireText("username") : "\(row.wireText("username"))@\(domain)"
             let expires = UInt64(clamping: row.integer("expires") ?? 0)
-            var contact = Contact(AddressOfRecord(aor, domain: table), uri: row.text("contact"), expires: expires)
+            var contact = Contact(AddressOfRecord(aor, domain: table), uri: row.wireText("contact"), expires: expires)
             contact.id = row.integer("contact_id").map { ContactID(UInt64(bitPattern: $0)) }
-            contact.received = row.text("received")
-            contact.path = row.text("path")
+            contact.received = row.wireText("received")
+            contact.path = row.wireText("path")
             let q = row.real("q") ?? -1
             contact.q = q >= 0 && q <= 1 ? Int32((q * 1000).rounded()) : -1
-            contact.callID = row.text("callid")
+            contact.callID = row.wireText("callid")
             contact.cseq = Int32(clamping: row.integer("cseq") ?? 0)
             contact.lastModified = UInt64(clamping: row.integer("modified") ?? 0)
             contact.flags = ContactFlags(rawValue: Int32(clamping: row.integer("flags") ?? 0))
-            contact.branchFlags = branchFlags(row.text("cflags"))
-            contact.userAgent = row.text("user_agent")
-            contact.socket = row.text("socket")
+            contact.branchFlags = branchFlags(row.wireText("cflags"))
+            contact.userAgent = row.wireText("user_agent")
+            contact.socket = row.wireText("socket")
             contact.methods =
                 row.integer("methods").map { SIPMethods(rawValue: Int32(truncatingIfNeeded: $0)) } ?? .notStated
-            contact.instance = row.text("sip_instance")
-            contact.keyValues = KeyValues(received: row.text("kv_store").utf8.span.bytes)
-            contact.attributes = row.text("attr")
+            contact.instance = row.wireText("sip_instance")
+            contact.keyValues = KeyValues(received: row.bytes("kv_store").span.bytes)
+            contact.attributes = row.wireText("attr")
             return contact
         }
     }
@@ -101,13 +101,13 @@
             let flags = contact.record.branchFlags
             guard flags != 0 else { return row.append(contact.texts.bytes(of: contact.record.branchFlagNames)) }
             let bits = "0x" + String(UInt32(bitPattern: flags), radix: 16)
-            ([bits] + contact.branchFlags.names).joined(separator: " ").append(to: &row)
+            row.append(([bits] + contact.branchFlags.names).joined(separator: " ").wireBytes.span.bytes)
         }
     }
 
     extension Parameters {
         /// Appends a text, or NULL for an empty one.
-        fileprivate mutating func append(unlessEmpty text: RawSpan) {
+        mutating func append(unlessEmpty text: RawSpan) {
             if text.isEmpty { appendNull() } else { append(text) }
         }
 

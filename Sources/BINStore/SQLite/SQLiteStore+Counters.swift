@@ -49,12 +49,7 @@
     extension ProfileLink {
         /// Parses the column `profiles`: `name#1#value|` since OpenSIPS 3.4, `name#value|` before.
         static func links(in text: String) -> Set<ProfileLink> {
-            let bytes = Array(text.utf8)
-            // The older format cannot be mistaken for the newer one, because it escapes '#' in values.
-            guard
-                let records = DialogText.records(bytes.span.bytes, .typed)
-                    ?? DialogText.records(bytes.span.bytes, .untyped)
-            else { return [] }
+            let records = DialogText.records(inAnyForm: Array(text.utf8)) ?? []
             return Set(records.map { ProfileLink(name: $0.name, value: $0.value) })
         }
     }

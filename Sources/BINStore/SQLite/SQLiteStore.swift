@@ -6,8 +6,8 @@
 
     /// Stores a replica in an SQLite file that OpenSIPS servers and their tools can read.
     ///
-    /// The file has the tables `location` (OpenSIPS 2.4 and later), `dialog` (3.2 and later), `bin_profiles` and
-    /// `bin_pipes`. Only one process may write it.
+    /// The file has the tables `location` (OpenSIPS 2.4 and later), `dialog`, and some whose names begin with `bin_`.
+    /// Only one process may write it.
     public final class SQLiteStore: RecordSink {
         /// How a file is opened.
         public enum Access: Sendable {
@@ -19,12 +19,18 @@
 
         public let path: String
         let file: SQLiteFile
-        private let rows: Mutex<StoredRows>
+        let rows: Mutex<StoredRows>
 
         /// - Throws: ``StoreFailure`` if the file cannot be opened or is not an OpenSIPS database.
-        public init(path: String, _ access: Access) throws(StoreFailure) {
+        public convenience init(path: String, _ access: Access) throws(StoreFailure) {
+            try self.init(path: path, access, names: ScriptNames())
+        }
+
+        package init(path: String, _ access: Access, names: ScriptNames) throws(StoreFailure) {
             self.path = path
-            rows = Mutex(StoredRows())
+            var empty = StoredRows()
+            empty.form.names = names
+            rows = Mutex(empty)
             do {
                 file = try SQLiteFile(path: path, access == .reading ? .reading : .writing, patience: 5000)
                 try file.use { database in
@@ -40,7 +46,12 @@
                     try database.execute("PRAGMA wal_autocheckpoint = 65536")
                 }
                 if access == .writing { try file.write { try StoredTables.create($0) } }
-                try file.read { try StoredTables.check($0) }
+                let version = try file.read { database in
+                    try StoredTables.check(database)
+                    let sql = "SELECT table_version AS number FROM version WHERE table_name = 'dialog'"
+                    return try StoredTables.number(sql, database)
+                }
+                if let version { rows.withLock { $0.form.dialogVersion = Int(version) } }
             } catch {
                 throw StoreFailure(error, path)
             }
@@ -49,14 +60,16 @@
         // MARK: Writing
 
         /// Writes either all changes to disk or none. Failed writes can be repeated.
-        public func write(_ changes: [RecordChange]) throws(StoreFailure) {
+        public func write(_ changes: [RecordChange]) throws(StoreFailure) { try write(changes, sweeps: false) }
+
+        func write(_ changes: [RecordChange], sweeps: Bool) throws(StoreFailure) {
             guard !changes.isEmpty else { return }
             try withFailure {
                 try rows.withLock { rows in
                     do {
                         try file.write { database in
                             for index in SQLiteStore.inIndexOrder(changes) {
-                                try rows.apply(changes[index], to: database)
+                                try rows.apply(changes[index], sweeps: sweeps, to: database)
                             }
                         }
                         rows.commit()
@@ -85,9 +98,9 @@
         public func beginResync() throws(StoreFailure) {
             try withFailure {
                 try rows.withLock { rows in
-                    rows = try file.write { database in
+                    rows = try file.write { [form = rows.form] database in
                         try CounterRows.clear(database)
-                        return try StoredRows(waitingIn: database)
+                        return try StoredRows(waitingIn: database, form: form)
                     }
                 }
             }

@@ -35,6 +35,9 @@
             }
         }
 
+        var form = RowForm()
+        /// Whether there may be swept contacts. Without them, a new contact needs no second statement.
+        var hasSwept = true
         /// The statements for each contact table that is known to exist.
         private var statements: [String: Statements] = [:]
         private var contacts: [UInt64: Place] = [:]
@@ -63,7 +66,9 @@
         }
 
         /// Reads the rows that an earlier run left in the file.
-        init(waitingIn database: Database) throws {
+        init(waitingIn database: Database, form: RowForm) throws {
+            self.form = form
+            hasSwept = try SweptRows.hasContacts(database)
             for table in try StoredTables.contactTables(database) {
                 let sql = "SELECT contact_id, username, domain, contact, callid FROM \"\(table)\""
                 try database.forEachRow(of: sql) { row in
@@ -81,23 +86,28 @@
             }
         }
 
-        mutating func apply(_ change: RecordChange, to database: Database) throws {
+        /// - Parameter sweeps: whether to set removed records aside.
+        mutating func apply(_ change: RecordChange, sweeps: Bool, to database: Database) throws {
             switch change {
-            case .contact(let serial, let contact): try put(serial, contact, database)
+            case .contact(let serial, let contact):
+                try put(serial, form.loadable(contact), database)
+                guard hasSwept, let place = contacts[serial] else { return }
+                try SweptRows.remove(contact: place.id, of: place.table, database)
             case .contactRemoved(let serial, _):
                 guard let place = contacts.removeValue(forKey: serial) else { return }
                 removed.append((serial, place))
-                try delete(place, database)
+                try delete(place, sweeps: sweeps, database)
             case .dialog(let serial, let dialog):
                 let id = Int64(bitPattern: dialog.id)
-                if let old = dialogs[serial], old != id { try deleteDialog(old, database) }
+                if let old = dialogs[serial], old != id { try deleteDialog(old, sweeps: false, database) }
                 dialogs[serial] = id
                 waitingDialogs.remove(id)
-                try database.run(StoredRows.dialogInsert, DialogRow(dialog: dialog))
+                try database.run(DialogRow.insert, DialogRow(dialog, in: &form))
+                try SweptRows.remove(dialog, database)
             case .dialogRemoved(let serial, _, _):
                 guard let id = dialogs.removeValue(forKey: serial) else { return }
                 removedDialogs.append((serial, id))
-                try deleteDialog(id, database)
+                try deleteDialog(id, sweeps: sweeps, database)
             case .profile(let record): try CounterRows.put(record, database)
             case .profileRemoved(let name, let value, let time):
                 try CounterRows.removeProfile(name, value, time, database)
@@ -141,15 +151,15 @@
             return place
         }
 
-        /// Deletes the rows of an earlier run that the first sync did not contain, and returns their number.
+        /// Sweeps the rows of an earlier run that the first sync did not contain, and returns their number.
         mutating func removeWaiting(_ kind: RecordKind, from database: Database) throws -> Int {
             switch kind {
             case .contacts:
                 let places = Array(waiting.values.joined())
-                for place in places { try delete(place, database) }
+                for place in places { try delete(place, sweeps: true, database) }
                 return places.count
             case .dialogs:
-                for id in waitingDialogs { try deleteDialog(id, database) }
+                for id in waitingDialogs { try deleteDialog(id, sweeps: true, database) }
                 return waitingDialogs.count
             }
         }
@@ -175,17 +185,18 @@
             throw StoreFailure("too many contacts of '\(contact.aor.name)'", concernsRecord: true)
         }
 
-        private mutating func delete(_ place: Place, _ database: Database) throws {
+        private mutating func delete(_ place: Place, sweeps: Bool, _ database: Database) throws {
+            if sweeps {
+                try SweptRows.add(contact: place.id, of: place.table, database)
+                hasSwept = true
+            }
             let sql = try statements(of: place.table, database).delete
             try database.run(sql, place.id)
         }
 
-        private func deleteDialog(_ id: Int64, _ database: Database) throws {
+        private func deleteDialog(_ id: Int64, sweeps: Bool, _ database: Database) throws {
+            if sweeps { try SweptRows.add(dialog: id, database) }
             try database.run("DELETE FROM dialog WHERE dlg_id = ?", id)
         }
-
-        private static let dialogInsert =
-            "INSERT OR REPLACE INTO dialog (\(DialogRow.columns.joined(separator: ","))) "
-            + "VALUES (\(DialogRow.columns.map { _ in "?" }.joined(separator: ",")))"
     }
 #endif

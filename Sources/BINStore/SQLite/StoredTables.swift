@@ -5,10 +5,12 @@
     enum StoredTables {
         /// The table version of `location` in OpenSIPS 2.4 to 4.0.
         static let locationVersion = 1013
-        /// The table version of `dialog` since OpenSIPS 3.2.
+        /// The table version of `dialog` since OpenSIPS 3.4.
         static let dialogVersion = 12
-        /// The version of `bin_profiles` and `bin_pipes`.
-        static let counterVersion = 1
+        /// The version of ``ownTables``.
+        static let ownVersion = 1
+        /// The tables that OpenSIPS does not know.
+        static let ownTables = CounterRows.tables.union([SweptRows.contacts, SweptRows.dialogs, "bin_mirror"])
         static let tableLimit = 16
 
         static func create(_ database: Database) throws {
@@ -21,11 +23,28 @@
                 """)
             try createContacts("location", database)
             try CounterRows.create(database)
-            for name in CounterRows.tables.sorted() { try note(name, counterVersion, database) }
-            if try !database.hasTable("dialog") {
-                try database.execute("CREATE TABLE dialog (\(dialogColumns))")
-                try note("dialog", dialogVersion, database)
+            try SweptRows.create(database)
+            try database.execute("CREATE TABLE IF NOT EXISTS bin_mirror (cluster INTEGER NOT NULL)")
+            for name in ownTables.sorted() { try note(name, ownVersion, database) }
+            if try !database.hasTable("dialog") { try createDialogs(version: dialogVersion, database) }
+        }
+
+        static func createDialogs(version: Int, _ database: Database) throws {
+            // Servers read a column by its declared type, and ignore the columns of later versions.
+            let flags = version < 12 ? "script_flags INTEGER DEFAULT 0 NOT NULL" : "script_flags CHAR(255) DEFAULT NULL"
+            let columns = dialogColumns.replacing("script_flags CHAR(255) DEFAULT NULL", with: flags)
+            try database.execute("CREATE TABLE dialog (\(columns))")
+            try note("dialog", version, database)
+        }
+
+        /// Returns the column `number` of a query's first row; nil if there is none.
+        static func number(_ sql: String, _ database: Database) throws -> Int64? {
+            var number: Int64?
+            try database.forEachRow(of: sql) { row in
+                number = row.integer("number")
+                return false
             }
+            return number
         }
 
         static func createContacts(_ name: String, _ database: Database) throws {
@@ -53,7 +72,7 @@
             // SQLite ignores the case of table names.
             let lower = name.lowercased()
             guard (1...32).contains(name.utf8.count), lower != "version", lower != "dialog",
-                !lower.hasPrefix("sqlite_"), !CounterRows.tables.contains(lower)
+                !lower.hasPrefix("sqlite_"), !ownTables.contains(lower)
             else {
                 return false
             }
@@ -109,8 +128,8 @@
                     // Earlier versions can be read if they have all columns.
                     guard version > dialogVersion else { continue }
                     known = dialogVersion
-                } else if CounterRows.tables.contains(name) {
-                    known = counterVersion
+                } else if ownTables.contains(name) {
+                    known = ownVersion
                 } else if try name == "location" || (isName(name) && database.columns(of: name).contains("contact_id"))
                 {
                     known = locationVersion

@@ -95,6 +95,7 @@ package struct ConsoleSite: Sendable {
         let period = source.period
         return [
             "time": .seconds(picture.time), "live": .bool(source.isLive),
+            "stale": source.staleness.map { .string($0) } ?? .null,
             "from": .seconds(period.lowerBound), "to": .seconds(period.upperBound),
             "nodes": .array(picture.nodes.map(\.json)), "links": .array(picture.links.map(\.json)),
             "tags": .array(picture.tags.map(\.json)),

@@ -8,6 +8,8 @@ package protocol ConsoleSource: Sendable {
     var isStore: Bool { get }
     /// Whether the cluster goes on while it is shown.
     var isLive: Bool { get }
+    /// Why the latest records of a live cluster may be stale; nil if they are current.
+    var staleness: String? { get }
     /// The time of which the state is known.
     var period: ClosedRange<CaptureTime> { get }
     var rates: TrafficRates { get }
@@ -23,6 +25,7 @@ package protocol ConsoleSource: Sendable {
 
 extension ConsoleSource {
     package var isStore: Bool { false }
+    package var staleness: String? { nil }
 }
 
 /// A capture for the console.

@@ -5,6 +5,7 @@ import BINEvents
 package import BINLive
 import BINMessages
 import BINNode
+import BINReplica
 package import BINStore
 import BINText
 import BINWire
@@ -17,6 +18,7 @@ package final class LiveSource: ConsoleSource {
     /// The packets that have left the memory; nil to forget them.
     private let file: HistoryFile?
     package let events: EventLog
+    private let schedule: SyncSchedule
     private let records = RecentAnswers<ClusterData>()
 
     /// The pause between two looks at the nodes and findings.
@@ -60,6 +62,8 @@ package final class LiveSource: ConsoleSource {
             for change in changes { events.append(change) }
         }
         configuration.member?.observePacket = receiver
+        schedule = configuration.schedule
+        configuration.member?.report(to: schedule)
         configuration.receiver = receiver
         self.history = history
         self.file = file
@@ -89,7 +93,7 @@ package final class LiveSource: ConsoleSource {
         }
     }
 
-    /// Gets the data of all nodes now, of new nodes when they have data, and of all nodes again at times.
+    /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
     private func fetchData(_ report: (String) -> Void) async throws {
         var cost = try await ContinuousClock().measure { try await doctor.look(for: .seconds(1)) }
         var reported: Set<String> = []
@@ -97,7 +101,11 @@ package final class LiveSource: ConsoleSource {
         /// The nodes that had data at the latest sync.
         var asked = doctor.passive == nil ? [] : Set(history.act { $0.data(at: nil, now: .now) }.nodes.map(\.id))
         while true {
-            try await Task.sleep(for: .seconds(5))
+            // Waits five seconds, unless a member must read again earlier.
+            for _ in 0..<10 {
+                try await Task.sleep(for: .milliseconds(500))
+                if doctor.passive == nil, schedule.isDue { break }
+            }
             let cluster = doctor.cluster
             let spots = doctor.blindSpots(of: cluster, beside: cluster.findings())
             for spot in spots where !reported.contains(spot) {
@@ -114,7 +122,11 @@ package final class LiveSource: ConsoleSource {
             asked.formIntersection(holders)
             var pause = known.isSuperset(of: holders) ? LiveSource.syncPause : LiveSource.retryPause
             // Without the traffic, only lists show changes. They may take a twentieth of the server's time.
-            if let passive = doctor.passive { pause = max(passive.isCurrent ? pause : .seconds(10), cost * 20) }
+            if doctor.passive != nil {
+                pause = max(schedule.gap == nil ? pause : .seconds(10), cost * 20)
+            } else if schedule.isDue {
+                pause = .zero
+            }
             guard !asked.isSuperset(of: holders) || .now - last > pause else { continue }
             cost = try await ContinuousClock().measure { try await doctor.compareData() }
             asked = holders
@@ -124,7 +136,20 @@ package final class LiveSource: ConsoleSource {
 
     private func observe() async throws {
         var watch = FindingWatch()
+        var (gapCount, lastReason) = (0, staleness)
         while true {
+            if let passive = doctor.passive, passive.gapCount != gapCount {
+                let reason =
+                    passive.gapCount == nil
+                    ? "no traffic shows the changes between two lists" : "the capture has lost frames"
+                schedule.note(ClusterGap(reason))
+                gapCount = passive.gapCount ?? gapCount
+            }
+            if case let reason = staleness, reason != lastReason {
+                let report = EventReport(staleBecause: reason)
+                events.append(report.name, report.values + [("text", .string(report.sentence))], at: .now)
+                lastReason = reason
+            }
             let picture = await doctor.picture
             history.act { $0.note(picture) }
             for event in watch.update(picture.findings, at: picture.time) {
@@ -161,6 +186,7 @@ package final class LiveSource: ConsoleSource {
     // MARK: State
 
     package var isLive: Bool { true }
+    package var staleness: String? { schedule.gap?.reason }
     package var rates: TrafficRates { history.act { $0.rates } }
 
     package var period: ClosedRange<CaptureTime> {

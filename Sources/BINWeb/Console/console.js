@@ -238,6 +238,8 @@ function showTime() {
   id("moment").textContent = `${day(time)} ${clock(time)} UTC`;
   id("latest").textContent = cluster.live ? "Live" : "End";
   id("latest").disabled = state.at === null;
+  id("stale").hidden = !cluster.stale || state.at !== null;
+  id("stale").textContent = cluster.stale ? `Phones and calls may be out of date: ${cluster.stale}.` : "";
   const slider = id("slider"), range = Math.max(1e-6, cluster.to - cluster.from);
   if (document.activeElement !== slider || state.at === null) slider.value = Math.round(1000 * (time - cluster.from) / range);
   slider.setAttribute("aria-valuetext", id("moment").textContent);

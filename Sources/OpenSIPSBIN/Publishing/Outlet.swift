@@ -44,10 +44,7 @@ final class Outlet: Sendable {
         do { node = try source.makeNode(configuration) } catch { throw ClusterError(.invalidSetting, "\(error)") }
         (self.follower, self.options) = (follower, options)
         own = Routing(cluster: member.cluster, source: member.node, destination: member.node)
-        follower.act {
-            for node in member.nodes { $0.releases.stated[node.node] = node.release }
-            $0.follow([.profile, .pipe])
-        }
+        follower.act { $0.follow([.profile, .pipe]) }
     }
 
     /// Waits until one of some nodes is linked with this one.
@@ -80,10 +77,8 @@ final class Outlet: Sendable {
         }
         let releases = follower.act { $0.releases }
         return (roster.servers(of: kind.capability) + guests).map { peer in
-            // Servers read the layouts of earlier releases, so the oldest possible release is safe.
-            let possible = releases.possible(on: peer.id).releases
-            return Receiver(
-                peer: peer, release: possible.first { $0 >= Release(3, 3, 0) } ?? possible.last ?? .newest,
+            Receiver(
+                peer: peer, release: releases.safest(for: peer.id),
                 routing: Routing(cluster: own.cluster, source: own.source, destination: peer.id))
         }
     }

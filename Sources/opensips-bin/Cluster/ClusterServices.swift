@@ -2,7 +2,6 @@ import BINCluster
 import BINEvents
 import BINMessages
 import BINNode
-import BINReplica
 import BINWeb
 import ServiceLifecycle
 import UnixSignals
@@ -18,21 +17,6 @@ extension MemberConfiguration {
         capability.isAnnounced = true
         capabilities.removeAll { $0.name == capability.name }
         capabilities.append(capability)
-    }
-}
-
-extension LiveReplica {
-    convenience init(
-        of member: MemberConfiguration, _ configure: (inout ReplicaConfiguration) -> Void = { _ in },
-        observer: Observer? = nil
-    ) {
-        var configuration = ReplicaConfiguration(release: member.release, seed: .random(in: 0 ... .max))
-        // Accepts every packet version that the replica can read, even if `member.release` refuses it. Other nodes may
-        // run releases that accept it.
-        configuration.refusesOtherVersions = false
-        configure(&configuration)
-        let releases = member.nodes.compactMap { node in node.release.map { (node.node, $0) } }
-        self.init(configuration, releases: Dictionary(releases) { $1 }, observer: observer)
     }
 }
 

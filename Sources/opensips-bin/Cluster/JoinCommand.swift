@@ -25,7 +25,8 @@ struct JoinCommand: AsyncParsableCommand {
             calls, unless cluster_auto_sync of the module dialog is 0. doctor, contacts and others can look without joining.
 
             By default the command only observes. --sync fetches all data of a capability first. --serve also keeps the data \
-            in memory and sends them to nodes that ask; servers get contacts only if none of them has any. --tag activates a sharing tag, until another node activates it.
+            in memory and sends them to nodes that ask; servers get contacts only if none of them has any. After a gap it \
+            reads them again, and sends none meanwhile unless no server has them. --tag activates a sharing tag, until another node activates it.
 
             The configuration file describes the cluster and this node, so that commands need no options. Commands read the \
             file of --config, otherwise the file that OPENSIPS_BIN_CONFIG names, ~/.config/opensips-bin.yaml \
@@ -41,14 +42,14 @@ struct JoinCommand: AsyncParsableCommand {
 
             Other keys are mi (addresses as for --mi; commands that only look then ask these instead of joining), \
             join-warning (false, also in OPENSIPS_BIN_JOIN_WARNING), release, sip-address, priority, ping-retries, enabled, closed, seed; certificate, key and trust, \
-            as the options; for nodes also release, sip-address, priority, ping-retries, enabled, addresses; capabilities \
+            as the options; flags, dialog-flags and sockets (see help mirror); for nodes also release, sip-address, priority, ping-retries, enabled, addresses; capabilities \
             (each a name, or name, announce, serve, sync, donors, own-site-only, and for 2.2 silence-limit in seconds); tags \
             (each a name, or name and active); bridges-in, bridges-out; permissions (commands, remove-nodes, yield-tags, \
             messages). The file can also be an SQLite database with OpenSIPS's table clusterer, with --id and --release.
 
             With --json each line is an object with time (seconds) and event: node_up, node_down, node_added, node_removed, \
             link and ignored with node; capability; command, which another node requests and this one does not run; sync_waiting, sync_requested, sync_started, sync_progress, synced, \
-            sync_failed and sync_served with capability; tag; message; refused with reason; or packet, with a packet as \
+            sync_failed and sync_served with capability; tag; message; current; stale and refused with reason; or packet, with a packet as \
             inspect --json prints it.
 
             Exit status: 0 ended by a signal, 1 cannot listen on the address or the id is in use, 2 wrong usage.
@@ -110,14 +111,23 @@ struct JoinCommand: AsyncParsableCommand {
             hep: try hep?.open())
         var services: [any Service] = []
         var handlers: [any CapabilityHandler] = []
-        let served = Set(member.capabilities.filter(\.servesSync).map(\.name.description))
-        if !served.isEmpty {
-            let replica = LiveReplica(of: member)
-            handlers = replica.handlers.filter { served.contains($0.capability) }
-                .map { PrintedHandler(handler: $0, printer: printer) }
-            services.append(replica)
-        }
         var configuration = try membership.configuration(member)
+        let served = ClusterRecord.Kind.allCases.filter { kind in
+            kind.subject != nil && member.capabilities.contains { $0.servesSync && "\($0.name)" == kind.capability }
+        }
+        if !served.isEmpty {
+            let follower = LiveFollower(Follower(release: member.release, seed: .random(in: 0 ... .max)))
+            follower.act { $0.follow(served) }
+            let offers = served.map { kind in
+                // A configuration file can ask for serving without a sync. Such a node starts the cluster.
+                let syncs = member.capabilities.contains { $0.syncsAtStart && "\($0.name)" == kind.capability }
+                let delay: Duration? = !syncs ? .zero : member.isSeed ? member.timing.seedFallback : nil
+                return (kind, CopyOffer(isStanding: true, seedDelay: delay))
+            }
+            handlers = MemberSource(follower, offers: Dictionary(uniqueKeysWithValues: offers))
+                .attach(to: &configuration, for: served).map { PrintedHandler(handler: $0, printer: printer) }
+            services.append(CurrencyReports(printer) { follower.act { $0.gap(in: served)?.reason } })
+        }
         configuration.runCommand = { printer.show(EventReport(command: $0, $1, from: $2)) }
         let metrics = PrometheusRegistry()
         // Metrics that are created before this call are lost.

@@ -49,7 +49,7 @@ struct MembershipArguments: ParsableArguments {
     @Option(
         name: .shortAndLong,
         help: """
-            The release of the servers, such as 4.0 or 3.4.18. Default: detected, except by commands that stay in the cluster.
+            The release of the servers, such as 4.0 or 3.4.18. Default: detected, except by join.
             """,
         transform: Release.init(argument:))
     var release: Release?
@@ -74,8 +74,8 @@ struct MembershipArguments: ParsableArguments {
 
     /// The reason why a command cannot join a cluster.
     static let missing = """
-        a live cluster needs --from, --id and --listen, or a configuration file (--config). Commands that stay in the cluster \
-        also need --release
+        a live cluster needs --from, --id and --listen, or a configuration file (--config). The command join \
+        also needs --release
         """
 
     /// Checks the options only if some are given. Commands that read a capture or a store need none.
@@ -194,15 +194,8 @@ struct MembershipArguments: ParsableArguments {
             all.append(ReloadedProvisioning(node: node, membership: self))
         }
         all.append(ServiceManager { _ = await node.snapshot })
-        let services = all.map {
-            ServiceGroupConfiguration.ServiceConfiguration(
-                service: $0, successTerminationBehavior: .gracefullyShutdownGroup)
-        }
         do {
-            try await ServiceGroup(
-                configuration: ServiceGroupConfiguration(
-                    services: services, gracefulShutdownSignals: [.sigint, .sigterm], logger: log.quietLogger)
-            ).run()
+            try await log.run(all)
         } catch let failure as StoreFailure {
             throw failure
         } catch let failure as SessionError {
@@ -226,6 +219,20 @@ struct MembershipArguments: ParsableArguments {
         } catch {
             Terminal.complain("\(error); the list of nodes stays as it was")
         }
+    }
+}
+
+extension LogArguments {
+    /// Runs services until one of them ends, or the process receives SIGINT or SIGTERM.
+    func run(_ services: [any Service]) async throws {
+        let services = services.map {
+            ServiceGroupConfiguration.ServiceConfiguration(
+                service: $0, successTerminationBehavior: .gracefullyShutdownGroup)
+        }
+        try await ServiceGroup(
+            configuration: ServiceGroupConfiguration(
+                services: services, gracefulShutdownSignals: [.sigint, .sigterm], logger: quietLogger)
+        ).run()
     }
 }
 

@@ -27,13 +27,23 @@ struct MirrorTarget: ExpressibleByArgument {
         }
     }
 
-    /// Opens the store; returns nil for `memory:`. Mirrors that share a Redis store need different names.
-    func open(_ name: String) async throws -> (any RecordSink)? {
+    /// Opens the store of a cluster; returns nil for `memory:`.
+    /// - Parameters:
+    ///   - writer: tells the mirrors of this cluster apart.
+    ///   - mustExist: whether a store that no mirror has written is an error.
+    func open(cluster: Int32, writer: String, names: ScriptNames, mustExist: Bool) async throws -> (any MirrorStore)? {
+        let store = try await open("\(cluster)-\(writer)", names, mustExist: mustExist)
+        try await store?.claim(cluster: cluster)
+        return store
+    }
+
+    private func open(_ name: String, _ names: ScriptNames, mustExist: Bool) async throws -> (any MirrorStore)? {
         switch kind {
         case .memory: return nil
         case .sqlite(let path):
             #if SQLite
-                return try SQLiteStore(path: path, .writing)
+                if mustExist { _ = try SQLiteStore(path: path, .reading) }
+                return try SQLiteStore(path: path, .writing, names: names)
             #else
                 throw CommandFailure("\(path): this build has no SQLite: build it with --traits SQLite")
             #endif
@@ -43,7 +53,12 @@ struct MirrorTarget: ExpressibleByArgument {
                 location.login.password = String(cString: password)
             }
             #if Redis
-                return try RedisStore(location, name: name)
+                let store = try RedisStore(location, name: name)
+                if mustExist, try await !store.isUsed() {
+                    throw CommandFailure(
+                        "there is nothing to restore: no mirror has written to this database and prefix of Redis")
+                }
+                return store
             #else
                 throw CommandFailure("this build has no Redis: build it with --traits Redis")
             #endif

@@ -38,10 +38,10 @@ struct RelayRunCommand: AsyncParsableCommand {
 
             Prints whether the next server can be replaced now, and if not, the reasons. With --json each line is an object with \
             time and event: relay_status with ready, obstacles and nodes; relay_checked, relay_pushed, relay_active, \
-            relay_pipes_misread and relay_flags_differ; and the events of 'join'.
+            relay_pipes_misread and relay_flags_differ; current and stale; and the events of 'join'.
 
             With --http, /relay has the current status as JSON, and /metrics has bin_relay_ready: 1 if the next server can \
-            be replaced.
+            be replaced. /healthz answers 503 while the relay may have missed changes.
 
             Exit status: 0 ended by a signal, 1 cannot listen on the address or the id is in use, 2 wrong usage.
             """)
@@ -80,6 +80,7 @@ struct RelayRunCommand: AsyncParsableCommand {
         let printer = EventPrinter(isJSON: json)
         var services: [any Service] = [
             relay, RelayReports(relay: relay, events: relay.relayEvents(), printer: printer),
+            CurrencyReports(printer) { relay.problem },
         ]
         if let http {
             let site = RelaySite(relay, metrics: metrics)

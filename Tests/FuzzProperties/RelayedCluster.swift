@@ -14,6 +14,10 @@ struct RelayedCluster {
     var events: [RelayEvent] = []
     /// The servers that do not answer when the relay asks for their contacts.
     var silent: Set<Int32> = []
+    /// The servers that neither send their contacts nor refuse.
+    var hanging: Set<Int32> = []
+    /// Whether no packet passes between the relay and the servers.
+    var isCut = false
     static let relayID: Int32 = 9
 
     init(
@@ -51,6 +55,7 @@ struct RelayedCluster {
     mutating func run(for seconds: Int) {
         for _ in 0..<(seconds * 5) {
             now = now.advanced(by: .milliseconds(200))
+            if isCut { relay.packetsMissed(of: nil, ClusterGap("a cut")) }
             relay.tick(at: now)
             perform()
         }
@@ -63,6 +68,7 @@ struct RelayedCluster {
         let packet = try body(&producer)
         deliver(packet, from: id, release(id), to: servers.keys.map { $0 })
         let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        guard !isCut else { return relay.packetsMissed(of: nil, ClusterGap("a cut")) }
         relay.receive(packet.span.bytes, header, from: id, at: now)
         perform()
     }
@@ -101,6 +107,7 @@ struct RelayedCluster {
     }
 
     private mutating func read(_ id: Int32) {
+        guard !hanging.contains(id) else { return }
         guard let server = servers[id], !silent.contains(id) else {
             return relay.readingEnded(.contacts, isComplete: false, at: now)
         }

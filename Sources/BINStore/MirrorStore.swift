@@ -1,0 +1,46 @@
+package import BINMessages
+package import BINReplica
+
+/// A store that a follower keeps equal to a cluster, and from which the cluster can get its records back.
+///
+/// A sync cannot tell a phone that has left from one that the servers have lost. So the records that a sync removes are
+/// *swept*: set aside until they expire, or return.
+package protocol MirrorStore: RecordSink {
+    /// Marks the store as that of a cluster. Throws, and changes nothing, if it is that of another.
+    func claim(cluster: Int32) async throws(StoreFailure)
+
+    /// Stores the state of the servers, also in place of versions that look newer. Removed records are swept.
+    func repair(_ changes: [RecordChange]) async throws(StoreFailure)
+
+    /// Whether the store may have lost records that ``RecordSink/maintain(_:)`` has not returned yet.
+    var mayLackRecords: Bool { get async }
+
+    /// Returns the stored and the swept records of a kind that are valid at `time` (seconds since 1970).
+    func recoverable(_ kind: RecordKind, at time: UInt64) async throws(StoreFailure) -> RecoverableRecords
+
+    /// Discards the swept records that have expired at `time`, and the calls that began at or after `oldestCall`.
+    func discardSwept(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64) async throws(StoreFailure)
+
+    /// Gives the tables the form that servers of these releases load.
+    /// - Parameter servers: for each server, the releases that it may run.
+    func adapt(to servers: [ReleaseSet]) async throws(StoreFailure)
+
+    /// What a server would lose if it loaded the store, as sentences.
+    var warnings: [String] { get async }
+}
+
+package struct RecoverableRecords: Sendable {
+    package var records: [ClusterRecord] = []
+    /// The number of records that a server must not get, because they are damaged.
+    package var damaged = 0
+
+    package init() {}
+}
+
+extension DialogStore {
+    /// The start of the oldest running call, in seconds since 1970. Servers that still have it have not lost later ones.
+    package var oldestStart: UInt64 {
+        handles.lazy.compactMap(dialog).filter { $0.state.state < 5 }.map { UInt64(clamping: $0.state.startTime) }.min()
+            ?? .max
+    }
+}

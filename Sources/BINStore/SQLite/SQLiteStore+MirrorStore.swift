@@ -1,0 +1,93 @@
+#if SQLite
+    package import BINMessages
+    package import BINReplica
+    import SQLiteFile
+    import Synchronization
+
+    extension SQLiteStore: MirrorStore {
+        package var mayLackRecords: Bool { false }
+        package var warnings: [String] { rows.withLock { $0.form.warnings.values.sorted() } }
+
+        package func claim(cluster: Int32) throws(StoreFailure) {
+            try withFailure {
+                try file.write { database in
+                    guard let owner = try StoredTables.number("SELECT cluster AS number FROM bin_mirror", database)
+                    else {
+                        try database.run("INSERT INTO bin_mirror (cluster) VALUES (?)", cluster)
+                        return
+                    }
+                    guard owner != cluster else { return }
+                    throw StoreFailure("it mirrors cluster \(owner), not cluster \(cluster); name another file")
+                }
+            }
+        }
+
+        package func repair(_ changes: [RecordChange]) throws(StoreFailure) { try write(changes, sweeps: true) }
+
+        package func recoverable(_ kind: RecordKind, at time: UInt64) throws(StoreFailure) -> RecoverableRecords {
+            var found = RecoverableRecords()
+            guard kind == .dialogs else {
+                var contacts = try contacts(at: time)
+                try forEach(SweptRows.contacts, LocationRow.select(from: SweptRows.contacts)) { row in
+                    contacts.append(LocationRow.contact(row, row.text("table_name")))
+                    return true
+                }
+                found.records = contacts.filter { $0.isValid(at: time) }.map { .contact($0) }
+                return found
+            }
+            let form = rows.withLock { $0.form }
+            for table in ["dialog", SweptRows.dialogs] {
+                try forEach(table, "SELECT * FROM \(table)") { row in
+                    let end = UInt64(clamping: row.integer("timeout") ?? 0)
+                    guard end == 0 || end > time else { return true }
+                    if let dialog = DialogRow.replicated(row, in: form) {
+                        found.records.append(.dialog(dialog))
+                    } else {
+                        found.damaged += 1
+                    }
+                    return true
+                }
+            }
+            return found
+        }
+
+        package func discardSwept(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64) throws(StoreFailure) {
+            try withFailure {
+                try rows.withLock { rows in
+                    rows.hasSwept = try file.write { database in
+                        try SweptRows.discard(kind, at: time, oldestCall: oldestCall, database)
+                        return try SweptRows.hasContacts(database)
+                    }
+                }
+            }
+        }
+
+        /// Gives the table `dialog` the version of the oldest server whose packets have shown it.
+        package func adapt(to servers: [ReleaseSet]) throws(StoreFailure) {
+            let versions = servers.map { Set($0.releases.map(RowForm.dialogVersion)) }.filter { $0.count == 1 }
+            guard let version = versions.joined().min() else { return }
+            try withFailure {
+                try rows.withLock { rows in
+                    guard version != rows.form.dialogVersion else { return }
+                    rows.form = try file.write { [old = rows.form] database in
+                        var (new, dialogs, unreadable) = (old, [Dialog](), [Int64]())
+                        try database.forEachRow(of: "SELECT * FROM dialog") { row in
+                            if let dialog = DialogRow.replicated(row, in: old) {
+                                dialogs.append(dialog)
+                            } else if let id = row.integer("dlg_id") {
+                                unreadable.append(id)
+                            }
+                            return true
+                        }
+                        for id in unreadable { try SweptRows.add(dialog: id, database) }
+                        try database.execute("DROP TABLE dialog")
+                        try StoredTables.createDialogs(version: version, database)
+                        new.dialogVersion = version
+                        for dialog in dialogs { try database.run(DialogRow.insert, DialogRow(dialog, in: &new)) }
+                        return new
+                    }
+                }
+            }
+        }
+    }
+#endif

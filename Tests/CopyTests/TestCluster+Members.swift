@@ -1,0 +1,40 @@
+import BINCluster
+import BINMessages
+import BINNode
+import BINWire
+import Logging
+import OpenSIPSBIN
+import Testing
+
+extension TestCluster {
+    /// Returns the configuration of node 9, which knows all servers.
+    func member() throws -> ClusterNode.Configuration {
+        var member = MemberConfiguration(
+            cluster: 1, node: 9, url: try BINEndpoint(parsing: address(of: 9)), release: .newest)
+        member.nodes = try (1...Int32(servers.split(separator: ",").count)).map {
+            NodeConfiguration(node: $0, url: try BINEndpoint(parsing: address(of: $0)))
+        }
+        var configuration = ClusterNode.Configuration(member: member)
+        configuration.logger.logLevel = .critical
+        return configuration
+    }
+
+    func users(on server: Int32 = 1) -> Set<String> { names(in: records(of: .contact, on: server)) }
+}
+
+func phone(_ number: Int) -> Contact {
+    Contact(aor: "user\(number)", uri: "sip:\(number)@192.0.2.1", expiresIn: .seconds(3600))
+}
+
+func users(_ numbers: some Sequence<Int>) -> Set<String> { Set(numbers.map { "user\($0)" }) }
+
+/// Returns the addresses of record, or the Call-IDs.
+func names(in records: [ClusterRecord]) -> Set<String> { Set(records.map { $0.id.parts[$0.kind == .contact ? 1 : 0] }) }
+
+func eventually(_ location: SourceLocation = #_sourceLocation, _ condition: () throws -> Bool) async throws {
+    let end = ContinuousClock.now + .seconds(120)
+    while try !condition() {
+        try #require(.now < end, "the condition did not hold in time", sourceLocation: location)
+        try await Task.sleep(for: .milliseconds(20))
+    }
+}
