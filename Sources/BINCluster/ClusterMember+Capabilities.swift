@@ -10,8 +10,9 @@ extension ClusterMember {
         let own = announcement
         let ownOnly = own.isEmpty ? [] : [record(of: configuration.node, own, &texts)]
         var nodes = ownOnly
-        for node in table.nodes
-        where reportsLinks && node.id != table[index].id && !node.capabilities.isEmpty && node.hasCurrentCapabilities {
+        for node in table.nodes where reportsLinks && node.id != table[index].id && !node.capabilities.isEmpty {
+            // A server would sync from a node that is called synced, also if it has come back empty (CL-89).
+            guard node.hasCurrentCapabilities, !(node.isNeighbour && node.mayHaveRestarted) else { continue }
             nodes.append(record(of: node.id, node.capabilities.map { ($0.name, $0.isSynced) }, &texts))
         }
         guard !nodes.isEmpty || requiresReply, table[index].dialect.layout != .a else { return }
@@ -30,12 +31,18 @@ extension ClusterMember {
         announce([(own.name, own.announcedState)])
     }
 
-    mutating func announce(_ states: [(name: WireName, isSynced: Bool)]) {
+    /// Tells all neighbours the state of another node's capability, as servers do when they pass it on.
+    package mutating func report(_ name: WireName, isSynced: Bool, of node: Int32, at now: Instant) {
+        self.now = now
+        announce([(name, isSynced)], of: node)
+    }
+
+    mutating func announce(_ states: [(name: WireName, isSynced: Bool)], of node: Int32? = nil) {
         guard dialect.layout != .a, dialect.layout != nil else { return }
         let neighbours = table.indices.filter { table[$0].isNeighbour }
         guard !neighbours.isEmpty else { return }
         var texts = TextArena()
-        let update = capabilityUpdate([record(of: configuration.node, states, &texts)])
+        let update = capabilityUpdate([record(of: node ?? configuration.node, states, &texts)])
         for index in neighbours { send(update, texts: texts.bytes, to: index) }
     }
 
@@ -102,7 +109,7 @@ extension ClusterMember {
             }
             // What a node announced itself takes precedence over what other nodes report about it.
             guard id == source || table[other].isReachable && !table[other].announcesItself else { continue }
-            if id == source { table[other].announcesItself = true }
+            if id == source { (table[other].announcesItself, table[other].mayHaveRestarted) = (true, false) }
             switch table[other].announce(name, isSynced: isSynced) {
             case true?: actions.append(.event(.capabilityChanged(node: id, name, isSynced: isSynced)))
             case false?: break

@@ -50,6 +50,14 @@ extension ClusterMember {
         announce(announcement)
     }
 
+    /// Repeats the request to a node that shows no sign of this run. It ignored the first one if that arrived before
+    /// the update with number 0, which only one neighbour gets directly (CL-23).
+    mutating func askAgainForCapabilities(_ index: Int) {
+        let node = table[index]
+        guard configuration.comesUp, !node.knowsThisRun, !node.announcesItself, node.oneWaySince != .max else { return }
+        sendCapabilities(to: index, requiresReply: true)
+    }
+
     /// Returns when to tell a node that this member has restarted (CL-84).
     func restartNoticeDueAt(_ index: Int) -> Int64 {
         // The node sends its capabilities to the address that it has for this id. So no other node has the id.

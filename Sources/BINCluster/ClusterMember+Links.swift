@@ -166,6 +166,7 @@ extension ClusterMember {
     public mutating func connectionClosed(to id: Int32, at now: Instant) {
         self.now = now
         guard let index = table.index(of: id), table[index].isNeighbour, dialect.layout != nil else { return }
+        table[index].mayHaveRestarted = true
         table[index].link.forgetPings()
         guard table[index].reviveLimit.allows(at: now) else { return }
         table[index].link.notePing(at: now)
@@ -205,6 +206,7 @@ extension ClusterMember {
         answer(pong, source, table[index].dialect)
         // A node requests the node list only while its link to this node is not up.
         noteLinkBack(index, isUp: ping.requestsNodeList == 0)
+        table[index].mayHaveRestarted = table[index].mayHaveRestarted && ping.requestsNodeList != 0
         pingFailedNode(index)
     }
 
@@ -232,8 +234,10 @@ extension ClusterMember {
     }
 
     mutating func takePong(_ pong: Pong, _ index: Int) {
+        let wasUp = table[index].link.state == .up
         let number = changeLink(index, listed: pong.nodes) { $0.pong(at: $1) }
         guard let number else { return }
+        if wasUp { askAgainForCapabilities(index) }
         let patience = configuration.timing.pingInterval.wholeNanoseconds.multiplied(by: 3)
         if configuration.comesUp, !table[index].linksBack, table[index].oneWaySince.adding(patience) <= now.nanoseconds
         {

@@ -16,12 +16,16 @@ extension ClusterMember {
         linkSequence &+= 1
         var update = LinkStateUpdate()
         update.origin = origin
-        update.sequence = linkSequence
         update.timestamp = now.timestamp
         update.neighbour = table[index].id
         update.state = isUp ? 0 : 1
         update.path = path ?? ownPath
-        for receiver in receivers { send(update, to: receiver) }
+        for receiver in receivers {
+            // A receiver that gets no 0 keeps the number of an earlier run, and ignores the update (CL-23).
+            update.sequence = path != nil && !table[receiver].hasLinkNumber ? 0 : linkSequence
+            table[receiver].hasLinkNumber = true
+            send(update, to: receiver)
+        }
     }
 
     /// Sends a neighbour the links of all nodes, and a description of each node that is not in `knows` (CL-7).

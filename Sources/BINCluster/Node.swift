@@ -33,6 +33,10 @@ struct Node: Hashable, Sendable {
     var oneWaySince = Int64.max
     /// Whether the node has sent a PING since the local member started, or was told about that start.
     var knowsThisRun = false
+    /// Whether the node was sent an LS_UPDATE since the local member started.
+    var hasLinkNumber = false
+    /// Whether a connection has closed since the node last showed that it has not restarted.
+    var mayHaveRestarted = false
     /// Whether the last attempt to connect to the node succeeded.
     var acceptsConnections = false
     /// Whether the node ignores the local member (``ClusterEvent/ignored(by:)``).

@@ -126,6 +126,9 @@ public struct Relay: Sendable {
         return understandings[pair] ?? Understanding(pair)
     }
 
+    /// Whether this relay translates, and a server may not notice that another one has stopped (CL-88).
+    package var overlooksStops: Bool { isActive && nodes.values.contains { $0.release >= Release(4, 0, 0) } }
+
     /// Call this when a node became reachable or unreachable.
     public mutating func reachabilityChanged(of id: Int32, isReachable: Bool, at now: Instant) {
         if isReachable {

@@ -69,6 +69,49 @@ import Testing
         #expect(simulation.members[9]?.isLinkedBack(1) == true)
     }
 
+    @Test mutating func `each server learns of each restart of a member that reports no links`() throws {
+        for id: Int32 in [1, 2] { try add(holder(id)) { $0.timing.pingInterval = .seconds(1000) } }
+        for _ in 1...4 {
+            try add(Simulation.configuration(9, knows: [1, 2])) { $0.attractsRoutes = false }
+            simulation.run(for: .seconds(8))
+            #expect([1, 2].allSatisfy { simulation.members[9]?.isLinkedBack($0) == true })
+            simulation.kill(9)
+        }
+    }
+
+    @Test mutating func `a member does not call a node synced whose connection has closed`() throws {
+        simulation.connects = { $0 == 9 || $1 == 9 }
+        try add(holder(2)) { $0.timing.pingInterval = .seconds(1000) }
+        try add(holder(9)) { $0.takesPings = false }
+        simulation.act(9) { $0.connectionClosed(to: 2, at: $1) }
+        try add(holder(1, isSynced: false))
+        #expect(view(of: 2)?.nextHop == 9 && view(of: 2)?.capabilities == [])
+    }
+
+    @Test mutating func `the pings of a stopped server are handed over, and back if it only was cut off`() throws {
+        for id: Int32 in [1, 2] { try add(holder(id)) { $0.timing.pingInterval = .seconds(1000) } }
+        try add(Simulation.configuration(9, knows: [1, 2]))
+        var (roster, handover, unneeded) = (Roster(), PingHandover(), PingHandover())
+        func reports(_ simulation: inout Simulation) -> [String] {
+            var found: [String] = []
+            for _ in 1...20 {
+                simulation.run(for: .seconds(1))
+                simulation.act(9) { member, now in
+                    roster.update(from: member)
+                    found += handover.update(roster, withdraws: true, at: now).map { "\($0.node) \($0.isSynced)" }
+                    #expect(unneeded.update(roster, withdraws: false, at: now).isEmpty)
+                }
+            }
+            return found
+        }
+        #expect(reports(&simulation) == [])
+        simulation.connects = { Set([$0, $1]) != [2, 9] }
+        #expect(reports(&simulation) == ["2 false"])
+        simulation.connects = { _, _ in true }
+        simulation.run(for: .seconds(70))
+        #expect(reports(&simulation) == ["2 true"])
+    }
+
     @Test mutating func `a member that stays down is heard all the same`() throws {
         try add(holder(1))
         try add(Simulation.configuration(9, knows: [1])) { $0.comesUp = false }

@@ -115,7 +115,8 @@ class Redis:
         Path(self.directory, f"{port}.rdb").unlink(missing_ok=True)
         options = ["--port", str(port), "--bind", "127.0.0.1", "--save", "", "--dbfilename", f"{port}.rdb"]
         options += ["--replicaof", "127.0.0.1", str(self.primary)] * (port != self.primary)
-        self.processes[port] = subprocess.Popen(["redis-server", *options], cwd=self.directory, stdout=subprocess.DEVNULL)
+        command = ["redis-server", *options]
+        self.processes[port] = subprocess.Popen(command, cwd=self.directory, stdout=subprocess.DEVNULL)
         wait("Redis answers", lambda: "PONG" in self.ask("ping", port=port))
 
     def kill(self, port):
@@ -229,8 +230,8 @@ def listing(server):
                 for domain in server.ask("ul_dump")["Domains"] for record in domain["AORs"]}
     calls = {}
     for call in server.ask("dlg_list_ctx")["Dialogs"]:
-        values = sorted(map(json.dumps, call["context"].get("values", [])))
-        calls[call["callid"]] = {**call, "timeout": None, "dateout": None, "context": {**call["context"], "values": values}}
+        context = {**call["context"], "values": sorted(map(json.dumps, call["context"].get("values", [])))}
+        calls[call["callid"]] = {**call, "timeout": None, "dateout": None, "context": context}
     return {**contacts, **calls}
 
 
@@ -279,6 +280,7 @@ def restore(cluster, store, seed):
         server.kill()
     for server in cluster.servers:
         server.start(seed=seed and server.node == 1)
+    library.free_links(cluster)
     if seed:
         cluster.wait_for_equal_servers()
         for number in range(26):
@@ -359,7 +361,7 @@ def restarted_servers_get_all_served_contacts(cluster):
     count = len(tool.events("current"))
     expected = cut_off(cluster, lambda: tool.events("stale"))
     for _ in range(int(os.environ.get("ROUNDS", 3))):
-        wait("the member is current again", lambda: len(tool.events("current")) > count, 40)
+        wait("the member is current again", lambda count=count: len(tool.events("current")) > count, 40)
         time.sleep(2)
         count = len(tool.events("current"))
         cluster.restart(seed=False)

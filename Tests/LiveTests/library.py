@@ -105,6 +105,11 @@ def restart(cluster, dice, server):
     server.kill()
     traffic(cluster.phones, dice, dice.uniform(1, 4), [other.node])
     server.start(seed=False)
+    free_links(cluster)
+    cluster.wait_for_equal_servers()
+
+
+def free_links(cluster):
     for _ in range(5):
         time.sleep(3)
         stuck = [one for one in cluster.servers if one.link(3 - one.node) != "Up"]
@@ -113,7 +118,6 @@ def restart(cluster, dice, server):
         # A server can get a PONG before it has noted its PING. This frees its link.
         for status in (0, 1):
             stuck[0].ask("clusterer_set_status", cluster_id=1, status=status)
-    cluster.wait_for_equal_servers()
 
 
 def disturb(cluster, tool, faults):

@@ -14,6 +14,7 @@ final class SharedRelay: LinkObserver {
     private let relay: Mutex<Relay>
     private let clock = NodeClock()
     private let roster = SharedValue(Roster())
+    private let handover = SharedValue(PingHandover())
 
     init(_ configuration: Relay.Configuration) {
         relay = Mutex(Relay(configuration))
@@ -37,6 +38,10 @@ final class SharedRelay: LinkObserver {
         let roster = roster.act { roster in
             roster.update(from: member)
             return roster
+        }
+        let isNeeded = act { relay, _ in relay.overlooksStops }
+        for (node, isSynced) in handover.act({ $0.update(roster, withdraws: isNeeded, at: now) }) {
+            member.report(GuestMark.contacts, isSynced: isSynced, of: node, at: now)
         }
         // If no server has synced, the relay has the best records that are left.
         if let gap = roster.obstacle(to: .contact, needsDonor: false) {
