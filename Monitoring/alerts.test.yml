@@ -112,6 +112,29 @@ tests:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations: {summary: "90000 records of a have not reached the database for five minutes."}
 
+  - name: a copy that stays stale, one that recovers, and servers that came back empty
+    interval: 15s
+    input_series:
+      - {series: 'bin_copy_current{instance="a"}', values: "0x20"}
+      - {series: 'bin_copy_current{instance="b"}', values: "1x8 0x2 1x10"}
+      - {series: 'bin_mirror_contacts_lost{instance="a"}', values: "0x20"}
+      - {series: 'bin_mirror_contacts_lost{instance="b"}', values: "0x8 480x12"}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: BINCopyStale
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: "The copy of a has not been current for two minutes."
+              description: "Its /healthz gives the reason."
+      - eval_time: 3m
+        alertname: BINServersLostContacts
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b}
+            exp_annotations:
+              summary: "The servers lack 480 contacts that b had."
+              description: "Restart the mirror with --restore to give them back, or with --replace to forget them."
+
   - name: a member of the gossip that is down
     interval: 1m
     input_series:

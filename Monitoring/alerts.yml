@@ -63,6 +63,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write to its database."
 
+      - alert: BINCopyStale
+        expr: bin_copy_current == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The copy of {{ $labels.instance }} has not been current for two minutes."
+          description: "Its /healthz gives the reason."
+
+      - alert: BINServersLostContacts
+        expr: bin_mirror_contacts_lost > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The servers lack {{ $value }} contacts that {{ $labels.instance }} had."
+          description: "Restart the mirror with --restore to give them back, or with --replace to forget them."
+
       - alert: BINMirrorBehind
         expr: min_over_time(bin_mirror_records_waiting[5m]) > 10000
         labels: {severity: warning}

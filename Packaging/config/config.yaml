@@ -9,8 +9,13 @@ cluster: 1
 #id: 9
 #listen: bin:10.0.0.9:5555
 
-# The release of the servers. Needed by the mirror; the relay detects it.
+# The release of the servers. Mirror and relay detect it.
 #release: 4.0
+
+# Names from the routing script that packets do not carry. A server needs them to start from the mirror's file.
+#flags: [NAT]
+#dialog-flags: [BILLED]
+#sockets: ["udp:10.0.0.1:5060 tag phones"]
 
 # The management interfaces of the servers. Commands that only look ask these; by default, the server of this machine.
 #mi: ["http://10.0.0.1:8888/mi", "http://10.0.0.2:8888/mi"]

@@ -5,6 +5,8 @@ import BINMessages
 extension ClusterMember {
     /// The time after which a guest repeats its announcement, in nanoseconds.
     private static let announcementInterval: Int64 = 10_000_000_000
+    /// How long a member asks a new neighbour for its capabilities, in nanoseconds. A node may have none.
+    private static let askingTime: Int64 = 30_000_000_000
 
     /// Whether this node tells others its links.
     var reportsLinks: Bool { configuration.relays && configuration.attractsRoutes && configuration.comesUp }
@@ -50,11 +52,13 @@ extension ClusterMember {
         announce(announcement)
     }
 
-    /// Repeats the request to a node that shows no sign of this run. It ignored the first one if that arrived before
-    /// the update with number 0, which only one neighbour gets directly (CL-23).
+    /// Repeats the request for the capabilities of a new neighbour. A server ignores it if its number seems old: after a
+    /// restart of this member (CL-23), or if a later update arrives first through another node.
     mutating func askAgainForCapabilities(_ index: Int) {
         let node = table[index]
-        guard configuration.comesUp, !node.knowsThisRun, !node.announcesItself, node.oneWaySince != .max else { return }
+        guard configuration.comesUp, !node.announcesItself, !node.knowsThisRun || !node.capabilities.isEmpty,
+            node.oneWaySince != .max, now.nanoseconds < node.oneWaySince.adding(Self.askingTime)
+        else { return }
         sendCapabilities(to: index, requiresReply: true)
     }
 

@@ -48,13 +48,16 @@ enum MetricHelp {
         "bin_relay_ready": "Whether the next server can be replaced (1) or not (0).",
 
         "bin_mirror_batch_seconds": "Time to write a batch of records.",
+        "bin_mirror_contacts_lost": "Stored contacts that the servers have probably lost.",
         "bin_mirror_failing": "Whether the store refuses changes (1) or not (0).",
         "bin_mirror_failures_total": "Failed attempts to write to the store.",
         "bin_mirror_held": "Records of the cluster, by kind.",
         "bin_mirror_records_refused": "Records that cannot be stored.",
+        "bin_mirror_records_swept_total": "Stored records that a sync lacked, and that were set aside.",
         "bin_mirror_records_waiting": "Records that are not written yet.",
         "bin_mirror_records_written_total": "Records written, including retries.",
 
+        "bin_copy_current": "Whether the copy of the cluster's records is current (1) or not (0).",
         "bin_doctor_findings": "Present findings, by rule and severity.",
         "bin_doctor_nodes": "Running nodes that the doctor sees.",
     ]
