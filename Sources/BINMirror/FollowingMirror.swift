@@ -51,7 +51,8 @@ package final class FollowingMirror: Sendable {
         readers = follower.act { follower in
             // A full queue costs a comparison of all records, so it holds a burst of some seconds.
             follower.queueLimit = 256 << 20
-            return Kind.allCases.map { ($0, follower.addReader(of: [$0], silence: .seconds(1 << 32))) }
+            // Changes are written also while no server can give a sync.
+            return Kind.allCases.map { ($0, follower.addReader(of: [$0], silence: .zero)) }
         }
     }
 
