@@ -76,7 +76,7 @@ let package = Package(
         .target(name: "BINFailover", dependencies: ["BINWire", "BINMessages"], swiftSettings: wireSettings),
         .target(
             name: "BINSimulation", dependencies: ["BINWire", "BINMessages", "BINGossip"], swiftSettings: commonSettings),
-        .target(name: "BINCapture", dependencies: ["BINWire", "LibC"], swiftSettings: wireSettings),
+        .target(name: "BINCapture", dependencies: ["BINWire", "CZlib", "LibC"], swiftSettings: wireSettings),
         .target(
             name: "BINAnalysis", dependencies: ["BINWire", "BINMessages", "BINCluster", "BINReplica", "BINCapture"],
             swiftSettings: commonSettings),

@@ -12,11 +12,12 @@ public struct ByteInput: ~Copyable, Sendable {
     private let closesDescriptor: Bool
     private let memory: [UInt8]
     private let largestRead: Int
+    private var stored: StoredFile?
 
     /// - Parameter path: a file; `-` is standard input.
     public init(path: String) throws(CaptureError) {
         if path == "-" {
-            self.init(descriptor: 0, name: "standard input")
+            self.init(descriptor: 0, name: ByteInput.name(of: path))
             return
         }
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
@@ -50,6 +51,20 @@ public struct ByteInput: ~Copyable, Sendable {
         self.totalBytes = UInt64(bytes.count)
     }
 
+    /// Creates an input that reads a stored file from its beginning.
+    init(_ file: StoredFile) {
+        self.name = file.name
+        self.descriptor = -1
+        self.closesDescriptor = false
+        self.memory = []
+        self.largestRead = .max
+        self.totalBytes = file.size
+        self.stored = file
+    }
+
+    /// Returns the name of a path in messages.
+    static func name(of path: String) -> String { path == "-" ? "standard input" : path }
+
     deinit {
         if closesDescriptor { close(descriptor) }
     }
@@ -58,6 +73,11 @@ public struct ByteInput: ~Copyable, Sendable {
     package mutating func read(into buffer: inout [UInt8], at offset: Int) throws(CaptureError) -> Int {
         let room = Swift.min(buffer.count - offset, largestRead)
         guard room > 0 else { return 0 }
+        if let stored {
+            let count = try stored.read(at: bytesRead, into: &buffer, at: offset)
+            bytesRead += UInt64(count)
+            return count
+        }
         if descriptor < 0 {
             let position = Int(bytesRead)
             let count = Swift.min(room, memory.count - position)

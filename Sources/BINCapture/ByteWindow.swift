@@ -1,6 +1,9 @@
 /// The unread part of an input. The buffer grows to the size of the largest record, which callers must limit.
 struct ByteWindow: ~Copyable, Sendable {
     private var input: ByteInput
+    private var decompression: Decompression?
+    /// The compressed bytes that wait in ``decompression``; nil if the input is not compressed.
+    private var pendingBytes: Int?
     private var buffer: [UInt8]
     /// The index in ``buffer`` of the first unread byte.
     private(set) var start = 0
@@ -16,6 +19,16 @@ struct ByteWindow: ~Copyable, Sendable {
     var count: Int { end - start }
 
     var totalBytes: UInt64? { input.totalBytes }
+
+    /// The number of bytes of ``totalBytes`` that were consumed. Unlike ``offset``, it counts compressed bytes.
+    var inputOffset: UInt64 { input.bytesRead - UInt64(pendingBytes ?? count) }
+
+    /// Decompresses the unread bytes and the rest of the input.
+    mutating func decompress(_ format: Compression) throws(CaptureError) {
+        decompression = try Decompression(format, first: Array(buffer[start..<end]), name: input.name)
+        pendingBytes = count
+        end = start
+    }
 
     var bytes: RawSpan {
         @_lifetime(borrow self)
@@ -43,9 +56,11 @@ struct ByteWindow: ~Copyable, Sendable {
                 }
             }
             beforeReading()
-            let count = try input.read(into: &buffer, at: end)
+            let decompressed = try decompression?.read(from: &input, into: &buffer, at: end)
+            pendingBytes = decompression?.pendingBytes
+            let count = if let decompressed { decompressed } else { try input.read(into: &buffer, at: end) }
             guard count > 0 else {
-                guard self.count > 0 else { return false }
+                guard self.count > 0 || decompression?.isInsideMember == true else { return false }
                 throw .truncated(offset: offset)
             }
             end += count

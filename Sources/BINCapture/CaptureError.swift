@@ -55,7 +55,7 @@ extension CaptureError {
     package func description(in file: String) -> String {
         switch self {
         case .cannotOpen, .cannotRead: description
-        default: "\(file == "-" ? "standard input" : file): \(self)"
+        default: "\(ByteInput.name(of: file)): \(self)"
         }
     }
 }

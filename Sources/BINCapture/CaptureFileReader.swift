@@ -19,6 +19,8 @@ public struct LinkType: RawRepresentable, Hashable, Sendable, BitwiseCopyable {
     public static let ipv6 = LinkType(rawValue: 229)
     /// Linux cooked capture, version 2.
     public static let linuxCooked2 = LinkType(rawValue: 276)
+    /// The log of Linux netfilter (interface `nflog`).
+    static let netfilterLog = LinkType(rawValue: 239)
 }
 
 /// The properties of a captured frame. ``CaptureFileReader/bytes(of:)`` returns its bytes.
@@ -71,17 +73,39 @@ public struct CaptureFileReader: ~Copyable, Sendable {
     private var window: ByteWindow
     private var reader: Reader
     private var failure: CaptureError?
+    let compression: Compression?
 
     /// Reads the beginning of a capture and detects its format.
     public init(_ input: consuming ByteInput) throws(CaptureError) {
         var window = ByteWindow(input)
-        guard try window.fill(4) else { throw .empty }
-        if window.bytes.uint32(bigEndianAt: 0) == PCAPNGReader.sectionHeader {
-            self.reader = .pcapng(PCAPNGReader())
-        } else {
-            self.reader = .pcap(try PCAPReader(&window))
-        }
+        let reader = try CaptureFileReader.begin(&window)
+        self.compression = nil
+        self.reader = reader
         self.window = window
+    }
+
+    /// Also accepts an input that is compressed with gzip, xz, zstd or bzip2.
+    package init(decompressing input: consuming ByteInput) throws(CaptureError) {
+        var window = ByteWindow(input)
+        guard try window.fill(4) else { throw .empty }
+        let compression = Compression(magic: window.bytes.uint32(uncheckedAt: 0))
+        if let compression { try window.decompress(compression) }
+        let reader = try CaptureFileReader.begin(&window)
+        self.compression = compression
+        self.reader = reader
+        self.window = window
+    }
+
+    private static func begin(_ window: inout ByteWindow) throws(CaptureError) -> Reader {
+        guard try window.fill(4) else { throw .empty }
+        if window.bytes.uint32(bigEndianAt: 0) == PCAPNGReader.sectionHeader { return .pcapng(PCAPNGReader()) }
+        return .pcap(try PCAPReader(&window))
+    }
+
+    /// Throws an error unless `magic`, four bytes as a little-endian number, begins a capture or compressed data.
+    static func checkFormat(_ magic: UInt32) throws(CaptureError) {
+        guard magic == PCAPNGReader.sectionHeader || PCAPReader.isMagic(magic) || Compression(magic: magic) != nil
+        else { throw .notACapture(PCAPReader.foreignFormat(magic)) }
     }
 
     public var format: Format {
@@ -94,6 +118,9 @@ public struct CaptureFileReader: ~Copyable, Sendable {
     /// The number of bytes read from the input, up to the end of the last frame.
     public var offset: UInt64 { window.offset }
 
+    /// The number of bytes of ``totalBytes`` that were read. Unlike ``offset``, it counts compressed bytes.
+    var inputOffset: UInt64 { window.inputOffset }
+
     /// The size of the input in bytes; nil for pipes.
     public var totalBytes: UInt64? { window.totalBytes }
 
@@ -103,7 +130,8 @@ public struct CaptureFileReader: ~Copyable, Sendable {
         if let failure { throw failure }
         do throws(CaptureError) {
             switch reader {
-            case .pcap(let pcap):
+            case .pcap(var pcap):
+                defer { reader = .pcap(pcap) }
                 return try pcap.next(in: &window, beforeReading)
             case .pcapng(var pcapng):
                 // Moves the reader out of the enum while it changes, so that its table of interfaces is not copied.

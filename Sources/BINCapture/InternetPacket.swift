@@ -10,6 +10,8 @@ struct InternetPacket {
     /// The number of payload bytes that were not captured.
     var missingBytes: Int
     var fragment: Fragment?
+    /// The number that the sender gave this packet; 0 if it has none, as most packets of IPv6.
+    var identification: UInt32 = 0
 
     struct Fragment {
         var identification: UInt32
@@ -42,12 +44,12 @@ struct InternetPacket {
         transport = frame.uint8(uncheckedAt: offset + 9)
         payload = (offset + headerLength)..<end
         missingBytes = Swift.max(totalLength - available, 0)
+        identification = UInt32(frame.uint16(bigEndianAt: offset + 4))
         let place = frame.uint16(bigEndianAt: offset + 6)
         let hasMore = place & 0x2000 != 0
         let fragmentOffset = Int(place & 0x1FFF) * 8
         if hasMore || fragmentOffset > 0 {
-            fragment = Fragment(
-                identification: UInt32(frame.uint16(bigEndianAt: offset + 4)), offset: fragmentOffset, hasMore: hasMore)
+            fragment = Fragment(identification: identification, offset: fragmentOffset, hasMore: hasMore)
         }
     }
 
@@ -87,6 +89,7 @@ struct InternetPacket {
                 // A fragment that holds the whole packet needs no reassembly (RFC 6946).
                 if part.offset == 0, !part.hasMore { continue }
                 fragment = part
+                identification = part.identification
                 return true
             default:
                 return true

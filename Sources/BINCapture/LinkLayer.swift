@@ -12,8 +12,8 @@ enum LinkLayer {
         case unknownLinkType
     }
 
-    private static let ipv4: UInt16 = 0x0800
-    private static let ipv6: UInt16 = 0x86DD
+    static let ipv4: UInt16 = 0x0800
+    static let ipv6: UInt16 = 0x86DD
     /// The maximum number of VLAN tags. Real frames have one or two.
     private static let mostTags = 8
 
@@ -26,13 +26,14 @@ enum LinkLayer {
         case .null, .loop: loopback(frame)
         case .linuxCooked: etherType(frame, at: 14)
         case .linuxCooked2: frame.byteCount >= 20 ? etherType(frame, at: 0, then: 20) : .tooShort
+        case .netfilterLog: netfilterLog(frame)
         default: .unknownLinkType
         }
     }
 
     /// Reads the EtherType at `offset`, and skips VLAN tags (802.1Q, 802.1ad).
     /// - Parameter start: the end of the link-layer header; nil if the header ends with the EtherType.
-    private static func etherType(_ frame: RawSpan, at offset: Int, then start: Int? = nil) -> Content {
+    static func etherType(_ frame: RawSpan, at offset: Int, then start: Int? = nil) -> Content {
         guard frame.byteCount >= offset + 2 else { return .tooShort }
         var type = frame.uint16(bigEndianAt: offset)
         var position = start ?? offset + 2
@@ -47,6 +48,23 @@ enum LinkLayer {
             default:
                 return .other
             }
+        }
+        return .other
+    }
+
+    /// Finds the payload among the attributes of an NFLOG frame. They have the byte order of the capturing machine.
+    private static func netfilterLog(_ frame: RawSpan) -> Content {
+        guard frame.byteCount >= 8 else { return .tooShort }
+        // Attribute types are below 256, which shows the byte order.
+        let isBigEndian = frame.uint8(uncheckedAt: 6) == 0
+        var position = 4
+        while position + 4 <= frame.byteCount {
+            if frame.uint16(at: position + 2, bigEndian: isBigEndian) == 9 {
+                return .internetProtocol(offset: position + 4)
+            }
+            let length = Int(frame.uint16(at: position, bigEndian: isBigEndian))
+            guard length >= 4 else { return .tooShort }
+            position += (length + 3) & ~3
         }
         return .other
     }

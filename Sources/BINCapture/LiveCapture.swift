@@ -19,33 +19,21 @@ import LibC
     let errorText: @convention(c) (Handle) -> UnsafePointer<CChar>?
     let close: @convention(c) (Handle) -> Void
 
-    /// Loads libpcap, which then stays loaded until the process ends.
-    init() throws(CaptureError) {
-        var library: UnsafeMutableRawPointer?
-        for name in ["libpcap.so.1", "libpcap.so.0.8", "libpcap.so", "libpcap.dylib", "libpcap.A.dylib"] {
-            unsafe library = unsafe dlopen(name, RTLD_NOW | RTLD_LOCAL)
-            if unsafe library != nil { break }
-        }
-        guard let library = unsafe library else { throw .libpcapMissing }
+    init() throws(SharedLibrary.Missing) {
+        let library = try SharedLibrary(
+            ["libpcap.so.1", "libpcap.so.0.8", "libpcap.so", "libpcap.dylib", "libpcap.A.dylib"], package: "libpcap0.8")
         // Each address is cast to the function type that pcap.h declares for its name.
-        unsafe openLive = try PCAPLibrary.function("pcap_open_live", in: library)
-        unsafe setNonBlocking = try PCAPLibrary.function("pcap_setnonblock", in: library)
-        unsafe descriptor = try PCAPLibrary.function("pcap_get_selectable_fd", in: library)
-        unsafe dataLink = try PCAPLibrary.function("pcap_datalink", in: library)
-        unsafe compile = try PCAPLibrary.function("pcap_compile", in: library)
-        unsafe setFilter = try PCAPLibrary.function("pcap_setfilter", in: library)
-        unsafe freeCode = try PCAPLibrary.function("pcap_freecode", in: library)
-        unsafe next = try PCAPLibrary.function("pcap_next_ex", in: library)
-        unsafe statistics = try PCAPLibrary.function("pcap_stats", in: library)
-        unsafe errorText = try PCAPLibrary.function("pcap_geterr", in: library)
-        unsafe close = try PCAPLibrary.function("pcap_close", in: library)
-    }
-
-    private static func function<Function>(
-        _ name: String, in library: UnsafeMutableRawPointer
-    ) throws(CaptureError) -> Function {
-        guard let address = unsafe dlsym(library, name) else { throw .libpcapMissing }
-        return unsafe unsafeBitCast(address, to: Function.self)
+        unsafe openLive = try library.function("pcap_open_live")
+        unsafe setNonBlocking = try library.function("pcap_setnonblock")
+        unsafe descriptor = try library.function("pcap_get_selectable_fd")
+        unsafe dataLink = try library.function("pcap_datalink")
+        unsafe compile = try library.function("pcap_compile")
+        unsafe setFilter = try library.function("pcap_setfilter")
+        unsafe freeCode = try library.function("pcap_freecode")
+        unsafe next = try library.function("pcap_next_ex")
+        unsafe statistics = try library.function("pcap_stats")
+        unsafe errorText = try library.function("pcap_geterr")
+        unsafe close = try library.function("pcap_close")
     }
 }
 
@@ -68,7 +56,7 @@ import LibC
     ///   - interface: the name of an interface. On Linux, `any` captures on all interfaces.
     ///   - filter: an expression in the syntax of tcpdump, such as `tcp port 5555`. If empty, all frames are captured.
     public init(interface: String, filter: String = "") throws(CaptureError) {
-        let library = try PCAPLibrary()
+        guard let library = try? PCAPLibrary() else { throw .libpcapMissing }
         var text = [CChar](repeating: 0, count: LiveCapture.errorTextSize)
         // libpcap writes a text of at most PCAP_ERRBUF_SIZE bytes, with a final zero.
         let opened = unsafe library.openLive(interface, LiveCapture.snapLength, 0, 100, &text)
@@ -100,6 +88,13 @@ import LibC
         // The link type of raw IP (DLT_RAW) differs between systems. `LinkLayer` accepts every variant.
         self.linkType = LinkType(rawValue: UInt32(bitPattern: unsafe library.dataLink(handle)))
         unsafe self.latest = UnsafeRawBufferPointer(start: nil, count: 0)
+    }
+
+    /// Returns the filter for all traffic of some ports, and for the attempts to connect to any port.
+    package static func filter(forAttemptsAnd ports: [UInt16]) -> String {
+        // In libpcap, `tcp[…]` matches only IPv4. In IPv6, the TCP flags are byte 53.
+        let attempts = ["tcp[tcpflags] & (tcp-syn|tcp-rst) != 0", "(ip6[6] = 6 and ip6[53] & (tcp-syn|tcp-rst) != 0)"]
+        return (ports.map { "port \($0)" } + attempts).joined(separator: " or ")
     }
 
     deinit {

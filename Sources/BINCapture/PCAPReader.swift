@@ -32,8 +32,21 @@ struct PCAPReader {
         window.consume(24)
     }
 
-    func next(in window: inout ByteWindow, _ beforeReading: () -> Void) throws(CaptureError) -> CapturedFrame? {
+    static func isMagic(_ magic: UInt32) -> Bool {
+        magic == microsecondMagic || magic == nanosecondMagic || magic == microsecondMagic.byteSwapped
+            || magic == nanosecondMagic.byteSwapped
+    }
+
+    mutating func next(in window: inout ByteWindow, _ beforeReading: () -> Void) throws(CaptureError) -> CapturedFrame?
+    {
         guard try window.fill(16, beforeReading: beforeReading) else { return nil }
+        // Files that were joined with `cat` have further headers: the magic, then version 2.4 in either byte order.
+        while PCAPReader.isMagic(window.bytes.uint32(uncheckedAt: 0)),
+            [0x0004_0002, 0x0400_0200].contains(window.bytes.uint32(uncheckedAt: 4))
+        {
+            self = try PCAPReader(&window)
+            guard try window.fill(16, beforeReading: beforeReading) else { return nil }
+        }
         let seconds = Int64(window.bytes.uint32(at: 0, bigEndian: isBigEndian))
         let fraction = Int64(window.bytes.uint32(at: 4, bigEndian: isBigEndian))
         let captured = Int(window.bytes.uint32(at: 8, bigEndian: isBigEndian))
@@ -51,13 +64,16 @@ struct PCAPReader {
     }
 
     /// Detects the format of a file that is not pcap, for the error message.
-    private static func foreignFormat(_ magic: UInt32) -> CaptureError.ForeignFormat {
-        if magic & 0xFFFF == 0x8B1F { return .gzip }
-        if magic & 0xFF_FFFF == 0x68_5A42 { return .bzip2 }
+    static func foreignFormat(_ magic: UInt32) -> CaptureError.ForeignFormat {
+        switch Compression(magic: magic) {
+        case .gzip: return .gzip
+        case .xz: return .xz
+        case .zstd: return .zstd
+        case .bzip2: return .bzip2
+        case nil: break
+        }
         switch magic {
         case kuznetzovMagic, kuznetzovMagic.byteSwapped: return .kuznetzovPCAP
-        case 0x587A_37FD: return .xz
-        case 0xFD2F_B528: return .zstd
         case 0x6F6F_6E73: return .snoop
         case Framing.magic: return .bareBIN
         default: return .unknown(magic.byteSwapped)

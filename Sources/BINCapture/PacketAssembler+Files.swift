@@ -1,7 +1,7 @@
 extension PacketAssembler {
     /// Reads a capture file to its end and passes its packets to `sink`.
     /// - Parameters:
-    ///   - path: a pcap or pcapng file; `-` is standard input.
+    ///   - path: a pcap or pcapng file, which may be compressed with gzip, xz, zstd or bzip2; `-` is standard input.
     ///   - ports: if not nil, only packets from or to one of these ports are read.
     ///   - progress: called after each frame with the bytes read and, if known, the file size. Return false to stop.
     ///   - beforeReading: called before each read from the file, which may block if it is a pipe.
@@ -10,7 +10,7 @@ extension PacketAssembler {
         _ path: String, ports: Set<UInt16>? = nil, into sink: inout some PacketSink,
         progress: (_ bytes: UInt64, _ total: UInt64?) -> Bool = { _, _ in true }, beforeReading: () -> Void = {}
     ) throws(CaptureError) -> CaptureCounters {
-        var reader = try CaptureFileReader(ByteInput(path: path))
+        var reader = try CaptureFileReader(decompressing: ByteInput(path: path))
         var assembler = PacketAssembler(ports: ports)
         try assembler.receive(contentsOf: &reader, into: &sink, progress: progress, beforeReading: beforeReading)
         return assembler.counters
@@ -24,10 +24,18 @@ extension PacketAssembler {
     ) throws(CaptureError) {
         defer { finish(into: &sink) }
         while let frame = try reader.next(beforeReading: beforeReading) {
-            receive(
-                frame: reader.bytes(of: frame), linkType: frame.linkType, originalLength: frame.originalLength,
-                at: frame.time, into: &sink)
-            guard progress(reader.offset, reader.totalBytes) else { break }
+            receive(frame, of: reader, at: frame.time, into: &sink)
+            guard progress(reader.inputOffset, reader.totalBytes) else { break }
         }
+    }
+
+    /// Processes the latest frame of a reader.
+    mutating func receive(
+        _ frame: CapturedFrame, of reader: borrowing CaptureFileReader, at time: CaptureTime,
+        into sink: inout some PacketSink
+    ) {
+        receive(
+            frame: reader.bytes(of: frame), linkType: frame.linkType, originalLength: frame.originalLength, at: time,
+            into: &sink)
     }
 }

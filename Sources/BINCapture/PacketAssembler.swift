@@ -1,7 +1,7 @@
 import BINWire
 
 /// Extracts BIN packets from captured frames, even if IP packets are fragmented, or TCP segments are lost, repeated or
-/// reordered.
+/// reordered. It looks into tunnels, and ignores the copies of a frame that was captured at several places.
 ///
 /// A stream or datagram is recognised by its first bytes, `P4CK`. If the start of a stream was not captured, a
 /// plausible packet header is enough. Other traffic is counted and ignored.
@@ -10,6 +10,14 @@ public struct PacketAssembler: Sendable {
     private var fragments: IPFragments
     private var streams = TCPReassembly()
     private var context: StreamContext
+    /// Whether the frames come from several files. Equal datagrams are then copies, even without an identification.
+    var joinsFiles = false
+
+    /// Selects the connections without BIN packets whose events reach the sink; nil for all.
+    var services: ServiceFilter? {
+        get { context.services }
+        set { context.services = newValue }
+    }
 
     /// - Parameter ports: if not nil, only packets from or to one of these ports are read.
     public init(limits: CaptureLimits = CaptureLimits(), ports: Set<UInt16>? = nil) {
@@ -46,11 +54,7 @@ public struct PacketAssembler: Sendable {
                 context.counters.damagedFrames += 1
                 return
             }
-            if let fragment = packet.fragment {
-                receive(fragment, of: packet, in: frame, &sink)
-            } else {
-                receive(packet, in: frame, &sink)
-            }
+            receive(packet, in: frame, depth: 0, &sink)
         case .other: context.counters.framesOfOtherProtocols += 1
         case .tooShort: context.counters.damagedFrames += 1
         case .unknownLinkType: context.counters.framesOfUnknownLinkType += 1
@@ -64,7 +68,8 @@ public struct PacketAssembler: Sendable {
     }
 
     private mutating func receive(
-        _ fragment: InternetPacket.Fragment, of packet: InternetPacket, in frame: RawSpan, _ sink: inout some PacketSink
+        _ fragment: InternetPacket.Fragment, of packet: InternetPacket, in frame: RawSpan, depth: Int,
+        _ sink: inout some PacketSink
     ) {
         let part = frame.extracting(packet.payload)
         guard let whole = fragments.receive(part, of: packet, fragment, at: context.origin.time) else { return }
@@ -78,11 +83,17 @@ public struct PacketAssembler: Sendable {
             context.counters.damagedFrames += 1
             return
         }
-        receive(joined, in: bytes, &sink)
+        receive(joined, in: bytes, depth: depth, &sink)
     }
 
-    /// Processes a complete IP packet.
-    private mutating func receive(_ packet: InternetPacket, in frame: RawSpan, _ sink: inout some PacketSink) {
+    /// Processes an IP packet that was found inside `depth` tunnels.
+    private mutating func receive(
+        _ packet: InternetPacket, in frame: RawSpan, depth: Int, _ sink: inout some PacketSink
+    ) {
+        if let fragment = packet.fragment { return receive(fragment, of: packet, in: frame, depth: depth, &sink) }
+        if packet.transport != 6, depth < Tunnel.deepest, let inner = Tunnel.packet(inside: packet, in: frame) {
+            return receive(inner, in: frame, depth: depth + 1, &sink)
+        }
         guard packet.transport == 6 || packet.transport == 17 else {
             context.counters.framesOfOtherProtocols += 1
             return
@@ -103,7 +114,7 @@ public struct PacketAssembler: Sendable {
             return
         }
         context.origin.transport = .tcp
-        guard let segment = TCPSegment(frame, packet.payload, missingBytes: packet.missingBytes) else {
+        guard let segment = TCPSegment(packet, in: frame) else {
             context.counters.damagedFrames += 1
             return
         }
@@ -124,6 +135,12 @@ public struct PacketAssembler: Sendable {
         guard datagram.byteCount >= 4, datagram.uint32(uncheckedAt: 0) == Framing.magic else {
             context.counters.ignoredDatagrams += 1
             return
+        }
+        if datagram.byteCount >= 8, packet.identification != 0 || joinsFiles {
+            let origin = context.origin
+            let fingerprint = Fingerprint(
+                datagram: datagram, identification: packet.identification, from: origin.source, to: origin.destination)
+            if context.recent.isCopy(fingerprint, isUnique: packet.identification != 0, at: origin.time) { return }
         }
         if length > available {
             sink.notice(.cutDatagram(missingBytes: length - available), from: context.origin)

@@ -55,7 +55,7 @@ public struct PacketOrigin: Hashable, Sendable, BitwiseCopyable {
 /// An event in a capture that is not the sender's fault, such as missing bytes.
 @frozen
 public enum CaptureNotice: Hashable, Sendable {
-    /// The capture lacks `bytes` bytes of a BIN stream.
+    /// The capture lacks `bytes` bytes of a BIN stream: the recorder lost frames, or cut them at its snap length.
     case gap(bytes: UInt64)
     /// The capture begins in the middle of a stream, with `bytes` bytes before the first whole packet.
     case skipped(bytes: UInt64)

@@ -16,7 +16,24 @@ struct TCPReassembly {
         var stream: TCPStream
         var newer: Int
         var older: Int
+        /// The index of the opposite direction.
+        var opposite = TCPReassembly.none
+        /// Whether the stream is BIN, or was before it ended.
+        var carriesBIN = false
+        /// Whether the stream is in ``suspects``.
+        var isSuspect = false
     }
+
+    /// A stream whose receiver has acknowledged bytes that the capture does not have yet.
+    private struct Suspect {
+        var key: Key
+        var end: UInt32
+        var since: CaptureTime
+    }
+
+    /// The time by which an acknowledgement may precede its data, in nanoseconds. Mirror ports reorder frames.
+    private static let grace: Int64 = 100_000_000
+    private static let mostSuspects = 1024
 
     private static let none = -1
 
@@ -26,6 +43,9 @@ struct TCPReassembly {
     private var newest = TCPReassembly.none
     private var oldest = TCPReassembly.none
     private var bufferedBytes = 0
+    private var suspects: [Suspect] = []
+    /// The time of the previous segment.
+    private var latest = CaptureTime(nanosecondsSinceEpoch: 0)
 
     var count: Int { places.count }
 
@@ -34,27 +54,94 @@ struct TCPReassembly {
         _ segment: TCPSegment, in frame: RawSpan, _ context: inout StreamContext, _ sink: inout some PacketSink
     ) {
         let key = Key(source: context.origin.source, destination: context.origin.destination)
+        let time = context.origin.time
+        if !suspects.isEmpty { reportHoles(&context, &sink) }
+        latest = time
+        let isCopy = (segment.isSYN || segment.isFIN || segment.isRST) && isCopy(segment, &context)
+        if segment.isSYN {
+            if isCopy { return }
+            report(segment.isACK ? .accepted : .requested, carriesBIN: false, context, &sink)
+        }
+        let own = place(of: key, segment, &context, &sink)
+        let opposite = own.map { slots[$0].opposite } ?? places[key.reversed] ?? TCPReassembly.none
+        var carriesBIN = false
+        if opposite != TCPReassembly.none {
+            if segment.isACK, !segment.isSYN { acknowledge(segment.acknowledgement, at: opposite, &context, &sink) }
+            carriesBIN = slots[opposite].carriesBIN
+        }
         var isReset = segment.isRST
-        if segment.isSYN { sink.connection(segment.isACK ? .accepted : .requested, from: context.origin) }
-        if let place = place(of: key, segment, &context, &sink) {
-            if slots[place].stream.isRepeated(segment) { sink.connection(.repeated, from: context.origin) }
-            let before = slots[place].stream.bufferedBytes
-            slots[place].stream.receive(segment, in: frame, &context, &sink)
-            bufferedBytes += slots[place].stream.bufferedBytes - before
+        var isEnd = false
+        if let own {
+            carriesBIN = carriesBIN || slots[own].carriesBIN
+            if slots[own].stream.isRepeated(segment, at: time) {
+                report(.repeated, carriesBIN: carriesBIN, context, &sink)
+            }
+            let before = slots[own].stream.bufferedBytes
+            slots[own].stream.receive(segment, in: frame, &context, &sink)
+            bufferedBytes += slots[own].stream.bufferedBytes - before
+            if slots[own].stream.isBIN { slots[own].carriesBIN = true }
             // A stream that is still open has ignored the reset, or waits for missing segments.
-            isReset = isReset && slots[place].stream.isClosed
-            if segment.isFIN || isReset { sink.ended(from: context.origin) }
-        } else if segment.isFIN, places[key.reversed] != nil {
+            isReset = isReset && slots[own].stream.isClosed
+            isEnd = segment.isFIN || isReset
+        } else if opposite != TCPReassembly.none {
             // The receiver of all data on this connection closes it.
+            isEnd = segment.isFIN
+            if !isEnd, isReset, slots[opposite].stream.isUnused { report(.refused, carriesBIN: false, context, &sink) }
+        }
+        if isEnd, !isCopy, carriesBIN || context.services?.admits(context.origin) ?? true {
             sink.ended(from: context.origin)
-        } else if isReset, let place = places[key.reversed], slots[place].stream.isUnused {
-            sink.connection(.refused, from: context.origin)
         }
-        if isReset, let place = places[key.reversed] {
-            // A reset closes both directions of the connection.
-            finish(place, &context, &sink)
-        }
+        // A reset closes both directions of the connection.
+        if isReset, opposite != TCPReassembly.none { finish(opposite, &context, &sink) }
         while bufferedBytes > context.limits.bufferedBytes, places.count > 1 { evictOldest(&context, &sink) }
+    }
+
+    private func isCopy(_ segment: TCPSegment, _ context: inout StreamContext) -> Bool {
+        var fingerprint = Fingerprint(segment, from: context.origin.source, to: context.origin.destination)
+        fingerprint.add(segment.isSYN ? 0 : segment.isFIN ? 1 : 2)
+        return context.recent.isCopy(fingerprint, isUnique: segment.transmission != nil, at: context.origin.time)
+    }
+
+    private func report(
+        _ event: ConnectionEvent, carriesBIN: Bool, _ context: StreamContext, _ sink: inout some PacketSink
+    ) {
+        guard carriesBIN || context.services?.admits(context.origin, event) ?? true else { return }
+        sink.connection(event, from: context.origin)
+    }
+
+    /// Passes an acknowledgement to the stream whose bytes it acknowledges.
+    private mutating func acknowledge(
+        _ sequence: UInt32, at place: Int, _ context: inout StreamContext, _ sink: inout some PacketSink
+    ) {
+        swap(&context.origin.source, &context.origin.destination)
+        defer { swap(&context.origin.source, &context.origin.destination) }
+        let before = slots[place].stream.bufferedBytes
+        slots[place].stream.acknowledge(sequence, &context, &sink)
+        bufferedBytes += slots[place].stream.bufferedBytes - before
+        suspect(place, at: context.origin.time)
+    }
+
+    private mutating func suspect(_ place: Int, at time: CaptureTime) {
+        guard let end = slots[place].stream.unreportedEnd, !slots[place].isSuspect,
+            suspects.count < TCPReassembly.mostSuspects
+        else { return }
+        slots[place].isSuspect = true
+        suspects.append(Suspect(key: slots[place].key, end: end, since: time))
+    }
+
+    /// Reports the acknowledged bytes that have not come in time. Notices get the time of the previous segment.
+    private mutating func reportHoles(_ context: inout StreamContext, _ sink: inout some PacketSink) {
+        let origin = context.origin
+        defer { context.origin = origin }
+        while let first = suspects.first, origin.time.nanoseconds(since: first.since) > TCPReassembly.grace {
+            suspects.removeFirst()
+            guard let place = places[first.key], slots[place].isSuspect else { continue }
+            slots[place].isSuspect = false
+            context.origin = PacketOrigin(
+                time: latest, transport: .tcp, source: first.key.source, destination: first.key.destination)
+            slots[place].stream.reportHole(before: first.end, &context, &sink)
+            suspect(place, at: latest)
+        }
     }
 
     /// Ends all streams, the least recently used first.
@@ -104,6 +191,10 @@ struct TCPReassembly {
             place = slots.count
             slots.append(slot)
         }
+        if let opposite = places[key.reversed] {
+            slots[place].opposite = opposite
+            slots[opposite].opposite = place
+        }
         places[key] = place
         linkAsNewest(place)
         return place
@@ -124,6 +215,7 @@ struct TCPReassembly {
         bufferedBytes -= slots[place].stream.bufferedBytes
         unlink(place)
         places[slots[place].key] = nil
+        if slots[place].opposite != TCPReassembly.none { slots[slots[place].opposite].opposite = TCPReassembly.none }
         slots[place].stream = TCPStream(sequence: 0, isBeginning: false)
         free.append(place)
     }

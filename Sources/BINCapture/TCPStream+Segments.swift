@@ -3,6 +3,10 @@ import BINWire
 /// A TCP segment. Positions are offsets in the frame.
 struct TCPSegment {
     var sequence: UInt32
+    var acknowledgement: UInt32
+    /// A number that is higher in a retransmission and equal in a copy: the TCP time stamp, or else the identification
+    /// of the IP packet in the upper half. Nil if the segment has neither.
+    var transmission: UInt32?
     var isSYN: Bool
     var isACK: Bool
     var isFIN: Bool
@@ -12,7 +16,8 @@ struct TCPSegment {
     var missingBytes: Int
 
     /// Reads a segment from the payload of an IP packet. Returns nil if the header is incomplete.
-    init?(_ bytes: RawSpan, _ payload: Range<Int>, missingBytes: Int) {
+    init?(_ packet: InternetPacket, in bytes: RawSpan) {
+        let payload = packet.payload
         guard payload.count >= 20 else { return nil }
         let start = payload.lowerBound
         let headerLength = Int(bytes.uint8(uncheckedAt: start + 12) >> 4) * 4
@@ -24,7 +29,28 @@ struct TCPSegment {
         isRST = flags & 0x04 != 0
         isACK = flags & 0x10 != 0
         self.payload = (start + headerLength)..<payload.upperBound
-        self.missingBytes = missingBytes
+        missingBytes = packet.missingBytes
+        acknowledgement = bytes.uint32(bigEndianAt: start + 8)
+        transmission =
+            TCPSegment.timeStamp(bytes, options: (start + 20)..<(start + headerLength))
+            ?? (packet.identification == 0 ? nil : packet.identification << 16)
+    }
+
+    /// The number of payload bytes, including those that were not captured.
+    var length: Int { payload.count + missingBytes }
+
+    /// Returns the sender's value in the time stamp option (RFC 7323).
+    private static func timeStamp(_ bytes: RawSpan, options: Range<Int>) -> UInt32? {
+        var position = options.lowerBound
+        while position + 10 <= options.upperBound {
+            switch bytes.uint8(uncheckedAt: position) {
+            case 0: return nil
+            case 1: position += 1
+            case 8: return bytes.uint32(bigEndianAt: position + 2)
+            default: position += Swift.max(Int(bytes.uint8(uncheckedAt: position + 1)), 2)
+            }
+        }
+        return nil
     }
 }
 
@@ -33,6 +59,7 @@ struct HeldSegment {
     var sequence: UInt32
     var bytes: [UInt8]
     var missingBytes: Int
+    var time: CaptureTime
 
     /// The approximate memory use of a stored segment besides its payload, in bytes.
     static let overhead = 64
@@ -44,14 +71,14 @@ struct HeldSegment {
 /// Puts segments in order. Sequence numbers wrap around, so only their signed 32-bit difference is compared.
 extension TCPStream {
     /// The maximum distance in bytes from the expected segment. A segment farther away belongs to another connection.
-    private static let farthest: Int32 = 1 << 26
+    static let farthest: Int32 = 1 << 26
 
     mutating func receive(
         _ segment: TCPSegment, in frame: RawSpan, _ context: inout StreamContext, _ sink: inout some PacketSink
     ) {
         var sequence = segment.sequence
         let payload = frame.extracting(segment.payload)
-        let length = payload.byteCount + segment.missingBytes
+        let length = segment.length
         if segment.isSYN {
             sequence &+= 1
             // A repeated SYN is a retransmission. Any other SYN begins a new connection.
@@ -62,14 +89,17 @@ extension TCPStream {
             guard case .packet = Framing.detect(stream: payload) else { return }
             restart(at: sequence, isBeginning: false, &context, &sink)
         }
-        if length > 0 {
+        // Old bytes do not open a closed stream again.
+        if length > 0, !isClosed || distance(to: sequence &+ UInt32(truncatingIfNeeded: length)) > 0 {
             isClosed = false
+            if isLatest(segment) { latestTransmission = segment.transmission }
             take(sequence, payload, missing: segment.missingBytes, &context, &sink)
         }
         if segment.isFIN || segment.isRST {
             let end = sequence &+ UInt32(truncatingIfNeeded: length)
             if distance(to: end) >= 0, !isClosed { endSequence = end }
         }
+        if acknowledged != nil || !held.isEmpty { skipHoles(&context, &sink) }
         if endSequence == nextSequence, !isClosed {
             end(&context, &sink)
             // A FIN uses one sequence number.
@@ -80,6 +110,7 @@ extension TCPStream {
     /// Ends the stream. Segments that are still missing count as lost.
     mutating func finish(_ context: inout StreamContext, _ sink: inout some PacketSink) {
         while !held.isEmpty { skipAhead(&context, &sink) }
+        if let acknowledged { reportHole(before: acknowledged, &context, &sink) }
         end(&context, &sink)
     }
 
@@ -93,15 +124,24 @@ extension TCPStream {
     /// Whether the start of the stream was captured, but no byte after it.
     var isUnused: Bool { firstSequence == nextSequence }
 
-    /// Returns whether the stream already has all bytes of a segment.
-    func isRepeated(_ segment: TCPSegment) -> Bool {
-        let length = segment.payload.count + segment.missingBytes
-        let end = distance(to: segment.sequence &+ UInt32(truncatingIfNeeded: length))
-        return length > 0 && !segment.isSYN && !isClosed && (-TCPStream.farthest...0).contains(end)
+    /// Returns whether the sender transmits bytes again that the stream already has. A copy of a frame does not count.
+    func isRepeated(_ segment: TCPSegment, at time: CaptureTime) -> Bool {
+        let end = distance(to: segment.sequence &+ UInt32(truncatingIfNeeded: segment.length))
+        guard segment.length > 0, !segment.isSYN, !isClosed, (-TCPStream.farthest...0).contains(end) else {
+            return false
+        }
+        if segment.transmission != nil { return isLatest(segment) }
+        return time.nanoseconds(since: advancedAt).magnitude > RecentFrames.shortest
+    }
+
+    /// Returns whether a segment was sent after all earlier ones with data.
+    private func isLatest(_ segment: TCPSegment) -> Bool {
+        guard let transmission = segment.transmission, let latestTransmission else { return true }
+        return Int32(bitPattern: transmission &- latestTransmission) > 0
     }
 
     /// Returns how many bytes `sequence` is ahead of the next expected byte; negative for repeated data.
-    private func distance(to sequence: UInt32) -> Int32 { Int32(bitPattern: sequence &- nextSequence) }
+    func distance(to sequence: UInt32) -> Int32 { Int32(bitPattern: sequence &- nextSequence) }
 
     private mutating func take(
         _ sequence: UInt32, _ payload: RawSpan, missing: Int, _ context: inout StreamContext,
@@ -122,11 +162,16 @@ extension TCPStream {
     ) {
         let length = payload.byteCount + missing
         guard overlap < length else { return }
+        if reportedEnd != nil { (isBehindItsReceiver, acknowledged, reportedEnd) = (true, nil, nil) }
+        advancedAt = context.origin.time
         nextSequence &+= UInt32(truncatingIfNeeded: length - overlap)
         if overlap < payload.byteCount {
             deliver(payload.extracting(overlap..<payload.byteCount), &context, &sink)
         }
-        if missing > 0 { lose(UInt64(Swift.min(missing, length - overlap)), &context, &sink) }
+        if missing > 0 {
+            let count = UInt64(Swift.min(missing, length - overlap))
+            lose(count, unreported: count, &context, &sink)
+        }
     }
 
     /// Stores a segment that arrived too early, ordered by sequence number.
@@ -150,7 +195,8 @@ extension TCPStream {
         }
         var bytes: [UInt8] = []
         bytes.append(payload)
-        held.insert(HeldSegment(sequence: sequence, bytes: bytes, missingBytes: missing), at: place)
+        held.insert(
+            HeldSegment(sequence: sequence, bytes: bytes, missingBytes: missing, time: context.origin.time), at: place)
         heldBytes += bytes.count
         while held.count > context.limits.heldSegments || heldBytes > context.limits.heldBytes {
             skipAhead(&context, &sink)
@@ -158,13 +204,9 @@ extension TCPStream {
     }
 
     /// Counts the bytes before the first stored segment as lost, then delivers the stored segments up to the next gap.
-    private mutating func skipAhead(_ context: inout StreamContext, _ sink: inout some PacketSink) {
+    mutating func skipAhead(_ context: inout StreamContext, _ sink: inout some PacketSink) {
         guard let first = held.first else { return }
-        let gap = distance(to: first.sequence)
-        if gap > 0 {
-            nextSequence = first.sequence
-            lose(UInt64(gap), &context, &sink)
-        }
+        skip(to: first.sequence, &context, &sink)
         takeHeld(&context, &sink)
     }
 

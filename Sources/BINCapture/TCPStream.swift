@@ -23,6 +23,18 @@ struct TCPStream {
     var isClosed = false
     var held: [HeldSegment] = []
     var heldBytes = 0
+    /// The highest ``TCPSegment/transmission`` of the segments with data.
+    var latestTransmission: UInt32?
+    /// The time of the last segment that continued the stream.
+    var advancedAt = CaptureTime(nanosecondsSinceEpoch: 0)
+    /// Whether the capture has segments of the receiver.
+    var hasAcknowledgements = false
+    /// The highest acknowledgement, if it is ahead of ``nextSequence``.
+    var acknowledged: UInt32?
+    /// The end of the bytes that were reported as missing, but not skipped yet.
+    var reportedEnd: UInt32?
+    /// Whether bytes came long after their acknowledgement. The two directions were then recorded with different clocks.
+    var isBehindItsReceiver = false
 
     private var splitter = StreamSplitter()
     /// The stream offset of the first byte that ``splitter`` received.
@@ -68,13 +80,20 @@ struct TCPStream {
     }
 
     /// Skips the next `count` bytes of the stream, which are missing in the capture.
-    mutating func lose(_ count: UInt64, _ context: inout StreamContext, _ sink: inout some PacketSink) {
+    /// - Parameter unreported: the number of these bytes of which the sink does not know yet.
+    mutating func lose(
+        _ count: UInt64, unreported: UInt64, _ context: inout StreamContext, _ sink: inout some PacketSink
+    ) {
         guard phase != .ignored else { return }
         reportIncomplete(&context, &sink)
         offset &+= count
         skippedBytes &+= UInt64(unjudged.count)
         unjudged.removeAll(keepingCapacity: true)
-        if isBIN { sink.notice(.gap(bytes: count), from: context.origin) } else { lostBytes &+= count }
+        if !isBIN {
+            lostBytes &+= count
+        } else if unreported > 0 {
+            sink.notice(.gap(bytes: unreported), from: context.origin)
+        }
         phase = .searching
     }
 
@@ -249,11 +268,13 @@ struct TCPStream {
     }
 }
 
-/// The counters, limits and current packet origin that all TCP streams share.
+/// The state that all TCP streams share.
 struct StreamContext {
     var counters = CaptureCounters()
     var origin: PacketOrigin
     let limits: CaptureLimits
+    var recent = RecentFrames()
+    var services: ServiceFilter?
 }
 
 extension RawSpan {

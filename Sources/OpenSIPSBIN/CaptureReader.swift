@@ -1,11 +1,11 @@
-import BINCapture
+package import BINCapture
 import BINManagement
-import BINMessages
-import BINReplica
+package import BINMessages
+package import BINReplica
 import BINWire
 import Synchronization
 
-/// Feeds a follower from a capture file, no faster than the changes are read.
+/// Feeds a follower from a capture, no faster than the changes are read.
 final class CaptureReader: ChangeReader {
     private struct Sink: PacketSink {
         var follower: Follower
@@ -40,34 +40,38 @@ final class CaptureReader: ChangeReader {
 
     private struct State: ~Copyable {
         var sink: Sink
-        var file: CaptureFileReader?
-        var assembler = PacketAssembler()
+        var files: CaptureFiles?
+        var name = ""
         var isAtEnd = false
         var failure: ClusterError?
 
-        mutating func readFrames(of path: String) throws(CaptureError) {
-            if self.file == nil { self.file = try CaptureFileReader(ByteInput(path: path)) }
-            guard var file = self.file.take() else { return }
+        mutating func readFrames(of open: () -> CaptureSet, _ progress: CaptureSet.ProgressHandler) throws(CaptureSet
+            .Failure)
+        {
+            if self.files == nil { self.files = CaptureFiles(open()) }
+            guard var files = self.files.take() else { return }
+            name = files.name
             // The next frame of a pipe may take long.
-            for _ in 0..<(file.totalBytes == nil ? 1 : 64) {
-                guard let frame = try file.next() else {
-                    isAtEnd = true
-                    return assembler.finish(into: &sink)
-                }
-                assembler.receive(
-                    frame: file.bytes(of: frame), linkType: frame.linkType, originalLength: frame.originalLength,
-                    at: frame.time, into: &sink)
+            for _ in 0..<(files.totalBytes == nil ? 1 : 64) where !isAtEnd {
+                isAtEnd = try !files.readFrame(into: &sink)
             }
-            self.file = consume file
+            progress(name, files.bytesRead, files.totalBytes)
+            self.files = consume files
         }
     }
 
-    private let path: String
+    private let open: @Sendable () -> CaptureSet
+    private let progress: @Sendable (String, UInt64, UInt64?) -> Void
     private let number: Int
     private let state: Mutex<State>
 
-    init(_ path: String, _ kinds: [ClusterRecord.Kind], cluster: Int32?, _ follower: consuming Follower) {
-        self.path = path
+    /// - Parameter open: returns the capture. It may block.
+    init(
+        _ open: @escaping @Sendable () -> CaptureSet, _ kinds: [ClusterRecord.Kind], cluster: Int32?,
+        _ follower: consuming Follower, progress: @escaping @Sendable (String, UInt64, UInt64?) -> Void
+    ) {
+        self.open = open
+        self.progress = progress
         number = follower.addReader(of: kinds, silence: .zero)
         follower.note(ClusterGap("a capture does not show the state before its beginning"))
         _ = follower.take(for: number)
@@ -82,13 +86,28 @@ final class CaptureReader: ChangeReader {
                     if hasPackets, let batch = state.sink.follower.take(for: number) { return batch }
                     if let failure = state.failure { throw failure }
                     if state.isAtEnd, hasPackets { break }
-                    if state.isAtEnd { throw ClusterError(.unavailable, "\(path): the capture has no BIN packets") }
-                    do { try state.readFrames(of: path) } catch {
+                    if state.isAtEnd {
+                        throw ClusterError(.unavailable, "\(state.name): the capture has no BIN packets")
+                    }
+                    do { try state.readFrames(of: open, progress) } catch {
                         state.failure = ClusterError(.unavailable, "\(error)")
                     }
                 }
                 return nil
             }
+        }
+    }
+}
+
+extension Cluster {
+    /// Returns the changes in a capture of any number of files.
+    /// - Parameter open: returns the capture. It may block.
+    package static func changes(
+        in open: @escaping @Sendable () -> CaptureSet, of kinds: [ClusterRecord.Kind], cluster: Int32?,
+        release: Release?, progress: @escaping @Sendable (String, UInt64, UInt64?) -> Void = { _, _, _ in }
+    ) -> ClusterChanges {
+        ClusterChanges {
+            CaptureReader(open, kinds.orAll, cluster: cluster, Options(release: release).follower, progress: progress)
         }
     }
 }

@@ -1,3 +1,4 @@
+import BINCapture
 public import BINMessages
 import BINNode
 public import BINReplica
@@ -21,7 +22,7 @@ public struct Cluster: Sendable {
         ClusterChanges { LiveReader(follower, kinds.orAll) }
     }
 
-    /// Returns the changes in a pcap or pcapng file.
+    /// Returns the changes in a pcap or pcapng file, which may be compressed or end inside a record.
     ///
     /// A capture does not show the state before it. So the stream begins with `stale`, and is never `current`.
     /// - Parameters:
@@ -30,7 +31,7 @@ public struct Cluster: Sendable {
     public static func changes(
         inCapture path: String, of kinds: [ClusterRecord.Kind] = [], cluster: Int32? = nil, release: Release? = nil
     ) -> ClusterChanges {
-        ClusterChanges { CaptureReader(path, kinds.orAll, cluster: cluster, Options(release: release).follower) }
+        changes(in: { CaptureSet([path], for: .streaming) }, of: kinds, cluster: cluster, release: release)
     }
 
     // MARK: Questions
@@ -100,5 +101,5 @@ extension Replica {
 }
 
 extension [ClusterRecord.Kind] {
-    fileprivate var orAll: Self { isEmpty ? Element.allCases : self }
+    var orAll: Self { isEmpty ? Element.allCases : self }
 }

@@ -18,14 +18,22 @@ public struct CapturedCluster: Sendable {
     let log: PacketLog
     private let observers: SinkHistory<ClusterObserver>
 
-    /// - Parameter release: the release of all nodes; nil to detect it.
+    /// - Parameters:
+    ///   - files: the files of the capture, in any order. They are merged by time.
+    ///   - release: the release of all nodes; nil to detect it.
     public init(
         _ files: [String], release: Release? = nil, progress: Recording.Progress? = nil
     ) throws(RecordingError) {
+        try self.init(CaptureSet(files, for: .once, progress: progress), release: release, progress: progress)
+    }
+
+    package init(_ capture: CaptureSet, release: Release?, progress: Recording.Progress?) throws(RecordingError) {
         var reader = Reader(observer: ClusterObserver(release: release))
-        try Recording.read(files, into: &reader, progress)
+        do { try capture.read(into: &reader, progress: progress) } catch {
+            throw .unreadable(file: error.file, error.error)
+        }
         let nodes = reader.observer.capture
-        guard let first = nodes.firstTime, let last = nodes.lastTime else { throw .noPackets(files) }
+        guard let first = nodes.firstTime, let last = nodes.lastTime else { throw .noPackets(capture.paths) }
         self.nodes = nodes
         period = first...max(last, reader.log.end ?? last)
         rates = reader.rates
@@ -69,6 +77,12 @@ public struct CapturedCluster: Sendable {
             keepState()
             observer.receive(bytes, header, from: origin)
             rates.receive(bytes, header, from: origin)
+        }
+
+        mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+            log.notice(notice, from: origin)
+            keepState()
+            observer.notice(notice, from: origin)
         }
 
         mutating func ended(from origin: PacketOrigin) {

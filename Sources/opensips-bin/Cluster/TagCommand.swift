@@ -33,10 +33,8 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
             usage.
             """)
 
-    @Argument(
-        help: ArgumentHelp(
-            "A capture file, or '-' for standard input.", valueName: "capture"))
-    var file: String?
+    @Argument(help: CaptureSet.help)
+    var files: [String] = []
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
@@ -60,12 +58,12 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
     mutating func validate() throws {
         seconds = wait ?? seconds
 
-        let source = try servers.source(membership, hasFile: file != nil)
-        if file == nil {
+        let source = try servers.source(membership, hasFile: !files.isEmpty)
+        if files.isEmpty {
             if source == .member { _ = try session.target() }
         } else if session.membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")
-        } else if let file, file != "-", access(file, F_OK) != 0 {
+        } else if let file = files.first, file != "-", access(file, F_OK) != 0 {
             throw ValidationError(
                 "there is no capture '\(file)'; 'tag activate \(file)' would activate a tag of this name")
         }
@@ -73,20 +71,20 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
     }
 
     func run() async throws {
-        if try servers.source(membership, hasFile: file != nil) == .servers {
+        if try servers.source(membership, hasFile: !files.isEmpty) == .servers {
             return try await servers.ask(membership, timeout: waiting.timeout) { try list($0) }
         }
         let holders = try await self.holders()
         var printer = ResultPrinter(["tag", "node"], json: json)
         for (name, holder) in holders {
             printer.print(
-                [name, holder.map { "\($0)" } ?? (file == nil ? "unknown" : "none")],
+                [name, holder.map { "\($0)" } ?? (files.isEmpty ? "unknown" : "none")],
                 ["tag": .string(name), "node": holder.map { .of($0) } ?? .null])
         }
         printer.finish()
         if holders.isEmpty {
             Terminal.complain(
-                file == nil
+                files.isEmpty
                     ? "no node announced a sharing tag: they may have announced theirs to this --id before, so use another "
                         + "--id, or run 'opensips-bin tag --local' on a server"
                     : "no node announced a sharing tag")
@@ -122,9 +120,9 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
 
     /// Returns each tag with the node on which it is active.
     private func holders() async throws -> [(tag: String, node: Int32?)] {
-        if let file {
+        if !files.isEmpty {
             var captured = CapturedTopology(cluster: membership.cluster ?? 1, release: membership.release)
-            try PacketAssembler.read(file, into: &captured)
+            try CaptureSet.read(files, into: &captured)
             let topology = captured.topology
             let tags = topology.nodes.flatMap { id, node in node.tags.map { (tag: $0, node: Int32?.some(id)) } }
             return (tags + topology.idleTags.map { ($0, nil) }).sorted { $0.tag < $1.tag }

@@ -27,10 +27,8 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
             Exit status: 0 drawn, 1 a file could not be read or no node could be reached, 2 wrong usage.
             """)
 
-    @Argument(
-        help: ArgumentHelp(
-            "A capture file, or '-' for standard input.", valueName: "capture"))
-    var file: String?
+    @Argument(help: CaptureSet.help)
+    var files: [String] = []
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
@@ -55,14 +53,14 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
         seconds = wait ?? seconds
 
         if dot, json { throw ValidationError("--dot and --json cannot be combined") }
-        if file != nil, session.membership.isRequested {
+        if !files.isEmpty, session.membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")
         }
-        if try servers.source(membership, hasFile: file != nil) == .member { _ = try session.target() }
+        if try servers.source(membership, hasFile: !files.isEmpty) == .member { _ = try session.target() }
     }
 
     func run() async throws {
-        if try servers.source(membership, hasFile: file != nil) == .servers {
+        if try servers.source(membership, hasFile: !files.isEmpty) == .servers {
             return try await servers.ask(membership, timeout: waiting.timeout) { group in
                 let clusters = try group.clusters(only: membership.cluster)
                 let (topologies, obstacle) = await group.topologies(of: clusters, watchingFor: .seconds(seconds))
@@ -74,8 +72,9 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
             }
         }
         let topology = try await self.topology()
-        if let file, topology.nodes.isEmpty {
-            throw CommandFailure("there is no packet of cluster \(topology.cluster) in \(file)")
+        if !files.isEmpty, topology.nodes.isEmpty {
+            throw CommandFailure(
+                "there is no packet of cluster \(topology.cluster) in \(files.joined(separator: ", "))")
         }
         print(topology)
     }
@@ -85,10 +84,10 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
     }
 
     private func topology() async throws -> ClusterTopology {
-        if let file {
+        if !files.isEmpty {
             var captured = CapturedTopology(
                 cluster: session.membership.cluster ?? 1, release: session.membership.release)
-            try PacketAssembler.read(file, into: &captured)
+            try CaptureSet.read(files, into: &captured)
             return captured.topology
         }
         let seconds = seconds

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINAnalysis
+import BINCapture
 import BINStore
 import BINText
 import BINTransport
@@ -35,7 +36,7 @@ struct ConsoleCommand: AsyncParsableCommand {
             in use, 2 wrong usage.
             """)
 
-    @Argument(help: ArgumentHelp("The files of a capture, in their order.", valueName: "capture"))
+    @Argument(help: CaptureSet.help)
     var files: [String] = []
 
     @Option(
@@ -78,7 +79,6 @@ struct ConsoleCommand: AsyncParsableCommand {
         if let memoryLimit, !(1...1 << 20).contains(memoryLimit) {
             throw ValidationError("--memory-limit is a number from 1 to 1048576")
         }
-        if files.contains("-") { throw ValidationError("the capture cannot come from standard input") }
         if let store { _ = try StoreReader(argument: store) }
         if let http, tokenFile == nil, !certificates.restrictsClients, http.host != "localhost",
             IPAddress(http.host)?.isLoopback != true
@@ -107,8 +107,9 @@ struct ConsoleCommand: AsyncParsableCommand {
             _ = try reader.page(of: .contacts, StoreQuery(limit: 1, at: 0))
             try await serve(StoreSource(reader), access) { try await Task.sleep(for: .seconds(1 << 30)) }
         } else {
-            let progress = Progress()
-            let cluster = try CapturedCluster(files, release: membership.release, progress: progress.update)
+            let progress = Progress(besideOutput: true)
+            let capture = CaptureSet(files, for: .once, showing: progress)
+            let cluster = try CapturedCluster(capture, release: membership.release, progress: progress.update)
             progress.finish()
             try await serve(CaptureSource(cluster), access) { try await Task.sleep(for: .seconds(1 << 30)) }
         }

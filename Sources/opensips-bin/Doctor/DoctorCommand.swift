@@ -42,8 +42,7 @@ struct DoctorCommand: AsyncParsableCommand {
             2 wrong usage, 3 something is wrong.
             """)
 
-    @Argument(
-        help: ArgumentHelp("The files of a capture, in their order; '-' is standard input.", valueName: "capture"))
+    @Argument(help: CaptureSet.help)
     var files: [String] = []
 
     @Option(
@@ -149,15 +148,8 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     private func capturedCluster() throws -> ObservedCluster {
-        let progress = Progress()
         var observer = ClusterObserver(release: membership.release)
-        for file in files {
-            try PacketAssembler.read(file, into: &observer) {
-                progress.update(file, $0, $1)
-                return true
-            }
-        }
-        progress.finish()
+        try CaptureSet.read(files, into: &observer)
         guard let cluster = observer.cluster() else {
             throw CommandFailure(
                 "there is no packet of a cluster (OpenSIPS 2.3 and later) in \(files.joined(separator: ", "))")

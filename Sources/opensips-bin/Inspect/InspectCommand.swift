@@ -4,6 +4,7 @@ import BINCapture
 import BINMessages
 import BINText
 import BINWire
+import Synchronization
 
 struct InspectCommand: ParsableCommand, CapturesLocally {
     static let configuration = CommandConfiguration(
@@ -13,7 +14,7 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             opensips-bin inspect capture.pcap
             opensips-bin inspect --interface any --filter 'aor=alice'
 
-            Reads pcap and pcapng files; '-' is standard input. BIN traffic is recognised by its content, on any port.
+            Reads pcap and pcapng files, and merges them by time. BIN traffic is recognised by its content, on any port.
 
             Lines are as wide as the terminal, or as the environment variable COLUMNS says. In a pipe or file they are complete.
 
@@ -28,7 +29,7 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             2 wrong usage, 3 at least one packet was not decoded to its last byte.
             """)
 
-    @Argument(help: ArgumentHelp("Capture files; '-' is standard input.", valueName: "capture"))
+    @Argument(help: CaptureSet.help)
     var files: [String] = []
 
     @Flag(name: .shortAndLong, help: "Browse the packets in the terminal: search, ladder, details. '?' shows the keys.")
@@ -112,9 +113,10 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             Interruption.watch()
             isReadable = capture(interface, output, &sink)
         } else {
-            for (index, file) in files.enumerated() {
+            let progress = Progress(besideOutput: stats)
+            for (index, part) in CaptureSet(files, for: .streaming, showing: progress).unrelatedParts.enumerated() {
                 if index > 0 { sink.beginNextCapture() }
-                if !read(file, &sink) { isReadable = false }
+                if !read(part, &sink, progress) { isReadable = false }
                 if sink.isClosed() { break }
             }
         }
@@ -154,20 +156,27 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
                 return true
             }
         } else {
-            var percent: UInt64?
-            var reader = CaptureFiles(files, ports: ports) { _, bytes, total in
-                percent = total.flatMap { bytes < $0 ? bytes * 100 / $0 : nil }
+            let warnings = Mutex<[String]>([])
+            // The view would overwrite the warnings.
+            defer { for warning in warnings.withLock({ $0 }) { Terminal.complain("warning: \(warning)") } }
+            let progress = Progress(besideOutput: true)
+            let capture = CaptureSet(files, for: .streaming, progress: progress.update) { warning in
+                warnings.withLock { $0.append(warning) }
             }
+            progress.finish()
+            var reader = CaptureFiles(capture, ports: ports)
             var damage: CaptureError?
             failure = try InteractiveInspection.run(browser, display.terminal) { sink throws(CaptureError) in
-                defer { sink.browser.percentRead = percent }
-                do throws(CaptureError) {
+                let bytes = reader.bytesRead
+                sink.browser.percentRead = reader.totalBytes.flatMap { bytes < $0 ? bytes * 100 / $0 : nil }
+                do throws(CaptureSet.Failure) {
                     if try reader.readFrame(into: &sink) { return true }
                 } catch {
-                    // The next call continues with the next file.
-                    if damage == nil { (damage, source) = (error, reader.name) }
+                    // The next call continues with the other files.
+                    if damage == nil { (damage, source) = (error.error, error.file) }
                     return true
                 }
+                sink.browser.percentRead = nil
                 if let damage { throw damage }
                 return false
             }
@@ -183,28 +192,27 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             PacketText(output, display.terminal, hex ? .bytes : verbose ? .fields : .line, display.columns))
     }
 
-    /// Reads a capture file and passes its packets to `sink`. Returns false if the file cannot be read.
-    private func read(_ file: String, _ sink: inout InspectSink) -> Bool {
-        let progress = Progress()
-        let (flush, finish, isClosed) = (sink.flush, sink.finish, sink.isClosed)
-        let counters: CaptureCounters
-        do throws(CaptureError) {
-            counters = try PacketAssembler.read(file, ports: ports, into: &sink) {
-                progress.update(file, $0, $1)
-                return !isClosed()
-            } beforeReading: {
-                flush()
+    /// Passes the packets of a capture to `sink`. Returns false if a file cannot be read.
+    private func read(_ capture: CaptureSet, _ sink: inout InspectSink, _ progress: Progress) -> Bool {
+        let flush = sink.flush
+        var reader = CaptureFiles(capture, ports: ports)
+        var isReadable = true
+        while !sink.isClosed() {
+            do throws(CaptureSet.Failure) {
+                guard try reader.readFrame(into: &sink, beforeReading: flush) else { break }
+                progress.update(reader.name, reader.bytesRead, reader.totalBytes)
+            } catch {
+                progress.finish()
+                sink.finish()
+                Terminal.complain("\(error)")
+                isReadable = false
             }
-        } catch {
-            progress.finish()
-            finish()
-            Terminal.complain(error.description(in: file))
-            return false
         }
-        if counters.packets == 0, counters.refused == 0, !isClosed() {
-            Terminal.complain("\(file): no BIN packet among \(counters.frames) frames")
+        progress.finish()
+        if isReadable, reader.packets == 0, !sink.isClosed() {
+            Terminal.complain("\(reader.name): no BIN packet among \(reader.frames) frames")
         }
-        return true
+        return isReadable
     }
 
     /// The filter of libpcap for `--bpf` and `--port`.

@@ -1,13 +1,15 @@
 import BINText
+import Synchronization
 
 /// A progress bar on standard error, shown while large files are read.
-final class Progress {
+final class Progress: Sendable {
     private let smallest: UInt64
     private let isShown: Bool
-    private var shown: (name: String, percent: UInt64)?
+    /// The percentage, or for a pipe the megabytes, on the screen.
+    private let shown = Mutex<UInt64?>(nil)
 
     /// Creates a bar for files of at least `smallest` bytes. `besideOutput` shows it even if output goes to a terminal.
-    init(smallest: UInt64 = 16 << 20, besideOutput: Bool = false) {
+    init(smallest: UInt64 = 4 << 20, besideOutput: Bool = false) {
         self.smallest = smallest
         isShown = Terminal.standardErrorIsTerminal && (besideOutput || !Terminal.standardOutputIsTerminal)
     }
@@ -16,18 +18,17 @@ final class Progress {
 
     /// Updates the bar for a file of which `bytes` of `total` have been read. `total` is nil if the size is unknown.
     func update(_ name: String, _ bytes: UInt64, _ total: UInt64?) {
-        guard isShown, let total, total >= smallest else { return }
-        let percent = min(100, bytes * 100 / total)
-        if let shown, shown == (name, percent) { return }
-        shown = (name, percent)
-        let filled = Int(percent) * 30 / 100
+        guard isShown, total ?? bytes >= smallest else { return }
+        if let total, bytes >= total { return finish() }
+        let step = total.map { UInt64(Double(bytes) / Double($0) * 100) } ?? bytes >> 20
+        guard shown.withLock({ exchange(&$0, with: step) }) != step else { return }
+        guard total != nil else { return Terminal.write("\r\(name) \(step) MB\u{1B}[K", to: 2) }
+        let filled = Int(step) * 30 / 100
         let bar = String(repeating: "█", count: filled) + String(repeating: "░", count: 30 - filled)
-        Terminal.write("\r\(name) \(bar) \(percent)%", to: 2)
-        if bytes >= total { finish() }
+        Terminal.write("\r\(name) \(bar) \(step)%\u{1B}[K", to: 2)
     }
 
     func finish() {
-        if shown != nil { Terminal.write("\r\u{1B}[K", to: 2) }
-        shown = nil
+        if shown.withLock({ $0.take() }) != nil { Terminal.write("\r\u{1B}[K", to: 2) }
     }
 }

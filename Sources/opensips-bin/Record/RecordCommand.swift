@@ -44,8 +44,7 @@ struct RecordCommand: ParsableCommand, CapturesLocally {
         let numbers = port.isEmpty ? [5555] : port
         let ports = numbers.map { "port \($0)" }.joined(separator: " or ")
         Interruption.watch()
-        var capture = try LiveCapture(
-            interface: interface, filter: "\(ports) or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0")
+        var capture = try LiveCapture(interface: interface, filter: LiveCapture.filter(forAttemptsAnd: numbers))
         let recorder = try CaptureRecorder(path: file, linkType: capture.linkType)
         Terminal.complain("recording to \(file)" + (seconds.map { " for \($0) s" } ?? "; Ctrl-C ends it"))
         let end = seconds.map { ContinuousClock.now + .seconds($0) }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINCapture
 
 struct ReplayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -16,7 +17,7 @@ struct ReplayCommand: AsyncParsableCommand {
             usage, 3 some packets were left out, because they are too long or their framing differs from that of the first one.
             """)
 
-    @Argument(help: ArgumentHelp("Capture files; '-' is standard input.", valueName: "capture"))
+    @Argument(help: CaptureSet.help)
     var files: [String]
 
     @OptionGroup var target: TargetArguments

@@ -8,13 +8,13 @@ import BINWire
 /// The packets of capture files, with the node and cluster ids from the command line.
 final class ReplayedPackets: PacketSupply {
     private var files: CaptureFiles
+    private let progress = Progress(smallest: 1 << 16, besideOutput: true)
     private var sink: Sink
     private let speed: ReplaySpeed
     private var firstTime: Int64?
 
     init(_ paths: [String], _ filter: PacketFilter, _ rewrite: NodeRewrite, _ speed: ReplaySpeed) {
-        let progress = Progress(smallest: 1 << 16, besideOutput: true)
-        files = CaptureFiles(paths) { progress.update($0, $1, $2) }
+        files = CaptureFiles(CaptureSet(paths, for: .streaming, showing: progress))
         sink = Sink(filter: filter, rewrite: rewrite)
         self.speed = speed
     }
@@ -24,6 +24,7 @@ final class ReplayedPackets: PacketSupply {
             sink.packets.removeAll(keepingCapacity: true)
             sink.position = 0
             guard try files.readFrame(into: &sink) else { break }
+            progress.update(files.name, files.bytesRead, files.totalBytes)
         }
         guard sink.position < sink.packets.count else { return nil }
         defer { sink.position += 1 }

@@ -34,8 +34,8 @@ struct WatchCommand: AsyncParsableCommand {
             Exit status: 0 ended by a signal or with the capture, 1 the source cannot be read, 2 wrong usage.
             """)
 
-    @Argument(help: "A pcap or pcapng file; '-' is standard input.")
-    var capture: String?
+    @Argument(help: CaptureSet.help)
+    var capture: [String] = []
 
     @Option(
         help: "Print only records of this kind: contact, dialog, profile or pipe; may be repeated.",
@@ -52,16 +52,21 @@ struct WatchCommand: AsyncParsableCommand {
     @OptionGroup var membership: MembershipArguments
 
     func validate() throws {
-        if capture != nil, !membership.neighbours.isEmpty {
+        if !capture.isEmpty, !membership.neighbours.isEmpty {
             throw ValidationError("name a capture or --from, not both")
         }
     }
 
     func run() async throws {
-        let source = try servers.source(membership, hasFile: capture != nil)
-        if let capture {
+        let source = try servers.source(membership, hasFile: !capture.isEmpty)
+        if !capture.isEmpty {
+            let progress = Progress()
+            defer { progress.finish() }
             return try await print(
-                Cluster.changes(inCapture: capture, of: only, cluster: membership.cluster, release: membership.release))
+                Cluster.changes(
+                    in: { [capture] in CaptureSet(capture, for: .streaming, showing: progress) }, of: only,
+                    cluster: membership.cluster, release: membership.release, progress: { progress.update($0, $1, $2) })
+            )
         }
         do { try await interruptible { try await follow(source) } } catch is Interrupted {}
     }
@@ -99,11 +104,11 @@ struct WatchCommand: AsyncParsableCommand {
     private func write(_ changes: [ClusterChange]) -> Bool {
         let (output, now) = (OutputBuffer(), CaptureTime.now)
         let time =
-            capture == nil
+            capture.isEmpty
             ? WallClock.local.text(secondsSinceEpoch: now.nanosecondsSinceEpoch / 1_000_000_000) + "  " : ""
         for change in changes {
             if json {
-                output.append(line: .object((capture == nil ? [("time", .seconds(now))] : []) + change.members))
+                output.append(line: .object((capture.isEmpty ? [("time", .seconds(now))] : []) + change.members))
             } else {
                 output.append(line: "\(time)\(change)")
             }

@@ -1,0 +1,77 @@
+/// How the files of a capture relate to each other. Files are known by their index.
+struct FileRelations {
+    /// For each file, by how many nanoseconds its clock is ahead of the clock of file `reference`.
+    private(set) var clocks: [(reference: Int, offset: Int64)]
+    /// The files whose streams have the addresses and sequence numbers of an earlier file, but other bytes.
+    private(set) var contradicting: Set<Int> = []
+    /// For each file, the first file with which it shares a connection, directly or through others.
+    private(set) var families: [Int]
+
+    init(_ surveys: [FileSurvey]) {
+        clocks = surveys.indices.map { ($0, 0) }
+        families = Array(surveys.indices)
+        var streams: [Fingerprint: Fingerprint] = [:]
+        for (index, survey) in surveys.enumerated() {
+            if survey.writtenStreams.contains(where: { streams[$0.key] ?? $0.value != $0.value }) {
+                contradicting.insert(index)
+            } else {
+                streams.merge(survey.writtenStreams) { first, _ in first }
+            }
+        }
+        let files = surveys.indices.filter { !contradicting.contains($0) }
+        findFamilies(files, surveys)
+        compareClocks(files, surveys)
+    }
+
+    private mutating func findFamilies(_ files: [Int], _ surveys: [FileSurvey]) {
+        var owners: [Fingerprint: Int] = [:]
+        for file in files {
+            for connection in surveys[file].connections {
+                guard let other = owners.updateValue(file, forKey: connection) else { continue }
+                let (one, two) = (root(of: file), root(of: other))
+                families[Swift.max(one, two)] = Swift.min(one, two)
+            }
+        }
+        for file in files { families[file] = root(of: file) }
+    }
+
+    private mutating func root(of file: Int) -> Int {
+        var file = file
+        while families[file] != file {
+            families[file] = families[families[file]]
+            file = families[file]
+        }
+        return file
+    }
+
+    /// Takes the median difference between the times of common frames as the difference of two clocks.
+    private mutating func compareClocks(_ files: [Int], _ surveys: [FileSurvey]) {
+        var firstSeen: [Fingerprint: (file: Int, time: CaptureTime)] = [:]
+        var neighbours = [[(file: Int, offset: Int64)]](repeating: [], count: surveys.count)
+        for file in files {
+            var differences: [Int: [Int64]] = [:]
+            for (frame, time) in surveys[file].samples {
+                if let first = firstSeen[frame] {
+                    differences[first.file, default: []].append(time.nanoseconds(since: first.time))
+                } else {
+                    firstSeen[frame] = (file, time)
+                }
+            }
+            for (other, values) in differences.sorted(by: { $0.key < $1.key }) {
+                let median = Swift.max(values.sorted()[values.count / 2], -.max)
+                neighbours[other].append((file, median))
+                neighbours[file].append((other, -median))
+            }
+        }
+        var visited: Set<Int> = []
+        for reference in files where visited.insert(reference).inserted {
+            var queue = [reference][...]
+            while let file = queue.popFirst() {
+                for (other, offset) in neighbours[file] where visited.insert(other).inserted {
+                    clocks[other] = (reference, Int64(clamping: Int128(clocks[file].offset) + Int128(offset)))
+                    queue.append(other)
+                }
+            }
+        }
+    }
+}

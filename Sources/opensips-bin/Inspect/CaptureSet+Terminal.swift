@@ -1,0 +1,26 @@
+import ArgumentParser
+import BINCapture
+import BINText
+
+extension CaptureSet {
+    /// The help for the argument that names the files.
+    static var help: ArgumentHelp {
+        ArgumentHelp(
+            "The files of a capture, in any order, plain or compressed; '-' is standard input.", valueName: "capture")
+    }
+
+    /// Opens the files of a command line. Warnings go to standard error.
+    init(_ paths: [String], for use: Use, showing progress: Progress) {
+        self.init(paths, for: use, progress: progress.update) {
+            progress.finish()
+            Terminal.complain("warning: \($0)")
+        }
+    }
+
+    /// Reads the files of a command that prints nothing before their end.
+    static func read(_ paths: [String], into sink: inout some PacketSink) throws(Failure) {
+        let progress = Progress(besideOutput: true)
+        defer { progress.finish() }
+        try CaptureSet(paths, for: .once, showing: progress).read(into: &sink, progress: progress.update)
+    }
+}
