@@ -139,7 +139,7 @@ private struct StepWriter {
             actions: [
                 """
                 If they read the table clusterer, add \(rows.isEmpty ? "the relay as one more node" : rows) there. Then run \
-                'opensips-cli -x mi clusterer_reload' on each server.
+                '\(ServerCommand.reloadNodes.line(for: old))' on each server.
                 """,
                 """
                 Otherwise, add it to the configuration of \(new): \
@@ -152,7 +152,7 @@ private struct StepWriter {
     private var start: UpgradePlan.Step {
         UpgradePlan.Step(
             title: "Start the relay", actions: ["Run 'opensips-bin relay --config \(cluster?.file ?? "FILE")'."],
-            checks: [ready, "'opensips-cli -x mi clusterer_list' on each server: the link to the relay is Up."])
+            checks: [ready, "'\(ServerCommand.listNodes.line(for: old))' on each server: the link to the relay is Up."])
     }
 
     private var replacements: [UpgradePlan.Step] {
@@ -166,7 +166,7 @@ private struct StepWriter {
         var actions = [
             """
             Send its phones and calls to other servers. If it has an active sharing tag, activate the tag on another server \
-            with clusterer_shtag_set_active.
+            with '\(ServerCommand.activate(tag: "TAG/CLUSTER").line(for: old))' (from 4.0 on: clusterer:shtag_set_active).
             """,
             "Stop OpenSIPS \(node?.release ?? old).",
         ]
@@ -176,22 +176,23 @@ private struct StepWriter {
         }
         actions.append("Start OpenSIPS \(new).")
         let checks = [
-            "'opensips-cli -x mi clusterer_list_cap' on this server: the state of each capability is Ok.",
-            "'opensips-cli -x mi get_statistics usrloc:': it has as many registered_users as the other servers.",
+            "'\(ServerCommand.listCapabilities.line(for: new))' on this server: the state of each capability is Ok.",
+            "'\(ServerCommand.countPhones.line(for: new))': it has as many registered_users as the other servers.",
         ]
         return UpgradePlan.Step(
             title: title, node: node?.id, actions: actions, checks: method == .relay ? [ready] + checks : checks)
     }
 
     private var end: UpgradePlan.Step {
-        let id = cluster?.relays.first.map { "\(cluster?.id ?? 1) \($0.id)" } ?? "CLUSTER ID"
+        let removal = ServerCommand.removeNode(
+            cluster?.relays.first.map { "\($0.id)" } ?? "ID", cluster: cluster.map { "\($0.id)" } ?? "CLUSTER")
         return UpgradePlan.Step(
             title: "Stop the relay",
             actions: [
                 "Wait until no server needs to go back to \(old). Then send SIGTERM to the relay.",
                 """
-                Delete it from the table clusterer, and run clusterer_reload. Without the table, delete it from the configurations, \
-                and run 'opensips-cli -x mi clusterer_remove_node \(id)' on one server (3.2 and later).
+                Delete it from the table clusterer, and run '\(ServerCommand.reloadNodes.line(for: new))'. Without the \
+                table, delete it from the configurations, and run '\(removal.line(for: new))' on one server (3.2 and later).
                 """,
             ])
     }
