@@ -45,6 +45,10 @@ public struct CaptureNodes: PacketSink, Sendable {
         var names: Set<String> = []
         /// Whether the node listed all its capabilities, not only changes.
         var isComplete = false
+        /// Whether a link of the node came up. It then sends all its capabilities (CL-9).
+        var hasLinked = false
+        /// Whether any node has named a capability of this one, or it has sent a packet of a module.
+        var hasAny = false
     }
 
     /// The interpreter that read all packets. It knows which releases each sender may run.
@@ -75,6 +79,7 @@ public struct CaptureNodes: PacketSink, Sendable {
         restarts.notePacket(origin)
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         if description.candidate?.kind == .capabilityUpdate { noteCapabilities(bytes, header) }
+        noteActivity()
         for address in [origin.source.address, origin.destination.address] where votes[address] == nil {
             guard votes.count < CaptureNodes.addressLimit else { return }
             votes[address] = Votes()
@@ -96,6 +101,18 @@ public struct CaptureNodes: PacketSink, Sendable {
 
     public mutating func ended(from origin: PacketOrigin) { restarts.noteEnd(origin) }
 
+    /// Notes the signs by which a node without any capability differs from one whose list was not recorded.
+    private mutating func noteActivity() {
+        guard case .node(_, let sender) = description.sender,
+            announcements[sender] != nil || announcements.count < CaptureNodes.addressLimit
+        else { return }
+        if description.candidate?.kind == .fullTopologyUpdate {
+            announcements[sender, default: Announcements()].hasLinked = true
+        } else if description.routing != nil, announcements[sender]?.hasAny != true {
+            announcements[sender, default: Announcements()].hasAny = true
+        }
+    }
+
     /// Notes the capabilities that the sender of a CAP_UPDATE lists for itself.
     private mutating func noteCapabilities(_ bytes: RawSpan, _ header: PacketHeader) {
         guard !description.hasFailure, case .node(_, let sender) = description.sender,
@@ -115,6 +132,10 @@ public struct CaptureNodes: PacketSink, Sendable {
             }
         }
         announcements[sender] = known
+        for record in update.nodes where !record.capabilities.isEmpty && announcements.count < CaptureNodes.addressLimit
+        {
+            announcements[record.node, default: Announcements()].hasAny = true
+        }
     }
 
     // MARK: Results
@@ -156,7 +177,9 @@ public struct CaptureNodes: PacketSink, Sendable {
 
     /// Returns the capabilities that other nodes have, but not this one. The node drops their packets.
     func missingCapabilities(of node: CapturedNode) -> Set<String> {
-        guard node.isNumbered, let own = announcements[node.id], own.isComplete, !own.names.isEmpty else { return [] }
+        guard node.isNumbered, let own = announcements[node.id] else { return [] }
+        if own.hasLinked, !own.hasAny { return capabilities }
+        guard own.isComplete, !own.names.isEmpty else { return [] }
         let missing = capabilities.subtracting(own.names)
         guard !missing.isEmpty else { return [] }
         // A list is complete for one cluster only.

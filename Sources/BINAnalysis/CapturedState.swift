@@ -56,6 +56,7 @@ public struct CapturedState: CollectingSink, Sendable {
         restartIfDue(time)
         let now = ReplicaTime(time)
         let release = releases[route.sender.id] ?? replica.configuration.release
+        replica.isSender = route.sender == node
         replica.apply(bytes, header, from: route.sender.id, release: release, at: now, into: &changes)
         // Like a server, removes expired records at intervals, not after each packet.
         if now.seconds / 60 > cleanedMinute {

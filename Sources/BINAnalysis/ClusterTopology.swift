@@ -89,7 +89,12 @@ public struct ClusterTopology: Hashable, Sendable {
                     nodes[node.node, default: Node()].capabilities["\(capability.name)"] = capability.isSynced
                 }
             }
-        default: break
+        default:
+            // Busy servers send no PINGs, but data.
+            guard let routing = packet.routing, routing.destinationCluster == nil else { break }
+            for id in [source, routing.destination] where nodes.count < ClusterObserver.limit {
+                nodes[id] = nodes[id] ?? Node()
+            }
         }
     }
 }

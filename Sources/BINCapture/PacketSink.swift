@@ -42,6 +42,19 @@ public struct PacketOrigin: Hashable, Sendable, BitwiseCopyable {
     public var transport: CapturedTransport
     public var source: IPEndpoint
     public var destination: IPEndpoint
+    /// False until the capture has a frame in the opposite direction of the TCP connection. It is no part of the identity.
+    @usableFromInline package var isAcknowledged = true
+
+    public static func == (left: Self, right: Self) -> Bool {
+        (left.time, left.transport, left.source, left.destination)
+            == (right.time, right.transport, right.source, right.destination)
+    }
+
+    public func hash(into hasher: inout Hasher) {
+        hasher.combine(time)
+        hasher.combine(source)
+        hasher.combine(destination)
+    }
 
     @inlinable
     public init(time: CaptureTime, transport: CapturedTransport, source: IPEndpoint, destination: IPEndpoint) {

@@ -22,6 +22,8 @@ struct TCPReassembly {
         var carriesBIN = false
         /// Whether the stream is in ``suspects``.
         var isSuspect = false
+        /// Whether a frame of the opposite direction was seen.
+        var isAcknowledged = false
     }
 
     /// A stream whose receiver has acknowledged bytes that the capture does not have yet.
@@ -65,7 +67,9 @@ struct TCPReassembly {
         let own = place(of: key, segment, &context, &sink)
         let opposite = own.map { slots[$0].opposite } ?? places[key.reversed] ?? TCPReassembly.none
         var carriesBIN = false
+        context.origin.isAcknowledged = opposite != TCPReassembly.none || own.map { slots[$0].isAcknowledged } == true
         if opposite != TCPReassembly.none {
+            slots[opposite].isAcknowledged = true
             if segment.isACK, !segment.isSYN { acknowledge(segment.acknowledgement, at: opposite, &context, &sink) }
             carriesBIN = slots[opposite].carriesBIN
         }

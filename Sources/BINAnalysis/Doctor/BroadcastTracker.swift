@@ -62,6 +62,8 @@ struct BroadcastTracker: Sendable {
     /// The latest packet of any kind from one node to another, and the latest periods without any.
     private var contacts: [NodePair: (latest: CaptureTime, pauses: [ClosedRange<CaptureTime>])] = [:]
     private var syncs: [Arrival: CaptureTime] = [:]
+    /// The latest periods in which the capture lacks packets from one node to another.
+    private var holes: [NodePair: [ClosedRange<CaptureTime>]] = [:]
 
     /// The maximum time between the copies of a broadcast, in seconds.
     private static let copyingTime = 0.5
@@ -92,6 +94,18 @@ struct BroadcastTracker: Sendable {
             contacts[pair, default: (time, [])].pauses.append(previous...time)
         }
         contacts[pair]?.latest = max(previous, time)
+    }
+
+    /// Records that the capture lacks packets since the latest one.
+    mutating func noteHole(_ pair: NodePair, at time: CaptureTime) {
+        guard holes[pair] != nil || holes.count < ClusterObserver.limit else { return }
+        var known = holes[pair] ?? []
+        var start = min(contacts[pair]?.latest ?? CaptureTime(nanosecondsSinceEpoch: 0), time)
+        // Too many holes merge, so that none is forgotten.
+        if known.count == 256 || known.last.map({ $0.upperBound >= start }) == true {
+            start = min(start, known.removeLast().lowerBound)
+        }
+        holes[pair] = known + [start...time]
     }
 
     mutating func note(_ change: Change, to receiver: Int32, at time: CaptureTime) {
@@ -148,8 +162,15 @@ struct BroadcastTracker: Sendable {
             let pauses = contacts[NodePair(loss.sender, loss.node)]?.pauses ?? []
             let wasCutOff = pauses.contains { $0.lowerBound < loss.time && loss.time < $0.upperBound }
             let sync = syncs[Arrival(node: loss.node, capability: loss.capability)]
-            return wasCutOff && (next.map { $0 > loss.time } ?? false)
+            let isInHole = holes[NodePair(loss.sender, loss.node)]?.contains {
+                $0.lowerBound.adding(seconds: -Self.copyingTime) <= loss.time
+                    && loss.time <= $0.upperBound.adding(seconds: Self.copyingTime)
+            }
+            return wasCutOff && isInHole != true && (next.map { $0 > loss.time } ?? false)
                 && (sync.map { $0 < loss.time } ?? true)
-        }.sorted { ($0.time, $0.node) < ($1.time, $1.node) }
+        }.sorted {
+            ($0.time, $0.node, $0.sender, $0.capability, $0.isRemoval ? 1 : 0)
+                < ($1.time, $1.node, $1.sender, $1.capability, $1.isRemoval ? 1 : 0)
+        }
     }
 }

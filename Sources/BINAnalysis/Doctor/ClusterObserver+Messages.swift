@@ -29,11 +29,13 @@ extension ClusterObserver {
             readContact(packet, kind, context)
         case .dialogCreated, .dialogUpdated, .dialogDeleted: readDialog(packet, kind, context)
         case .pipeCounters: readPipes(packet, context)
+        case .profileCounters: readProfiles(packet, context)
+        case .other: readGateway(packet, context)
         default: break
         }
     }
 
-    private mutating func decode<M: Message>(_ message: M.Type, _ packet: OpenedPacket, _ context: Context) -> M?
+    mutating func decode<M: Message>(_ message: M.Type, _ packet: OpenedPacket, _ context: Context) -> M?
     where M.Layout: RawRepresentable, M.Layout.RawValue == UInt8 {
         let key = ObjectIdentifier(context.candidate)
         if let known = layouts[key], let layout = M.Layout(rawValue: known) {
@@ -47,7 +49,7 @@ extension ClusterObserver {
     }
 
     /// Returns the node with an id for changes; nil if there are too many nodes.
-    private mutating func update(_ id: Int32, _ change: (inout ObservedCluster.Node) -> Void) {
+    mutating func update(_ id: Int32, _ change: (inout ObservedCluster.Node) -> Void) {
         guard nodes[id] != nil || nodes.count < ClusterObserver.limit else { return }
         change(&nodes[id, default: ObservedCluster.Node(id: id)])
     }
@@ -64,6 +66,7 @@ extension ClusterObserver {
         if located[context.origin.source.address] == nil, located.count < ClusterObserver.limit {
             located[context.origin.source.address] = context.node
         }
+        claims.note(context.node, in: context.cluster, isPing: kind == .ping, context.origin)
         if kind == .ping {
             let (source, destination) = (context.origin.source, context.origin.destination)
             if context.origin.transport == .tcp, ports.count < 64 { ports.insert(destination.port) }
@@ -103,6 +106,7 @@ extension ClusterObserver {
         case .fullTopologyUpdate:
             guard let update = decode(FullTopologyUpdate.self, packet, context) else { return }
             (timestamp, path) = (update.timestamp, update.path.nodes)
+            if update.sequence == 0, timestamp > 0 { noteStart(context) }
             for node in update.nodes {
                 mention(node.node, at: node.description.url.string(in: packet.bytes))
                 // Nodes that have never run have the number -1 (CL-21). 2.3 has no time stamps, and no capabilities.
@@ -114,6 +118,7 @@ extension ClusterObserver {
         default:
             guard let update = decode(CapabilityUpdate.self, packet, context) else { return }
             (timestamp, path) = (update.timestamp, update.path.nodes)
+            if update.sequence == 0, timestamp > 0 { noteStart(context) }
             readCapabilities(update, packet, context)
         }
         // A forwarded packet may be late.
@@ -121,6 +126,15 @@ extension ClusterObserver {
         let offset = Double(timestamp) - Double(context.time.nanosecondsSinceEpoch) / 1e9
         // Packets can arrive late, but not early. So the greatest difference is the most accurate.
         update(context.node) { $0.clockOffset = max($0.clockOffset ?? offset, offset) }
+    }
+
+    private mutating func noteStart(_ context: Context) {
+        update(context.node) { node in
+            // Each cluster and each kind of update has a number of its own, and other nodes pass the updates on.
+            guard node.starts.last.map({ context.time.seconds(since: $0) > 5 }) ?? true else { return }
+            node.starts = node.starts.suffix(15) + [context.time]
+            node.hasWaited = false
+        }
     }
 
     private mutating func readCapabilities(_ message: CapabilityUpdate, _ packet: OpenedPacket, _ context: Context) {
@@ -135,18 +149,26 @@ extension ClusterObserver {
             let isComplete = message.isComplete(record)
             let capabilities = record.resolved(in: packet.bytes)
             let names = capabilities.map(\.name.description)
+            var synced: [String] = []
             update(context.node) { node in
-                if isComplete {
+                if isComplete, node.clusters.count < 64 {
                     node.hasAnnouncedAll = true
-                    node.capabilities = node.capabilities.filter { names.contains($0.key) }
+                    node.clusters[context.cluster] = Set(names)
+                    let all = Set(node.clusters.values.joined())
+                    node.capabilities = node.capabilities.filter { all.contains($0.key) }
                 }
+                let isRunning = !isComplete && !node.hasStarted(after: context.time.adding(seconds: -5))
                 for (name, capability) in zip(names, capabilities) {
-                    let isSynced = capability.isSynced
-                    if node.capabilities[name]?.isSynced != isSynced {
-                        node.capabilities[name] = ObservedCluster.Capability(isSynced: isSynced, since: context.time)
-                    }
+                    let (isSynced, before) = (capability.isSynced, node.capabilities[name]?.isSynced)
+                    if name == CapabilityName.contacts, !isSynced { node.hasWaited = true }
+                    guard before != isSynced, before != nil || node.capabilities.count < 64 else { continue }
+                    if before == false { synced.append(name) }
+                    node.capabilities[name] = ObservedCluster.Capability(
+                        isSynced: isSynced, since: context.time, wasWithdrawn: isRunning && !isSynced)
                 }
             }
+            // The sync itself may have gone over a link that is not recorded.
+            for name in synced { broadcasts.noteSync(of: name, to: context.node, at: context.time) }
         }
     }
 
@@ -173,6 +195,8 @@ extension ClusterObserver {
         case .syncPacket:
             note(.server, of: donor)
             sync.packets += 1
+            sync.bytes += packet.bytes.byteCount
+            if capability == CapabilityName.dialogs { readSyncedCalls(packet, NodePair(donor, requester), context) }
             sync.firstPacket = sync.firstPacket ?? context.time
             sync.lastPacket = context.time
         default:
@@ -190,119 +214,26 @@ extension ClusterObserver {
         guard tags[name] != nil || tags.count < ClusterObserver.limit else { return }
         var announcements = tags[name] ?? []
         if announcements.count == 64 { announcements.removeFirst() }
-        announcements.append(
-            ObservedCluster.TagAnnouncement(
-                time: context.time, link: NodePair(routing.source, routing.destination)))
-        tags[name] = announcements
-    }
-
-    // MARK: Data
-
-    /// Returns whether the packet goes to the node that it is for, not to one that forwards it.
-    private func isDelivered(_ routing: Routing, _ context: Context) -> Bool {
-        context.destination == nil || context.destination == routing.destination
-    }
-
-    private mutating func readContact(_ packet: OpenedPacket, _ kind: MessageKind, _ context: Context) {
-        guard let routing = packet.routing else { return }
-        var aor = Text()
-        var contact = Text()
-        switch kind {
-        case .aorInsert: aor = decode(AoRInsert.self, packet, context)?.aor ?? Text()
-        case .aorDelete: aor = decode(AoRDelete.self, packet, context)?.aor ?? Text()
-        case .contactInsert:
-            guard let record = decode(ContactInsert.self, packet, context)?.record else { return }
-            (aor, contact) = (record.aor, record.contact)
-        case .contactUpdate:
-            guard let record = decode(ContactUpdate.self, packet, context)?.record else { return }
-            (aor, contact) = (record.aor, record.contact)
-        default:
-            guard let key = decode(ContactDelete.self, packet, context) else { return }
-            (aor, contact) = (key.aor, key.contact)
-        }
-        guard !aor.isEmpty, aor.length <= 1024, let name = try? aor.bytes(in: packet.bytes) else { return }
-        let subject = name.hash
-        registrations.note(kind, of: subject, by: context.node, at: context.time) { name.validatedString() ?? "?" }
-        switch kind {
-        case .aorInsert, .contactUpdate: noteFormat(of: name, context)
-        case .aorDelete: return
-        default: break
-        }
-        guard !contact.isEmpty, let uri = try? contact.bytes(in: packet.bytes), isDelivered(routing, context) else {
+        let announcement = ObservedCluster.TagAnnouncement(
+            time: context.time, link: NodePair(routing.source, routing.destination))
+        tags[name] = announcements + [announcement]
+        let route = Route(from: context.origin.source.address, to: context.origin.destination.address)
+        guard unconfirmedTags[route].map({ $0.count < 64 }) ?? (unconfirmedTags.count < ClusterObserver.limit) else {
             return
         }
-        broadcasts.note(
-            BroadcastTracker.Change(
-                subject: subject ^ uri.hash &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
-                kind: kind.rawValue, cluster: context.cluster, sender: routing.source),
-            to: routing.destination, at: context.time)
-    }
-
-    /// Notes whether a node names its phones with or without a domain.
-    private mutating func noteFormat(of aor: RawSpan, _ context: Context) {
-        var hasDomain = false
-        for index in 0..<aor.byteCount where aor.uint8(uncheckedAt: index) == UInt8(ascii: "@") { hasDomain = true }
-        let example = nodes[context.node]?.aors.exampleTime == nil ? aor.validatedString() : nil
-        update(context.node) { node in
-            if hasDomain { node.aors.withDomain += 1 } else { node.aors.plain += 1 }
-            if let example { (node.aors.example, node.aors.exampleTime) = (example, context.time) }
-        }
-    }
-
-    private mutating func readDialog(_ packet: OpenedPacket, _ kind: MessageKind, _ context: Context) {
-        guard let routing = packet.routing else { return }
-        var callID = Text()
-        switch kind {
-        case .dialogDeleted: callID = decode(DialogDeleted.self, packet, context)?.callID ?? Text()
-        default:
-            let created = kind == .dialogCreated ? decode(DialogCreated.self, packet, context)?.content : nil
-            guard let dialog = created ?? decode(DialogUpdated.self, packet, context)?.content else { return }
-            callID = dialog.callID
-            for text in [dialog.caller.socket, dialog.callee.socket] {
-                guard let socket = text.name(in: packet.bytes), !socket.isEmpty else { continue }
-                update(context.node) { node in
-                    if node.dialogSockets[socket] != nil {
-                        node.dialogSockets[socket]?.count += 1
-                    } else if node.dialogSockets.count < 64 {
-                        node.dialogSockets[socket] = ObservedCluster.SocketUse(first: context.time)
-                    }
-                }
-            }
-        }
-        guard !callID.isEmpty, let id = try? callID.bytes(in: packet.bytes), isDelivered(routing, context) else {
-            return
-        }
-        broadcasts.note(
-            BroadcastTracker.Change(
-                subject: id.hash, capability: .dialogs, isRemoval: kind == .dialogDeleted, kind: kind.rawValue,
-                cluster: context.cluster, sender: routing.source),
-            to: routing.destination, at: context.time)
-    }
-
-    private mutating func readPipes(_ packet: OpenedPacket, _ context: Context) {
-        guard let message = decode(PipeCounters.self, packet, context) else { return }
-        for pipe in message.pipes {
-            guard let name = pipe.name.name(in: packet.bytes),
-                pipes[name] != nil || pipes.count < ClusterObserver.limit
-            else { continue }
-            var known =
-                pipes[name]?[context.node]
-                ?? ObservedCluster.PipeLimit(limit: pipe.limit, since: context.time, lastReport: context.time)
-            if known.limit != pipe.limit { (known.limit, known.since) = (pipe.limit, context.time) }
-            known.lastReport = context.time
-            pipes[name, default: [:]][context.node] = known
-        }
+        unconfirmedTags[route, default: []].append(
+            UnconfirmedTag(name: name, announcement: announcement, port: context.origin.source.port))
     }
 }
 
 extension Text {
     /// Returns a name that is kept; nil if it is too long for one. So hostile names cannot fill the memory.
-    fileprivate func name(in bytes: RawSpan) -> String? { length <= 256 ? string(in: bytes) : nil }
+    func name(in bytes: RawSpan) -> String? { length <= 256 ? string(in: bytes) : nil }
 }
 
 extension RawSpan {
     /// A hash for use inside one process run.
-    fileprivate var hash: UInt64 {
+    var hash: UInt64 {
         var hash = FNVHash()
         var index = 0
         while index + 8 <= byteCount {

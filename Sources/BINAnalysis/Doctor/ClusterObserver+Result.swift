@@ -12,7 +12,10 @@ extension ClusterObserver {
         var cluster = ObservedCluster(period: start...end)
         let directory = directory()
         addNodes(to: &cluster, directory)
-        for (key, link) in links {
+        // Several addresses can lead to one node. The latest packet decides.
+        for (key, link) in links.sorted(by: {
+            ($0.value.lastPacket, $0.value.packets) < ($1.value.lastPacket, $1.value.packets)
+        }) {
             guard let from = directory.node(at: key.route.from), let to = directory.node(at: key.route.to), from != to
             else { continue }
             cluster.links[key.cluster, default: [:]][NodePair(from, to)] = link
@@ -27,11 +30,19 @@ extension ClusterObserver {
         cluster.prematureRemovals = registrations.removals
         cluster.missedChanges = broadcasts.missedChanges
         cluster.misreadings = misreadings
+        cluster.isCaptured = true
+        cluster.coverage = coverage(directory)
+        cluster.sharedIDs = claims.shared
+        (cluster.calls, cluster.pipeLoads, cluster.gateways) = (calls, pipeLoads, gateways)
         return cluster
     }
 
     private func addConnections(to cluster: inout ObservedCluster, _ directory: NodeDirectory) {
-        let services = connections.sorted { ($0.key.route.to.low, $0.key.port) < ($1.key.route.to.low, $1.key.port) }
+        let services = connections.sorted { one, other in
+            let (left, right) = (one.key.route, other.key.route)
+            if left.to != right.to { return left.to.isBefore(right.to) }
+            return one.key.port == other.key.port ? left.from.isBefore(right.from) : one.key.port < other.key.port
+        }
         var strays: [ObservedCluster.StrayConnections] = []
         for (service, state) in services {
             guard let from = directory.node(at: service.route.from) else { continue }
@@ -57,7 +68,7 @@ extension ClusterObserver {
         }
         var directory = NodeDirectory(certain: Dictionary(nodes) { first, _ in first }, mentioned: described)
         let unknown = addresses.filter { directory.node(at: $0) == nil && capture.node(at: $0) != nil }
-        for address in unknown.sorted(by: { $0.low < $1.low }) {
+        for address in unknown.sorted(by: { $0.isBefore($1) }) {
             guard let id = directory.expectedNode(at: address, unknown: unknown.count) else { continue }
             directory.add(id, at: address)
         }
@@ -65,7 +76,7 @@ extension ClusterObserver {
     }
 
     private func addNodes(to cluster: inout ObservedCluster, _ directory: NodeDirectory) {
-        for address in Set(links.keys.flatMap { [$0.route.from, $0.route.to] }) {
+        for address in Set(links.keys.flatMap { [$0.route.from, $0.route.to] }).sorted(by: { $1.isBefore($0) }) {
             guard let id = directory.node(at: address) else { continue }
             var node = nodes[id] ?? ObservedCluster.Node(id: id)
             let captured = capture.node(at: address)

@@ -50,8 +50,17 @@ public struct ClusterObserver: CollectingSink, Sendable {
         var lastClosure: CaptureTime?
     }
 
+    /// An announcement of a tag that its receiver may not have got yet.
+    struct UnconfirmedTag {
+        var name: String
+        var announcement: ObservedCluster.TagAnnouncement
+        var port: UInt16
+        var repetitions = 0
+    }
+
     public internal(set) var problems = CaptureProblems()
     var capture: CaptureNodes
+    var clusterIDs: Set<Int32> = []
     var links: [ClusterRoute: ObservedLink] = [:]
     var connections: [Service: ObservedConnections] = [:]
     var signs: [IPAddress: Signs] = [:]
@@ -75,6 +84,16 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var pipes: [String: [Int32: ObservedCluster.PipeLimit]] = [:]
     var registrations = RecentRegistrations()
     var broadcasts = BroadcastTracker()
+    var claims = IDClaims()
+    var calls = CallCounts()
+    var pipeLoads = PipeLoads()
+    var gateways = GatewayStates()
+    var unconfirmedTags: [Route: [UnconfirmedTag]] = [:]
+    /// The time of the latest bytes that the capture lacks, by their source, and the number of all such places.
+    var lastHoles: [IPAddress: CaptureTime] = [:]
+    var holes = 0
+    /// The routes whose next packet ends a hole.
+    var openHoles: Set<Route> = []
     private var watch = MisreadingWatch()
     private var watched: [SentMessage: ReleaseSet] = [:]
     var misreadings: [ObservedCluster.Misreading] = []
@@ -106,8 +125,10 @@ public struct ClusterObserver: CollectingSink, Sendable {
         }
         let route = ClusterRoute(
             cluster: cluster, route: Route(from: origin.source.address, to: origin.destination.address))
+        if !openHoles.isEmpty, openHoles.remove(route.route) != nil { noteHole(on: route.route, at: origin.time) }
         guard !isBesideLink(route, message.kind, origin) else { return }
-        noteLink(route, message.kind, at: origin.time)
+        if !unconfirmedTags.isEmpty { settleTags(on: route.route, port: origin.source.port) }
+        noteLink(route, message.kind, origin)
         broadcasts.noteNode(node, in: cluster)
         let source = located[origin.source.address]
         let destination = located[origin.destination.address]
@@ -161,6 +182,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
         case .repeated:
             noteSign(of: route.from, at: origin.time)
             state.unacknowledged.add(origin.time)
+            noteRepetition(on: route, port: origin.source.port)
         }
         connections[service] = state
     }
@@ -182,14 +204,21 @@ public struct ClusterObserver: CollectingSink, Sendable {
         return false
     }
 
-    private mutating func noteLink(_ key: ClusterRoute, _ kind: MessageKind, at time: CaptureTime) {
+    private mutating func noteLink(_ key: ClusterRoute, _ kind: MessageKind, _ origin: PacketOrigin) {
+        let time = origin.time
+        // Only a connection that was accepted carries bytes, also if the capture lacks the answer.
+        let service = Service(route: key.route, port: origin.destination.port)
+        if connections[service]?.unanswered != nil, origin.isAcknowledged { connections[service]?.unanswered = nil }
         // New bytes show that the destination acknowledges.
         let data = Service(route: key.route, port: 0)
         if connections[data]?.unacknowledged != nil { connections[data]?.unacknowledged = nil }
         let known = links[key]
         guard known != nil || links.count < ClusterObserver.limit else { return }
+        if known == nil, clusterIDs.count < 64 { clusterIDs.insert(key.cluster) }
         var link = known ?? ObservedLink(at: time)
         link.lastPacket = time
+        link.packets += 1
+        if origin.isAcknowledged { link.hasReturnFrames = true }
         if kind == .pong {
             link.onlyAnswers.add(time)
         } else {

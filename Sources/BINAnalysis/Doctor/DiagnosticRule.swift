@@ -1,3 +1,5 @@
+import BINMessages
+
 /// A kind of trouble that can be recognised in an ``ObservedCluster``.
 ///
 /// Each rule has a file in `Rules/`. To add one, write the file, add the rule to ``all``, and add a recording to
@@ -24,13 +26,20 @@ public struct DiagnosticRule: Sendable {
 
     /// All rules. Causes come before their consequences.
     public static let all: [DiagnosticRule] = [
-        .wrongClusterID, .flappingNode, .nodeDown, .silentServer, .wrongURL, .oneWayLink, .brokenLink, .stalledLink,
-        .halfConfiguredNode, .stuckLink,
-        .missingLink, .noSeed, .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat,
-        .foreignDialogSocket,
-        .prematureAoRRemoval, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .differentPipeLimits, .clocksDiffer,
-        .notSynced, .differentData,
+        .duplicateNodeID, .wrongClusterID, .restartLoop, .flappingNode, .nodeDown, .silentServer, .wrongURL,
+        .oneWayLink,
+        .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .missingLink, .capabilityDisabled, .noSeed,
+        .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat, .foreignDialogSocket,
+        .syncDropsCalls, .prematureAoRRemoval, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
+        .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .differentData,
     ]
+
+    /// The rules that conclude from a missing packet. They need both directions, and one server for each id.
+    static let needingAnswers = Set(
+        [
+            wrongClusterID, flappingNode, nodeDown, wrongURL, oneWayLink, brokenLink, stalledLink, halfConfiguredNode,
+            stuckLink, capabilityDisabled, noSeed, syncOverrun, lostUpdates, notSynced,
+        ].map(\.name))
 
     /// Returns the rule with a name.
     public static func named(_ name: String) -> DiagnosticRule? { all.first { $0.name == name } }
@@ -43,7 +52,11 @@ extension ObservedCluster {
         let bystanders = bystanders
         for rule in rules {
             for var finding in rule.findings(self) where finding.place.nodes.isDisjoint(with: bystanders) {
+                if DiagnosticRule.needingAnswers.contains(rule.name) {
+                    guard sharedIDs.isEmpty, coverage.showsAnswers(at: finding.place) else { continue }
+                }
                 finding.evidence.sort { $0.time < $1.time }
+                finding.spellCalls(for: releases(at: finding.place))
                 let isConsequence = found.contains { cause in
                     let (nodes, others) = (finding.place.nodes, cause.finding.place.nodes)
                     // A cause without a node concerns one capability on all nodes.
@@ -58,5 +71,14 @@ extension ObservedCluster {
         return Finding.Severity.allCases.reversed().flatMap { severity in
             found.map(\.finding).filter { $0.severity == severity }
         }
+    }
+
+    /// Returns the releases of the servers at a place, or of all servers if packets tell nothing about those.
+    private func releases(at place: Finding.Place) -> ReleaseSet {
+        func known(_ ids: some Sequence<Int32>) -> ReleaseSet {
+            ids.compactMap { nodes[$0]?.releases }.filter { $0 != .all }.reduce(ReleaseSet()) { $0.union($1) }
+        }
+        let own = known(place.node.map { [$0] } ?? place.nodes)
+        return own.isEmpty ? known(Set(ids).subtracting(bystanders)) : own
     }
 }

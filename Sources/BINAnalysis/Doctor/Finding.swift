@@ -1,4 +1,5 @@
 public import BINCapture
+import BINMessages
 
 /// Something that is wrong in a cluster, with its evidence and its remedy.
 public struct Finding: Hashable, Sendable {
@@ -65,10 +66,12 @@ public struct Finding: Hashable, Sendable {
     public var remedy: String
     /// Commands and settings of OpenSIPS for the remedy, ready to be copied.
     public var commands: [String]
+    /// Commands for the servers of ``place``. ``ObservedCluster/findings(by:)`` adds them in the words of their release.
+    var calls: [ServerCommand]
 
     init(
         _ rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String, effect: String,
-        evidence: [Evidence], remedy: String, commands: [String] = []
+        evidence: [Evidence], remedy: String, commands: [String] = [], calls: [ServerCommand] = []
     ) {
         self.rule = rule
         self.severity = severity
@@ -79,5 +82,16 @@ public struct Finding: Hashable, Sendable {
         self.evidence = evidence
         self.remedy = remedy
         self.commands = commands
+        self.calls = calls
+    }
+
+    /// Moves ``calls`` to ``commands``, and adds what they cost to the remedy.
+    mutating func spellCalls(for releases: ReleaseSet) {
+        let costs = calls.compactMap(\.cost)
+        if !costs.isEmpty {
+            remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + costs.joined(separator: " ")
+        }
+        commands += calls.flatMap { $0.lines(for: releases) }
+        calls = []
     }
 }

@@ -18,7 +18,7 @@ struct NodeDirectory {
     init(certain: [IPAddress: Int32], mentioned: [Int32: IPAddress?]) {
         nodes = certain
         let located = Set(certain.values)
-        for (id, address) in mentioned where !located.contains(id) {
+        for (id, address) in mentioned.sorted(by: { $0.key > $1.key }) where !located.contains(id) {
             if let address { described[address] = id } else { missing.insert(id) }
         }
     }

@@ -1,3 +1,5 @@
+import BINCapture
+import BINMessages
 import BINWire
 
 extension ObservedCluster {
@@ -5,7 +7,7 @@ extension ObservedCluster {
     package func blindSpots(beside findings: [Finding]) -> [String] {
         let named = bystanders.union(findings.flatMap(\.place.nodes))
         let running = ids.filter { nodes[$0]?.isRunning(at: end) == true && !bystanders.contains($0) }
-        guard live.isPassive else { return unrecordedLinks(among: running.filter { !named.contains($0) }) }
+        guard live.isPassive else { return captureLimits(among: running.filter { !named.contains($0) }) }
         var spots: [String] = []
         if live.servers.isEmpty { spots.append("the whole cluster, because no server answers") }
         let unasked = running.filter { live.servers[$0] == nil && live.silences[$0] == nil }
@@ -22,15 +24,65 @@ extension ObservedCluster {
         return spots
     }
 
-    private func unrecordedLinks(among running: [Int32]) -> [String] {
-        links.sorted { $0.key < $1.key }.compactMap { _, links in
-            let senders = Set(links.keys.map(\.from))
-            let members = running.filter(senders.contains).prefix(128)
-            let unseen = members.flatMap { from in members.filter { $0 > from }.map { NodePair(from, $0) } }
-                .filter { links[$0] == nil && links[$0.reversed] == nil }
-            guard !unseen.isEmpty else { return nil }
-            let shown = unseen.prefix(6).map { "\($0.from)–\($0.to)" } + (unseen.count > 6 ? ["more"] : [])
-            return "\(unseen.count == 1 ? "link" : "links") \(shown.listed), of which the capture has no packet"
+    /// What a capture without findings has shown, and what not, in sentences.
+    package var scope: String {
+        let seconds = Int(end.seconds(since: period.lowerBound))
+        let tools = bystanders
+        let seen = Set(links.values.flatMap(\.keys).map { min($0, $0.reversed) }).filter {
+            tools.isDisjoint(with: [$0.from, $0.to])
         }
+        let unseen = unrecordedLinks(among: servers)
+        var sentences = ["No fault found\(seen.isEmpty ? "" : " on \(Self.phrase(seen.sorted()))") in \(seconds) s."]
+        if !unseen.isEmpty {
+            sentences.append(
+                "\(Self.phrase(unseen).capitalizedFirst) \(unseen.count == 1 ? "was" : "were") not recorded.")
+        }
+        if coverage.isOneSided {
+            sentences.append("Only one direction was recorded, so links and syncs were not checked.")
+        }
+        return sentences.joined(separator: " ")
+    }
+
+    /// Returns the links between nodes of one cluster id of which the capture has no packet, each in one direction.
+    func unrecordedLinks(among nodes: [Int32]) -> [NodePair] {
+        let pairs = links.values.flatMap { links in
+            let ends = Set(links.keys.flatMap { [$0.from, $0.to] })
+            let members = nodes.filter(ends.contains).prefix(128)
+            return members.flatMap { from in members.filter { $0 > from }.map { NodePair(from, $0) } }
+                .filter { links[$0] == nil && links[$0.reversed] == nil }
+        }
+        return Set(pairs).sorted()
+    }
+
+    private func captureLimits(among running: [Int32]) -> [String] {
+        var spots: [String] = []
+        if case let unseen = unrecordedLinks(among: running), !unseen.isEmpty {
+            spots.append("\(Self.phrase(unseen)), of which the capture has no packet")
+        }
+        if coverage.isOneSided || !coverage.halfSeen.isEmpty {
+            spots.append(
+                "links and syncs\(coverage.isOneSided ? "" : " of \(names(coverage.halfSeen))"), because the capture has "
+                    + "only one direction of their connections")
+        }
+        if coverage.holes > 0 { spots.append("what the capture lacks at \(coverage.holes.counted("place"))") }
+        if !sharedIDs.isEmpty { spots.append("links and syncs, because a node id is not unique") }
+        for id in running where startedWithoutSync(id) {
+            spots.append("the phones that node \(id) had at its start: it began without a sync, as from a database")
+        }
+        return spots
+    }
+
+    /// Returns whether a node called its contacts complete from its start on, while other nodes had been running.
+    package func startedWithoutSync(_ id: Int32) -> Bool {
+        guard let start = nodes[id]?.starts.last, let state = nodes[id]?.capabilities[CapabilityName.contacts] else {
+            return false
+        }
+        return state.isSynced && nodes[id]?.restartedAt != nil && !(nodes[id]?.hasWaited ?? false)
+            && !coverage.hasHole(from: id, after: start)
+    }
+
+    private static func phrase(_ links: [NodePair]) -> String {
+        let shown = links.prefix(6).map { "\($0.from)–\($0.to)" } + (links.count > 6 ? ["\(links.count - 6) more"] : [])
+        return "\(links.count == 1 ? "link" : "links") \(shown.listed)"
     }
 }

@@ -51,8 +51,18 @@ public struct ObservedCluster: Sendable {
         public var dialogSockets: [String: SocketUse] = [:]
         /// The number of seconds by which the clock of the node is ahead of the observer's.
         public var clockOffset: Double?
+        /// The complete lists of capabilities that the node announced, by cluster id.
+        var clusters: [Int32: Set<String>] = [:]
+        /// The latest times at which a new run of the node sent its first update (CL-21).
+        var starts: [CaptureTime] = []
+        /// Whether the node has called its contacts incomplete since its latest start.
+        var hasWaited = false
+        /// The latest change of contacts or dialogs that the node sent after it had withdrawn that capability.
+        var lastChanges: [String: CaptureTime] = [:]
 
         public init(id: Int32) { self.id = id }
+
+        func hasStarted(after time: CaptureTime) -> Bool { starts.last.map { $0 > time } ?? false }
 
         /// Whether the node showed a sign of life in the last ten seconds before `time`.
         func isRunning(at time: CaptureTime) -> Bool { lastSign.map { time.seconds(since: $0) < 10 } ?? false }
@@ -88,6 +98,8 @@ public struct ObservedCluster: Sendable {
         public var isSynced: Bool
         /// The first announcement of this state.
         public var since: CaptureTime
+        /// Whether a running node announced that it no longer has all data.
+        var wasWithdrawn = false
     }
 
     /// The number of addresses of record with and without a domain, and an example.
@@ -105,6 +117,7 @@ public struct ObservedCluster: Sendable {
         public var capability: String
         public var requestedAt: CaptureTime?
         public var packets = 0
+        var bytes = 0
         public var firstPacket: CaptureTime?
         public var lastPacket: CaptureTime?
         /// The time of SYNC_END.
@@ -117,6 +130,8 @@ public struct ObservedCluster: Sendable {
     public struct TagAnnouncement: Hashable, Sendable {
         public var time: CaptureTime
         public var link: NodePair
+        /// Whether TCP repeated it in vain, and the sender went on with another connection.
+        var isLost = false
     }
 
     /// The limit that a node last reported for a pipe.
@@ -170,6 +185,13 @@ public struct ObservedCluster: Sendable {
     public var misreadings: [Misreading] = []
     /// The observations that only a member of the live cluster can make. Empty for a capture.
     public var live = LiveObservations()
+    /// Whether the observations come from a capture.
+    package var isCaptured = false
+    var coverage = Coverage()
+    var sharedIDs: [IDClaims.SharedID] = []
+    var calls = CallCounts()
+    var pipeLoads = PipeLoads()
+    var gateways = GatewayStates()
 
     public init(period: ClosedRange<CaptureTime>) { self.period = period }
 
@@ -183,6 +205,12 @@ public struct ObservedCluster: Sendable {
 
     /// The ids of all nodes, in ascending order.
     var ids: [Int32] { nodes.keys.sorted() }
+
+    /// The ids of the running nodes that are not known to be tools.
+    var servers: [Int32] {
+        let tools = bystanders
+        return ids.filter { nodes[$0]?.isRunning(at: end) == true && !tools.contains($0) }
+    }
 
     /// All links with their clusters, in a fixed order.
     var allLinks: [(cluster: Int32, pair: NodePair, link: ObservedLink)] {
@@ -215,6 +243,9 @@ public struct ObservedLink: Sendable {
     /// The packets of modules, and the port to which the latest one went.
     var data: Attempts?
     var port: UInt16?
+    /// Whether the capture has frames in the opposite direction of a connection, such as acknowledgements.
+    var hasReturnFrames = false
+    var packets = 0
 
     init(at time: CaptureTime) {
         firstPacket = time

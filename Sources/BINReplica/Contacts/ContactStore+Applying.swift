@@ -158,7 +158,7 @@ extension ContactStore {
         if let id, !isUpdate, rules.adoptsRecordLabel, isEmpty(aor) {
             arena.store32(aor, AoRField.label, id.recordLabel)
         }
-        let isRecomputed = id == nil || (!isUpdate && rules.contactIDs == .recomputed)
+        let isRecomputed = id == nil || (!isUpdate && !isSender && rules.contactIDs == .recomputed)
         var id = id ?? ContactID(0)
         if isRecomputed {
             id.contactLabel = max(id.contactLabel, next)
@@ -178,7 +178,9 @@ extension ContactStore {
         if !sockets.contains(message.bytes(record.socket)) { texts[.socket] = Text() }
         keepRecord(place)
         var numbers = ContactNumbers(record, sender: message.sender)
-        numbers.contactID = arena.load64(place, ContactField.contactID)
+        // A sender inserts only contacts that it does not have, or no longer has.
+        let isOwnInsert = isSender && !isUpdate && message.layout.hasContactIDInInsert
+        if !isOwnInsert { numbers.contactID = arena.load64(place, ContactField.contactID) }
         unsafe texts.keep(.uri, of: scratch.span.bytes)
         unsafe texts.keep(.instance, of: scratch.span.bytes)
         // If the packet has no key/values, the stored ones are kept (UL-11).

@@ -6,6 +6,7 @@ import BINWire
 /// A copy is a cheap snapshot that another task can read: copies share memory until one of them changes it.
 public struct ContactStore: Sendable {
     public let rules: ContactRules
+    var isSender = false
     public let limits: ContactLimits
 
     var arena: RecordArena

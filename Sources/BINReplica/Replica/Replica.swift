@@ -42,6 +42,11 @@ public struct ReplicaConfiguration: Sendable {
 public struct Replica: Sendable {
     public let configuration: ReplicaConfiguration
     public internal(set) var contacts: ContactStore
+    /// Whether the next packets are those that this node sent itself. Their contact ids are then its own.
+    package var isSender: Bool {
+        get { contacts.isSender }
+        set { contacts.isSender = newValue }
+    }
     public internal(set) var dialogs: DialogStore
     /// The profile counters of all nodes, including the replicated one.
     public var profiles: ProfileStore

@@ -23,6 +23,7 @@ extension [Diagnosis] {
     var blindSpots: [String] { Set(flatMap(\.blindSpots)).sorted() }
 
     var healthySummary: String {
+        if let cluster = first?.cluster, cluster.isCaptured { return cluster.scope }
         let spans = map { $0.cluster.end.nanosecondsSinceEpoch &- $0.cluster.period.lowerBound.nanosecondsSinceEpoch }
         let running = Set(flatMap { $0.cluster.nodes.filter { $0.value.lastSign != nil }.keys }).count
         return (blindSpots.isEmpty ? "Nothing is wrong: " : "Nothing is wrong in what was checked: ")

@@ -103,7 +103,8 @@ private struct ReplicaOfPeers {
         var handles: [ContactHandle] = []
         replica.contacts.forEachAoR { handles += replica.contacts.contacts(of: $0) }
         for handle in handles {
-            guard let contact = replica.contacts.exactCopy(of: handle), let view = replica.contacts.contact(handle) else {
+            guard let contact = replica.contacts.exactCopy(of: handle), let view = replica.contacts.contact(handle)
+            else {
                 throw Violation("a listed contact is missing")
             }
             let byURI = replica.contacts.contacts(uri: view.uri)

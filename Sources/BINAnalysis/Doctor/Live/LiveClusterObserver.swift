@@ -254,6 +254,7 @@ public struct LiveClusterObserver: Sendable {
                 node.aors = seen.aors
                 node.dialogSockets = seen.dialogSockets
                 node.clockOffset = seen.clockOffset
+                node.starts = seen.starts
             }
             // Reports hold until their server fails to answer.
             if live.isPassive, live.unreached[id] == nil { node.lastSign = now }
@@ -266,6 +267,8 @@ public struct LiveClusterObserver: Sendable {
         // While a named node runs, its packets show whether it is a tool.
         for id in namedNodes where !(nodes[id]?.isRunning(at: now) ?? false) { cluster.roles[id] = .server }
         cluster.pipes = packets.pipes.mapValues { $0.filter { $0.key != node } }
+        (cluster.pipeLoads, cluster.gateways) = (packets.pipeLoads, packets.gateways)
+        cluster.calls = packets.calls
         cluster.prematureRemovals = packets.registrations.removals
         cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
         cluster.live = live

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 import BINWire
 
 extension DiagnosticRule {
@@ -12,7 +13,7 @@ extension DiagnosticRule {
             With three nodes or more, packets go through another node if it reaches both. Otherwise both sides continue \
             alone: phones and calls differ, and a sharing tag can be active twice.
 
-            Repair the network. Afterwards run ul_cluster_sync, because the nodes do not exchange missed changes by \
+            Repair the network. Afterwards sync the contacts, because the nodes do not exchange missed changes by \
             themselves.
             """
     ) { cluster in
@@ -40,7 +41,7 @@ extension DiagnosticRule {
                 effect: "The sides do not learn of each other's phones and calls.",
                 evidence: attempts.map { Finding.Evidence($1.last, $0, "no answer, \($1.count.counted("time"))") },
                 remedy: "Repair the network between the nodes. Then get the missed changes:",
-                commands: ["opensips-cli -x mi ul_cluster_sync"])
+                calls: [.syncPhones])
         }
     }
 

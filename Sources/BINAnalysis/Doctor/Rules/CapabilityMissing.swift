@@ -15,7 +15,25 @@ extension DiagnosticRule {
             """
     ) { cluster in
         let nodes = cluster.ids.compactMap { cluster.nodes[$0] }.filter(\.hasAnnouncedAll)
-        return CapabilityRank.sorted(Set(nodes.flatMap(\.capabilities.keys))).flatMap { capability in
+        let numbers = Set(nodes.flatMap(\.clusters.keys)).sorted()
+        guard numbers.count > 1 else {
+            return missingCapabilities(among: nodes, numbers.first ?? cluster.links.keys.min() ?? 1, cluster)
+        }
+        return numbers.flatMap { number in
+            let members = nodes.compactMap { node -> ObservedCluster.Node? in
+                guard let names = node.clusters[number] else { return nil }
+                var member = node
+                member.capabilities = node.capabilities.filter { names.contains($0.key) }
+                return member
+            }
+            return missingCapabilities(among: members, number, cluster)
+        }
+    }
+
+    private static func missingCapabilities(
+        among nodes: [ObservedCluster.Node], _ number: Int32, _ cluster: ObservedCluster
+    ) -> [Finding] {
+        CapabilityRank.sorted(Set(nodes.flatMap(\.capabilities.keys))).flatMap { capability in
             let having = nodes.filter { $0.capabilities[capability] != nil }
             let lacking = nodes.filter { $0.capabilities[capability] == nil }
             guard having.count >= lacking.count else { return [Finding]() }
@@ -41,7 +59,7 @@ extension DiagnosticRule {
                     remedy:
                         "Set the replication parameter of the module on \(cluster.name(node.id)) as on "
                         + "the others, and restart it:",
-                    commands: setting(for: capability, in: cluster.links.keys.min() ?? 1).map { [$0] } ?? [])
+                    commands: setting(for: capability, in: number).map { [$0] } ?? [])
             }
         }
     }

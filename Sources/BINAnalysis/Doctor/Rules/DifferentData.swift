@@ -12,7 +12,8 @@ extension DiagnosticRule {
             Every link may be up and every capability synced: nodes send each change once, and do not repeat those that were \
             lost.
 
-            Sync the contacts on this node. What it has too much stays until it expires.
+            Sync the contacts on this node. Do not delete what only one node has: it may be the only copy of a live phone or \
+            call. In a federation, each site has phones of its own, which is no fault.
             """
     ) { cluster in
         let compared = cluster.live.differences.map { difference -> Finding in
@@ -31,8 +32,8 @@ extension DiagnosticRule {
             ].compactMap { $0 }
             return finding(
                 difference.node, difference.capability, at: difference.time,
-                "\([lacks, keeps].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty, evidence,
-                in: cluster)
+                "\([lacks, keeps].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty,
+                hasSurplus: !difference.surplus.isEmpty, evidence, in: cluster)
         }
         return compared + differentCounts(in: cluster)
     }
@@ -44,38 +45,42 @@ extension DiagnosticRule {
             .compactMapValues(\.contacts)
         guard counts.count > 1, let most = counts.values.max() else { return [] }
         // Servers keep expired contacts for up to a minute.
-        let lacking = counts.filter { most - $0.value > max(2, most / 10) }
-        return lacking.sorted { $0.key < $1.key }.map { node, count in
-            finding(
+        func isFewer(_ count: Int, than other: Int) -> Bool { other - count > max(2, other / 10) }
+        // The management interface does not name the sites of a federation. Each has several equal nodes.
+        let mayBeSites = counts.values.allSatisfy { count in
+            counts.values.count { !isFewer($0, than: count) && !isFewer(count, than: $0) } > 1
+        }
+        return counts.filter { isFewer($0.value, than: most) }.sorted { $0.key < $1.key }.map { node, count in
+            var finding = finding(
                 node, CapabilityName.contacts, at: cluster.end, "has \(count.counted("phone")), another node \(most)",
-                hasMissing: true,
+                hasMissing: true, hasSurplus: false,
                 counts.sorted { $0.key < $1.key }.map { "node \($0) has \($1.counted("phone"))" }, in: cluster)
+            finding.effect += " In a federation, each site has phones of its own, and this is no fault."
+            if mayBeSites { finding.severity = .notice }
+            return finding
         }
     }
 
     private static func finding(
         _ node: Int32, _ capability: String, at time: CaptureTime, _ difference: String, hasMissing: Bool,
-        _ evidence: [String], in cluster: ObservedCluster
+        hasSurplus: Bool, _ evidence: [String], in cluster: ObservedCluster
     ) -> Finding {
         let isAboutCalls = capability == CapabilityName.dialogs
-        // A sync of contacts removes none.
-        let canSync = hasMissing || isAboutCalls
+        // A sync of calls would delete those that only this node has.
+        let canSync = hasMissing && !(isAboutCalls && hasSurplus)
         return Finding(
             "different-data", .warning, Finding.Place(node: node, capability: capability), since: nil,
             summary: "\(cluster.name(node).capitalizedFirst) \(difference).",
             effect: hasMissing
                 ? "On \(cluster.name(node)), "
                     + (isAboutCalls ? "these calls end if their own node fails." : "these phones cannot be reached.")
-                : "\(cluster.name(node).capitalizedFirst) "
-                    + (isAboutCalls ? "counts calls that have ended." : "calls phones that have left."),
+                : "Either they have ended and \(cluster.name(node)) missed that, or the other nodes lack them.",
             evidence: evidence.map { Finding.Evidence(time, nil, $0) },
             remedy: canSync
                 ? "Sync the data on \(cluster.name(node)):"
-                : "These phones stay until they expire, unless you remove them on \(cluster.name(node)):",
-            commands: [
-                canSync
-                    ? "opensips-cli -x mi \(isAboutCalls ? "dlg_cluster_sync" : "ul_cluster_sync")"
-                    : "opensips-cli -x mi ul_rm table_name=location aor=PHONE"
-            ])
+                : "Delete nothing: \(cluster.name(node)) may have the only copy. "
+                    + (isAboutCalls ? "Calls end or time out" : "Phones register again or expire")
+                    + ", and that ends the difference. To look at them:",
+            calls: [canSync ? .sync(capability) : isAboutCalls ? .listCalls : .listPhones])
     }
 }

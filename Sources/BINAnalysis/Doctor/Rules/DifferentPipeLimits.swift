@@ -54,7 +54,7 @@ extension DiagnosticRule {
                 },
                 remedy:
                     "Use the same limit for the pipe in the script of every node, and restart \(cluster.name(node)):",
-                commands: ["rl_check(\"\(first.pipe)/b\", \(first.usual), \"TAILDROP\")"])
+                commands: ["rl_check(\((first.pipe + "/b").debugDescription), \(first.usual), \"TAILDROP\")"])
         }
     }
 }

@@ -14,8 +14,13 @@ extension DiagnosticRule {
             Give the SIP socket the same tag on every node, or let the nodes share an address.
             """
     ) { cluster in
-        let absent = cluster.bystanders.union(cluster.live.unreached.keys)
-        let nodes = cluster.ids.filter { !absent.contains($0) }.compactMap { cluster.nodes[$0] }
+        let absent = cluster.bystanders.union(cluster.live.unreached.keys).union(cluster.live.lostNodes.keys)
+        let nodes = cluster.ids.filter { !absent.contains($0) }.compactMap { cluster.nodes[$0] }.filter { node in
+            // A node that never ran may be the row of a tool.
+            (node.lastSign != nil || node.isIDCertain && cluster.live.urls.isEmpty && !cluster.live.isPassive)
+                && cluster.roles[node.id] != .requester
+                && (!node.hasAnnouncedAll || node.capabilities[CapabilityName.dialogs] != nil)
+        }
         var refused: [(pair: NodePair, socket: String, time: CaptureTime)] = []
         for sender in nodes {
             for receiver in nodes where receiver.id != sender.id {
@@ -39,19 +44,26 @@ extension DiagnosticRule {
         // If all trouble is with one of several nodes, that node is the wrong one.
         let single = nodes.map(\.id).filter { id in refused.allSatisfy { $0.pair.from == id || $0.pair.to == id } }
         let node = nodes.count > 2 && single.count == 1 ? single.first : nil
+        // Nodes with two floating addresses also use different sockets, and each has both.
+        let isCertain =
+            refused.contains { NodeSockets.address(of: $0.socket) == cluster.nodes[$0.pair.from]?.address }
+            || cluster.live.differences.contains { $0.capability == CapabilityName.dialogs }
         return [
             Finding(
-                "foreign-dialog-socket", .warning, Finding.Place(node: node, capability: CapabilityName.dialogs),
+                "foreign-dialog-socket", isCertain ? .warning : .notice,
+                Finding.Place(node: node, capability: CapabilityName.dialogs),
                 since: first.time,
-                summary: "Calls of \(cluster.names(senders)) are on sockets that the other nodes do not have.",
-                effect: "The other nodes refuse these calls. If a node fails, no other node can continue "
-                    + "or end its calls.",
+                summary: "Calls of \(cluster.names(senders)) are on sockets that the other nodes do not "
+                    + (isCertain ? "have." : "use."),
+                effect: (isCertain ? "The other" : "None if each node listens on all of them. Otherwise the other")
+                    + " nodes refuse these calls. If a node fails, no other node can continue or end its calls.",
                 evidence: senders.sorted().prefix(4).compactMap { sender in
                     refused.first { $0.pair.from == sender }.map {
                         Finding.Evidence($0.time, $0.pair, "call on socket \($0.socket)")
                     }
                 },
-                remedy: "Give the SIP socket the same tag on every node, and restart them:",
+                remedy: (isCertain ? "Give" : "Compare the sockets of the nodes. If they differ, give")
+                    + " the SIP socket the same tag on every node, and restart one after the other:",
                 commands: senders.sorted().compactMap { sender in
                     refused.first { $0.pair.from == sender }.map {
                         "socket=\($0.socket) tag phones    # node \(sender)"

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 import BINWire
 
 extension DiagnosticRule {
@@ -76,8 +77,7 @@ extension DiagnosticRule {
                 "Add \(cluster.name(link.from)) to the table clusterer that \(cluster.name(node)) "
                 + "reads, and reload it there. Then sync the contacts on both nodes:",
             commands: [
-                "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\(cluster.url(of: link.from))');",
-                "opensips-cli -x mi clusterer_reload", "opensips-cli -x mi ul_cluster_sync",
-            ])
+                "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\(cluster.url(of: link.from))');"
+            ], calls: [.reloadNodes, .syncPhones])
     }
 }

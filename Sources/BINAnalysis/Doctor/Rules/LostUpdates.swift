@@ -16,7 +16,9 @@ extension DiagnosticRule {
     ) { cluster in
         let missed = Dictionary(
             grouping: cluster.missedChanges.filter { loss in
-                cluster.nodes[loss.node]?.restartedAt.map { $0 < loss.time } ?? true
+                // At its start, a node gets its data from a sync or a database.
+                guard let node = cluster.nodes[loss.node] else { return true }
+                return !node.hasStarted(after: loss.time) && node.restartedAt.map { $0 < loss.time } ?? true
             }, by: \.node)
         return missed.sorted { $0.key < $1.key }.compactMap { node, losses in
             let capability = CapabilityRank.sorted(Set(losses.map(\.capability))).first ?? CapabilityName.contacts
@@ -47,7 +49,7 @@ extension DiagnosticRule {
                 },
                 remedy:
                     "Sync the contacts on \(cluster.name(node)). Phones that left meanwhile stay until they expire:",
-                commands: ["opensips-cli -x mi ul_cluster_sync"])
+                calls: [.syncPhones])
         }
     }
 }

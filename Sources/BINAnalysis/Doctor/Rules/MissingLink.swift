@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let missingLink = DiagnosticRule(
@@ -33,8 +34,8 @@ extension DiagnosticRule {
                 ],
                 remedy:
                     "Compare the cluster id and the list of nodes on \(cluster.name(id)) with those of the others. If "
-                    + "they are right, the server hangs: restart it.",
-                commands: ["opensips-cli -x mi clusterer_list"])
+                    + "they are right, the server may hang: look at its log.",
+                calls: [.listNodes])
         }
     }
 

@@ -17,6 +17,7 @@ extension DiagnosticRule {
         let names = CapabilityRank.sorted(Set(running.flatMap(\.capabilities.keys)))
         let waiting = names.filter { name in
             let states = running.compactMap { $0.capabilities[name] }
+            guard running.allSatisfy({ cluster.knowsState(of: name, on: $0.id) }) else { return false }
             // A seed waits for a few seconds before it calls itself synced.
             return states.count > 1 && states.allSatisfy { !$0.isSynced && cluster.end.seconds(since: $0.since) > 10 }
                 && !cluster.syncs.contains { $0.capability == name }
@@ -36,8 +37,8 @@ extension DiagnosticRule {
                     Finding.Evidence($0.1.since, nil, "\(cluster.name($0.0)) announces \(first) as not synced")
                 },
                 remedy:
-                    "Give one node the flag seed and restart it, best the one that holds least. The "
-                    + "others sync from it. For \(cluster.name(seed)):",
+                    "Give one node the flag seed and restart it, best the one that holds least: it loses its phones "
+                    + "and calls. The others sync from it. For \(cluster.name(seed)):",
                 commands: [
                     "modparam(\"clusterer\", \"my_node_info\", "
                         + "\"cluster_id=\(cluster.links.keys.min() ?? 1), url=\(cluster.url(of: seed)), flags=seed\")"

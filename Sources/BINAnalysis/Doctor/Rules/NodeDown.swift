@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 import BINWire
 
 extension DiagnosticRule {
@@ -17,8 +18,7 @@ extension DiagnosticRule {
 
             Start the node again. It then gets all data from another node. Until then, activate its sharing tags elsewhere.
 
-            A node that left for good looks the same. Remove it from the settings of the others, or with \
-            clusterer_remove_node.
+            A node that left for good looks the same. Remove it from the table clusterer, or from the settings of the others.
 
             If nothing shows that the node ever ran as a server, it may have been a tool. The finding is then only a notice.
             """
@@ -51,7 +51,7 @@ extension DiagnosticRule {
                 failures.append((peer, lost, "no answer to TCP packets"))
                 isConnected = false
             }
-            for links in cluster.links.values {
+            for (_, links) in cluster.links.sorted(by: { $0.key < $1.key }) {
                 if let pings = links[pair]?.unanswered { failures.append((peer, pings, "PING without PONG")) }
             }
         }
@@ -88,7 +88,7 @@ extension DiagnosticRule {
             return attempts.count > 1 && attempts.duration > 1
                 && !cluster.unansweredLinks.contains { $0.pair.to == stray.node }
         }
-        return Dictionary(grouping: failing, by: \.address).values.compactMap { strays in
+        return Dictionary(grouping: failing, by: \.address).sorted { $0.key.isBefore($1.key) }.compactMap { _, strays in
             guard let first = strays.min(by: { $0.node < $1.node }) else { return nil }
             let node = first.expectedNode
             let evidence = strays.sorted { $0.node < $1.node }.compactMap { stray in
@@ -141,7 +141,7 @@ extension DiagnosticRule {
             result.effect = "If it is a server, phones cannot register there. None if it is an idle tool."
             result.remedy =
                 "If it is gone for good, remove it from the settings or the table clusterer. Otherwise start it:"
-            result.commands = ["systemctl start opensips"]
+            (result.commands, result.calls) = (["systemctl start opensips"], [])
             return result
         }
     }
@@ -156,20 +156,20 @@ extension DiagnosticRule {
             effect: "Phones cannot register there, and its calls have lost their server. The other nodes keep copies.",
             evidence: evidence,
             remedy: isConnected
-                ? "Its machine still takes packets, so the server hangs or was disabled. Look for its "
-                    + "state, or restart \(name):"
+                ? "Its machine still takes packets, so the server hangs or was disabled. Look at its log and state:"
                 : "Start \(name) again. It gets the data of the others by itself:",
-            commands: isConnected
-                ? ["opensips-cli -x mi clusterer_list", "systemctl restart opensips"] : ["systemctl start opensips"])
+            commands: [isConnected ? "systemctl status opensips" : "systemctl start opensips"],
+            calls: isConnected ? [.listNodes] : [])
         let isServer = node.map { cluster.roles[$0] == .server || cluster.nodes[$0]?.lastSign != nil } ?? false
         if isServer { return finding }
         finding.severity = .notice
         finding.effect = "None if it was a tool, such as opensips-bin. If it is a server, phones cannot register there."
         if let node {
-            finding.remedy = "If it was a tool or left for good, remove it on a server. Otherwise start it again:"
-            let number = cluster.links.keys.min() ?? 1
-            finding.commands.insert(
-                "opensips-cli -x mi clusterer_remove_node cluster_id=\(number) node_id=\(node)", at: 0)
+            finding.remedy =
+                "If it is a server, start it again. If it left for good, delete its row in the table clusterer and "
+                + "reload. Servers without that table forget it with:"
+            finding.commands = []
+            finding.calls = [.removeNode("\(node)", cluster: "\(cluster.links.keys.min() ?? 1)")]
         }
         return finding
     }

@@ -21,7 +21,7 @@ extension DiagnosticRule {
             }
             let waiting = capabilities.filter { name, state in
                 // Servers give up an unfinished sync after 15 s.
-                !state.isSynced && cluster.end.seconds(since: state.since) > 18
+                !state.isSynced && cluster.end.seconds(since: state.since) > 18 && cluster.knowsState(of: name, on: id)
                     && (cluster.live.isPassive
                         || cluster.nodes.values.contains { $0.capabilities[name]?.isSynced == true && $0.id != id })
             }
@@ -36,9 +36,7 @@ extension DiagnosticRule {
                         Finding.Evidence($0.value.since, nil, "\(cluster.name(id)) announces \($0.key) as not synced")
                     },
                     remedy: "Request a sync on \(cluster.name(id)):",
-                    commands: [
-                        "opensips-cli -x mi \(name == CapabilityName.dialogs ? "dlg_cluster_sync" : "ul_cluster_sync")"
-                    ])
+                    calls: [.sync(name)])
             }
         }
     }

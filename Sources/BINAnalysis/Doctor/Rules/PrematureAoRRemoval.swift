@@ -36,7 +36,7 @@ extension DiagnosticRule {
                 remedy:
                     "Let nothing call or message a phone through another node in the very moment in "
                     + "which it registers. Each phone is back with its next REGISTER.",
-                commands: ["opensips-cli -x mi ul_dump brief=1"])
+                calls: [.listPhones])
         ]
     }
 }

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let stalledLink = DiagnosticRule(
@@ -25,8 +26,8 @@ extension DiagnosticRule {
                 effect: "The nodes miss each other's new phones and calls, and keep ended ones.",
                 evidence: byLink[pair] ?? [],
                 remedy:
-                    "Look for a firewall rule, a broken network, or a server that hangs. Then sync the phones on both nodes; dlg_cluster_sync does the same for calls, at a quiet time:",
-                commands: ["opensips-cli -x mi ul_cluster_sync"])
+                    "Look for a firewall rule, a broken network, or a server that hangs. Then sync the phones on both nodes:",
+                calls: [.syncPhones])
         }
     }
 

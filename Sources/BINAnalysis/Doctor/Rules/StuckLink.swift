@@ -86,10 +86,7 @@ extension DiagnosticRule {
                 "\(cluster.name(pair.from).capitalizedFirst) lacks phones and calls from before its "
                 + "start. Changes there do not reach \(cluster.name(pair.to)).",
             evidence: evidence, remedy: "Let \(cluster.name(pair.from)) leave the cluster and return. Run there:",
-            commands: [
-                "opensips-cli -x mi clusterer_set_status cluster_id=\(number) status=0",
-                "opensips-cli -x mi clusterer_set_status cluster_id=\(number) status=1",
-            ])
+            calls: [.setStatus(cluster: number, isEnabled: false), .setStatus(cluster: number, isEnabled: true)])
     }
 
     /// Returns whether a node runs 2.3, in which links work differently.

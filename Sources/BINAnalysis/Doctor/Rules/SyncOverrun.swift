@@ -9,16 +9,17 @@ extension DiagnosticRule {
 
             The node lacks a part of the phones or calls. It does not repeat the sync by itself.
 
-            Let the sync fit into fewer packets: raise sync_packet_size on the node that sends it.
+            Let the node queue more packets. If sync_packet_size is below its default on the sender, raise it.
             """
     ) { cluster in
         cluster.syncs.compactMap { sync in
             // A server queues some 280 packets, or only ten if its system has smaller queues (Spec/framing.md, TR-10).
             guard sync.packets > 200 || (sync.packets > 5 && sync.abortedAt != nil), let first = sync.firstPacket,
                 let last = sync.lastPacket,
-                cluster.end.seconds(since: last) > 2,
+                cluster.end.seconds(since: last) > 2, !cluster.coverage.hasHole(from: sync.requester, after: first),
                 cluster.nodes[sync.requester]?.capabilities[sync.capability].map({ !$0.isSynced }) ?? true
             else { return nil }
+            let isSmall = sync.bytes / sync.packets < 16_384
             let link = NodePair(sync.donor, sync.requester)
             var evidence = [
                 Finding.Evidence(first, link, "first SYNC"),
@@ -41,11 +42,15 @@ extension DiagnosticRule {
                     "The sync of \(sync.capability) from node \(sync.donor) to node \(sync.requester) "
                     + "broke off: \(sync.packets) packets are more than the node can queue.",
                 effect: "On node \(sync.requester), \(CapabilityRank.loss(of: sync.capability)).", evidence: evidence,
-                remedy:
-                    "Let the sync fit into fewer packets: raise sync_packet_size on node \(sync.donor). "
-                    + "If that is not enough, let node \(sync.requester) queue more. Restart both:",
+                remedy: isSmall
+                    ? "Let the sync fit into fewer packets: restore the default of sync_packet_size on node "
+                        + "\(sync.donor), and restart that node once another one has all data. Then restart node "
+                        + "\(sync.requester):"
+                    : "Let node \(sync.requester) queue more packets. That takes effect with its next start:",
                 commands: [
-                    "modparam(\"clusterer\", \"sync_packet_size\", 32768)", "sysctl -w net.unix.max_dgram_qlen=4096",
+                    isSmall
+                        ? "modparam(\"clusterer\", \"sync_packet_size\", 32768)"
+                        : "sysctl -w net.unix.max_dgram_qlen=4096"
                 ])
         }
     }

@@ -1,18 +1,48 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let tagActiveNowhere = DiagnosticRule(
         "tag-active-nowhere",
         explanation: """
-            Two nodes took the same sharing tag at once. Each told the other, and each then gave the tag up. It is active on \
-            no node.
+            A sharing tag is active on no node. Either no node ever activated it, or two nodes took it at once: each told the \
+            other, and each then gave it up.
 
             No node performs the duties of the tag: pinging phones, expiring calls, answering for a shared address.
 
             Activate the tag on the node that shall own it, and never on two nodes at a time.
             """
     ) { cluster in
-        crossedAnnouncements(in: cluster) + idleTags(in: cluster)
+        let found = crossedAnnouncements(in: cluster) + idleTags(in: cluster)
+        return found + callsWithoutOwner(in: cluster).filter { new in !found.contains { $0.place == new.place } }
+    }
+
+    /// Returns findings for tags whose calls no node counts, although the owner of the tag would.
+    private static func callsWithoutOwner(in cluster: ObservedCluster) -> [Finding] {
+        cluster.calls.tagged.sorted { $0.key < $1.key }.compactMap { name, calls in
+            guard cluster.tags[name] == nil, let open = calls.open.values.min(),
+                cluster.end.seconds(since: open) > 3, !cluster.live.tagStates.keys.contains(name),
+                cluster.servers.allSatisfy({ !cluster.coverage.hasHole(from: $0, after: open) })
+            else { return nil }
+            let uncounted = calls.profiles.sorted().first { profile in
+                guard let counts = cluster.calls.profiles[profile]?.counts else { return false }
+                return counts.values.allSatisfy { $0.firstAboveZero == nil }
+                    && cluster.servers.allSatisfy { counts[$0].map { $0.last.seconds(since: open) > 1 } == true }
+            }
+            // An owner announces its tag when its links come up.
+            let sawStarts = cluster.servers.allSatisfy { id in
+                cluster.nodes[id]?.starts.last.map { !cluster.coverage.hasHole(from: id, after: $0) } == true
+            }
+            guard uncounted != nil || (sawStarts && cluster.servers.count > 1 && !cluster.coverage.isOneSided)
+            else { return nil }
+            let sign = uncounted.map { "no node counts a call in the profile \($0)" } ?? "no node has announced the tag"
+            return Finding(
+                "tag-active-nowhere", .critical, Finding.Place(tag: tag(in: name)), since: open,
+                summary: "Calls have the sharing tag \(tag(in: name)), which is active on no node.",
+                effect: "No node counts these calls in profiles, or sends a BYE when they time out.",
+                evidence: [Finding.Evidence(open, nil, "call with the tag"), Finding.Evidence(cluster.end, nil, sign)],
+                remedy: activation, calls: [.activate(tag: name)])
+        }
     }
 
     /// Returns findings for tags that no server calls active.
@@ -26,12 +56,12 @@ extension DiagnosticRule {
         guard Set(linked).union(members.map(\.id)).allSatisfy({ servers[$0] != nil }) else { return [] }
         return cluster.live.tagStates.sorted { $0.key < $1.key }.compactMap { name, states in
             guard !states.values.contains(true) else { return nil }
-            let tag = name.split(separator: "/").dropLast().joined(separator: "/")
+            let tag = tag(in: name)
             return Finding(
                 "tag-active-nowhere", .critical, Finding.Place(tag: tag), since: nil,
                 summary: "The sharing tag \(tag) is active on no node.", effect: idleDuties,
                 evidence: evidence(states, of: tag, in: cluster), remedy: activation,
-                commands: ["opensips-cli -x mi clusterer_shtag_set_active \(name)"])
+                calls: [.activate(tag: name)])
         }
     }
 
@@ -41,14 +71,16 @@ extension DiagnosticRule {
 
     private static func crossedAnnouncements(in cluster: ObservedCluster) -> [Finding] {
         cluster.tags.sorted { $0.key < $1.key }.compactMap { name, announcements in
-            guard let last = announcements.last else { return nil }
+            guard let last = announcements.last,
+                !cluster.ids.contains(where: { cluster.coverage.hasHole(from: $0, after: last.time) })
+            else { return nil }
             // Messages that cross within this time were sent before the other one was read.
             let latest = announcements.filter { last.time.seconds(since: $0.time) < 0.1 }
             guard let crossed = latest.first(where: { one in latest.contains { $0.link == one.link.reversed } }) else {
                 return nil
             }
             let owners = Set([crossed.link.from, crossed.link.to])
-            let tag = name.split(separator: "/").dropLast().joined(separator: "/")
+            let tag = tag(in: name)
             return Finding(
                 "tag-active-nowhere", .critical, Finding.Place(tag: tag), since: crossed.time,
                 summary:
@@ -57,7 +89,7 @@ extension DiagnosticRule {
                 effect: idleDuties,
                 evidence: latest.map { Finding.Evidence($0.time, $0.link, "SHTAG_ACTIVE \(tag)") },
                 remedy: activation,
-                commands: ["opensips-cli -x mi clusterer_shtag_set_active \(name)"])
+                calls: [.activate(tag: name)])
         }
     }
 }

@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 
 extension DiagnosticRule {
     static let tagActiveTwice = DiagnosticRule(
@@ -12,19 +13,52 @@ extension DiagnosticRule {
             Activate the tag on the node that shall own it. The others then give it up.
             """
     ) { cluster in
+        twoOwners(in: cluster) + lostAnnouncements(in: cluster)
+    }
+
+    /// Returns findings for tags whose former owner never got the announcement of the next one.
+    private static func lostAnnouncements(in cluster: ObservedCluster) -> [Finding] {
+        cluster.tags.sorted { $0.key < $1.key }.compactMap { name, announcements in
+            guard let owner = announcements.last?.link.from,
+                let former = announcements.last(where: { $0.link.from != owner }),
+                let lost = announcements.last(where: { $0.link == NodePair(owner, former.link.from) }),
+                lost.isLost, lost.time > former.time,
+                [owner, former.link.from].allSatisfy({ id in
+                    cluster.nodes[id].map { $0.isRunning(at: cluster.end) && !$0.hasStarted(after: lost.time) } == true
+                        && !cluster.coverage.hasHole(from: id, after: lost.time)
+                })
+            else { return nil }
+            let evidence = [
+                Finding.Evidence(former.time, former.link, "SHTAG_ACTIVE"),
+                Finding.Evidence(
+                    lost.time, lost.link, "SHTAG_ACTIVE, repeated by TCP until its connection was given up"),
+            ]
+            return finding(name, activeOn: [owner, former.link.from], since: lost.time, evidence, cluster)
+        }
+    }
+
+    private static func twoOwners(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.tagStates.sorted { $0.key < $1.key }.compactMap { name, states in
             let owners = states.filter(\.value).keys.sorted()
             guard owners.count > 1 else { return nil }
-            let tag = name.split(separator: "/").dropLast().joined(separator: "/")
-            return Finding(
-                "tag-active-twice", .critical, Finding.Place(tag: tag), since: nil,
-                summary: "The sharing tag \(tag) is active on \(cluster.names(owners)).",
-                effect: "These nodes perform the duties of the tag twice, such as pinging phones.",
-                evidence: evidence(states, of: tag, in: cluster),
-                remedy: "Activate the tag on the one node that shall own it:",
-                commands: ["opensips-cli -x mi clusterer_shtag_set_active \(name)"])
+            return finding(
+                name, activeOn: owners, since: nil, evidence(states, of: tag(in: name), in: cluster), cluster)
         }
     }
+
+    private static func finding(
+        _ name: String, activeOn owners: [Int32], since: CaptureTime?, _ evidence: [Finding.Evidence],
+        _ cluster: ObservedCluster
+    ) -> Finding {
+        Finding(
+            "tag-active-twice", .critical, Finding.Place(tag: tag(in: name)), since: since,
+            summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
+            effect: "These nodes perform the duties of the tag twice, such as pinging phones.", evidence: evidence,
+            remedy: "Activate the tag on the one node that shall own it:", calls: [.activate(tag: name)])
+    }
+
+    /// Returns the tag of a name such as `vip/1`.
+    static func tag(in name: String) -> String { String(name[..<(name.lastIndex(of: "/") ?? name.endIndex)]) }
 
     /// Returns the states of a tag in the words of the servers.
     static func evidence(_ states: [Int32: Bool], of tag: String, in cluster: ObservedCluster) -> [Finding.Evidence] {

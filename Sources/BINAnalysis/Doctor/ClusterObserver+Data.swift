@@ -1,0 +1,193 @@
+import BINCapture
+import BINMessages
+import BINWire
+
+// Packets about contacts, calls, counters and gateways.
+
+extension ClusterObserver {
+    /// Returns whether the packet goes to the node that it is for, not to one that forwards it.
+    func isDelivered(_ routing: Routing, _ context: Context) -> Bool {
+        context.destination == nil || context.destination == routing.destination
+    }
+
+    mutating func readContact(_ packet: OpenedPacket, _ kind: MessageKind, _ context: Context) {
+        guard let routing = packet.routing else { return }
+        var aor = Text()
+        var contact = Text()
+        switch kind {
+        case .aorInsert: aor = decode(AoRInsert.self, packet, context)?.aor ?? Text()
+        case .aorDelete: aor = decode(AoRDelete.self, packet, context)?.aor ?? Text()
+        case .contactInsert:
+            guard let record = decode(ContactInsert.self, packet, context)?.record else { return }
+            (aor, contact) = (record.aor, record.contact)
+        case .contactUpdate:
+            guard let record = decode(ContactUpdate.self, packet, context)?.record else { return }
+            (aor, contact) = (record.aor, record.contact)
+        default:
+            guard let key = decode(ContactDelete.self, packet, context) else { return }
+            (aor, contact) = (key.aor, key.contact)
+        }
+        guard !aor.isEmpty, aor.length <= 1024, let name = try? aor.bytes(in: packet.bytes) else { return }
+        let subject = name.hash
+        noteChange(of: CapabilityName.contacts, context)
+        registrations.note(kind, of: subject, by: context.node, at: context.time) { name.validatedString() ?? "?" }
+        switch kind {
+        case .aorInsert, .contactUpdate: noteFormat(of: name, context)
+        case .aorDelete: return
+        default: break
+        }
+        guard !contact.isEmpty, let uri = try? contact.bytes(in: packet.bytes), isDelivered(routing, context) else {
+            return
+        }
+        broadcasts.note(
+            BroadcastTracker.Change(
+                subject: subject ^ uri.hash &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
+                kind: kind.rawValue, cluster: context.cluster, sender: routing.source),
+            to: routing.destination, at: context.time)
+    }
+
+    /// Notes that a node sends data of a capability which it has called not synced.
+    private mutating func noteChange(of capability: String, _ context: Context) {
+        guard nodes[context.node]?.capabilities[capability]?.wasWithdrawn == true else { return }
+        nodes[context.node]?.lastChanges[capability] = context.time
+    }
+
+    /// Notes whether a node names its phones with or without a domain.
+    private mutating func noteFormat(of aor: RawSpan, _ context: Context) {
+        var hasDomain = false
+        for index in 0..<aor.byteCount where aor.uint8(uncheckedAt: index) == UInt8(ascii: "@") { hasDomain = true }
+        let example = nodes[context.node]?.aors.exampleTime == nil ? aor.validatedString() : nil
+        update(context.node) { node in
+            if hasDomain { node.aors.withDomain += 1 } else { node.aors.plain += 1 }
+            if let example { (node.aors.example, node.aors.exampleTime) = (example, context.time) }
+        }
+    }
+
+    mutating func readDialog(_ packet: OpenedPacket, _ kind: MessageKind, _ context: Context) {
+        guard let routing = packet.routing else { return }
+        var callID = Text()
+        switch kind {
+        case .dialogDeleted: callID = decode(DialogDeleted.self, packet, context)?.callID ?? Text()
+        default:
+            let created = kind == .dialogCreated ? decode(DialogCreated.self, packet, context)?.content : nil
+            guard let dialog = created ?? decode(DialogUpdated.self, packet, context)?.content else { return }
+            callID = dialog.callID
+            if let call = CallCounts.Call(dialog, packet.bytes, cluster: context.cluster) {
+                if created != nil {
+                    calls.noteCreation(of: call, on: context.node, at: context.time)
+                } else if call.tag != nil {
+                    calls.forget(call.id, hasEnded: false)
+                }
+            }
+            for text in [dialog.caller.socket, dialog.callee.socket] {
+                guard let socket = text.name(in: packet.bytes), !socket.isEmpty else { continue }
+                update(context.node) { node in
+                    if node.dialogSockets[socket] != nil {
+                        node.dialogSockets[socket]?.count += 1
+                    } else if node.dialogSockets.count < 64 {
+                        node.dialogSockets[socket] = ObservedCluster.SocketUse(first: context.time)
+                    }
+                }
+            }
+        }
+        guard !callID.isEmpty, let id = try? callID.bytes(in: packet.bytes), isDelivered(routing, context) else {
+            return
+        }
+        noteChange(of: CapabilityName.dialogs, context)
+        if kind == .dialogDeleted { calls.forget(id.hash, hasEnded: true) }
+        broadcasts.note(
+            BroadcastTracker.Change(
+                subject: id.hash, capability: .dialogs, isRemoval: kind == .dialogDeleted, kind: kind.rawValue,
+                cluster: context.cluster, sender: routing.source),
+            to: routing.destination, at: context.time)
+    }
+
+    mutating func readPipes(_ packet: OpenedPacket, _ context: Context) {
+        guard let message = decode(PipeCounters.self, packet, context) else { return }
+        for pipe in message.pipes {
+            guard let name = pipe.name.name(in: packet.bytes),
+                pipes[name] != nil || pipes.count < ClusterObserver.limit
+            else { continue }
+            var known =
+                pipes[name]?[context.node]
+                ?? ObservedCluster.PipeLimit(limit: pipe.limit, since: context.time, lastReport: context.time)
+            if known.limit != pipe.limit { (known.limit, known.since) = (pipe.limit, context.time) }
+            known.lastReport = context.time
+            pipes[name, default: [:]][context.node] = known
+            pipeLoads.note(
+                pipe, named: name, NodePair(context.node, packet.routing?.destination ?? 0), at: context.time)
+        }
+    }
+
+    mutating func readProfiles(_ packet: OpenedPacket, _ context: Context) {
+        for counter in decode(ProfileCounters.self, packet, context)?.profiles ?? [] {
+            guard let name = counter.profile.name(in: packet.bytes),
+                let value = try? counter.value.bytes(in: packet.bytes)
+            else { continue }
+            calls.note(counter.counter, of: name, value: value.hash, on: context.node, at: context.time)
+        }
+    }
+
+    mutating func readSyncedCalls(_ packet: OpenedPacket, _ pair: NodePair, _ context: Context) {
+        // Only syncs with a data version delete calls.
+        guard let syncLayout = context.candidate.clustererLayout, syncLayout.syncVersion >= 2,
+            let sync = decode(SyncPacket.self, packet, context),
+            let layout = DialogLayout.allCases.last(where: { $0.version.map(Int32.init) == sync.dataVersion })
+        else { return }
+        for range in SyncChunks(of: sync, in: syncLayout, packet.bytes, holding: DialogSyncChunk.self, in: layout)
+            .contents
+        {
+            var chunk = DialogSyncChunk()
+            guard (try? chunk.decode(packet.bytes, range: range, in: layout)) != nil,
+                let call = CallCounts.Call(chunk.content, packet.bytes, cluster: context.cluster)
+            else { continue }
+            calls.noteSync(of: call, pair, at: context.time)
+        }
+    }
+
+    mutating func readGateway(_ packet: OpenedPacket, _ context: Context) {
+        guard let capability = packet.header.capability.name(in: packet.bytes) else { return }
+        func text(_ text: Text) -> String { text.name(in: packet.bytes) ?? "?" }
+        let report: (name: String, state: Int32)?
+        if capability.hasPrefix("load_balancer") {
+            report = decode(LoadBalancerStatusUpdate.self, packet, context).map {
+                ("\(text($0.content.uri)) in group \($0.content.group)", $0.content.statusFlags)
+            }
+        } else if capability.hasPrefix("dispatcher") {
+            report = decode(DispatcherStatusUpdate.self, packet, context).map {
+                ("\(text($0.address)) in set \($0.set) of \(text($0.partition))", $0.state)
+            }
+        } else if capability.hasPrefix("drouting"), packet.header.type == 1 {
+            report = decode(GatewayStatusUpdate.self, packet, context).map {
+                ("the gateway \(text($0.gateway)) of \(text($0.partition))", $0.statusFlags)
+            }
+        } else {
+            return
+        }
+        guard let report else { return }
+        gateways.note(
+            report.state, of: GatewayStates.Gateway(capability: capability, name: report.name), by: context.node,
+            at: context.time)
+    }
+}
+
+extension CallCounts.Call {
+    /// Returns nil for a call whose variables cannot be read.
+    fileprivate init?(_ dialog: DialogState, _ bytes: RawSpan, cluster: Int32) {
+        func records(_ text: Text) -> [DialogText.Record]? {
+            guard let text = try? text.bytes(in: bytes) else { return nil }
+            return text.isEmpty ? [] : DialogText.records(inAnyForm: text.array)
+        }
+        guard let callID = try? dialog.callID.bytes(in: bytes), let variables = records(dialog.variables) else {
+            return nil
+        }
+        let tag = variables.first { $0.name.elementsEqual("dlgX_shtag".utf8) }
+        let profiles = (records(dialog.profiles) ?? []).map { DialogProfile.split($0.name) }
+        self.init(
+            id: callID.hash, tag: tag.map { "\(String(decoding: $0.value.prefix(256), as: UTF8.self))/\(cluster)" },
+            profiles: profiles.filter { $0.suffix == "/b" }.map {
+                String(decoding: $0.name.prefix(256), as: UTF8.self)
+            },
+            start: dialog.startTime)
+    }
+}

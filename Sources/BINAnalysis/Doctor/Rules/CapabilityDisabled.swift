@@ -1,0 +1,46 @@
+import BINCapture
+import BINMessages
+
+extension DiagnosticRule {
+    static let capabilityDisabled = DiagnosticRule(
+        "capability-disabled", consequences: ["not-synced", "no-seed", "lost-updates", "different-data"],
+        explanation: """
+            Somebody disabled a capability on a running node. The node announced that it is no longer synced, asked for no \
+            sync, and sends no more data of that kind.
+
+            It also drops such data of the other nodes, while all links stay up.
+
+            Enable the capability, and sync.
+            """
+    ) { cluster in
+        cluster.ids.compactMap { cluster.nodes[$0] }.flatMap { node in
+            CapabilityRank.sorted(node.capabilities.keys).compactMap { name in
+                guard let state = node.capabilities[name], state.wasWithdrawn,
+                    node.lastSign.map({ $0.seconds(since: state.since) > 5 }) == true,
+                    node.lastChanges[name].map({ $0.seconds(since: state.since) < 1 }) ?? true,
+                    cluster.knowsState(of: name, on: node.id),
+                    !cluster.coverage.hasHole(from: node.id, after: state.since.adding(seconds: -1)),
+                    !cluster.syncs.contains(where: {
+                        $0.requester == node.id && $0.capability == name
+                            && ($0.requestedAt ?? $0.lastPacket ?? $0.endedAt)?.seconds(since: state.since) ?? 0 > -1
+                    })
+                else { return nil }
+                let number =
+                    node.clusters.filter { $0.value.contains(name) }.keys.min() ?? cluster.links.keys.min() ?? 1
+                let canSync = [CapabilityName.contacts, CapabilityName.dialogs].contains(name)
+                return Finding(
+                    "capability-disabled", .critical, Finding.Place(node: node.id, capability: name),
+                    since: state.since,
+                    summary: "\(cluster.name(node.id).capitalizedFirst) has stopped replicating \(name).",
+                    effect:
+                        "On \(cluster.name(node.id)), \(CapabilityRank.loss(of: name)). Its own data have no copies.",
+                    evidence: [
+                        Finding.Evidence(state.since, nil, "\(cluster.name(node.id)) announces \(name) as not synced"),
+                        Finding.Evidence(cluster.end, nil, "no request for a sync, and no data since then"),
+                    ],
+                    remedy: "If \(cluster.name(node.id)) lists the capability as not enabled, enable it there:",
+                    calls: [.listCapabilities, .enable(name, cluster: number)] + (canSync ? [.sync(name)] : []))
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+import BINCapture
+import BINWire
+
+extension DiagnosticRule {
+    static let disputedGateway = DiagnosticRule(
+        "disputed-gateway",
+        explanation: """
+            Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different results. \
+            Each replicates its own, and so overrules the other.
+
+            The destination goes in and out of use on all nodes, also on those that reach it.
+
+            Let one node probe: use the same cluster_sharing_tag on all nodes. Or find out why one gets no answers.
+            """
+    ) { cluster in
+        cluster.gateways.disputes.map { gateway, dispute in
+            Finding(
+                "disputed-gateway", .warning, Finding.Place(capability: gateway.capability), since: dispute.turns.first,
+                summary: "\(cluster.names(dispute.nodes).capitalizedFirst) disagree on the state of \(gateway.name).",
+                effect: "The destination goes in and out of use on all nodes.",
+                evidence: [
+                    Finding.Evidence(
+                        dispute.turns.last, nil, "one node overrules the other, \(dispute.turns.count.counted("time"))")
+                ],
+                remedy:
+                    "Find out why a node gets no answer to its probes, or give the module the same cluster_sharing_tag "
+                    + "on all nodes, so that only one probes.")
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import BINCapture
+import BINMessages
+import BINWire
+
+extension DiagnosticRule {
+    static let fullPipe = DiagnosticRule(
+        "full-pipe",
+        explanation: """
+            A shared rate-limit pipe gets more requests than its limit allows, interval after interval. Packets do not \
+            have the interval; it shows in how often the counts change.
+
+            Each node adds the counts of the others, and refused requests count too. If the others alone fill the pipe, a \
+            node refuses every request. If that holds for all nodes, almost nothing gets through.
+
+            Raise the limit, or give each node a pipe of its own with a share of it.
+            """
+    ) { cluster in
+        cluster.pipeLoads.overloads.map { name, overload in
+            Finding(
+                "full-pipe", overload.isStarved ? .warning : .notice, Finding.Place(capability: CapabilityName.pipes),
+                since: overload.period.first,
+                summary: "The pipe \(name) was full for \(Int(overload.period.duration)) s.",
+                effect: overload.isStarved
+                    ? "Each node refuses almost all requests, because the other nodes alone fill the pipe."
+                    : "The nodes refuse the requests above the limit.",
+                evidence: [
+                    Finding.Evidence(
+                        overload.period.last, nil,
+                        "the nodes count \(overload.total) requests per interval; the limit allows \(overload.capacity)"
+                    )
+                ],
+                remedy:
+                    "Unless this is intended, raise the limit, or give each node a pipe without /b and a share of it.")
+        }
+    }
+}
