@@ -219,7 +219,7 @@ let package = Package(
             dependencies: [
                 "BINWire", "BINMessages", "BINCluster", "BINGossip", "BINReplica", "BINRelay", "BINFailover", "BINNode",
                 "BINText", "BINCapture", "BINAnalysis", "BINStore", "BINTransport", "BINHTTPClient", "BINManagement",
-                "BINLive", "BINEvents", "BINEtcd",
+                "BINLive", "BINEvents", "BINEtcd", "LibC",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),

@@ -155,6 +155,24 @@ import Testing
         #expect(data.contacts(containing: "", after: nil, limit: 9).elements.map(\.contact.aor.name) == ["bob"])
     }
 
+    @Test func `the syncs of the member are neither in a story nor in the rates`() throws {
+        let start = CaptureTime(nanosecondsSinceEpoch: 0)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), since: start)
+        var producer = try ReplicationProducer(
+            for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 1, destination: 9))
+        let contact = Contact(AddressOfRecord("bob"), uri: "sip:bob@192.0.2.18", expires: 1_800_000_000)
+        for packet in try sync(of: ["bob"]) + [producer.insert(contact)] + sync(of: ["bob"]) {
+            let bytes = packet.span.bytes
+            history.receive(
+                bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: IPAddress(127, 0, 0, 1), at: start)
+        }
+        let messages = history.story(of: .user("bob")) { _ in }.entries.map { entry in
+            if case .packet(let mention) = entry.event { mention.message } else { "other" }
+        }
+        #expect(messages == ["contact-insert"])
+        #expect(history.rates.packets == ["usrloc-contact-repl": [1]])
+    }
+
     /// Returns the packets with which node 1 sends its phones to node 9. The last one ends the sync.
     private func sync(of names: [String]) throws -> [[UInt8]] {
         var producer = try ContactSyncProducer(

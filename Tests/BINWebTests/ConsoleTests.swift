@@ -128,6 +128,36 @@ struct Schemas {
         #expect(try await site(of: "captures/4.0.1/usrloc").get(target).status == status)
     }
 
+    @Test func `a node has the host name that it announced, also with a scheme in upper case`() async throws {
+        var writer = CaptureFileWriter()
+        for (node, url) in [(1, "BIN:sip1.example.org:5555"), (2, "bin:10.0.0.2:5555")] {
+            let line = """
+                {"capability":"clusterer-internal","type":5,"source":"10.0.0.\(node):4000",\
+                "destination":"10.0.0.\(3 - node):5555","fields":{"clusterId":1,"sourceNodeId":\(node),\
+                "url":"\(url)","sipAddr":"127.0.34.2:5060","priority":7,"noPingRetries":2,"pathLen":1,"path":[2]}}
+                """
+            let packet = try PacketComposer().compose(try JSONParser.parse(Array(line.utf8)))
+            try writer.append(packet.bytes.span.bytes, from: packet.origin)
+        }
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pcap")
+        try Data(writer.takeBytes()).write(to: file)
+        defer { try? FileManager.default.removeItem(at: file) }
+        let nodes = try await ConsoleSite(CaptureSource(try CapturedCluster([file.path]))).get("/v1/nodes").json
+        #expect(nodes?["nodes"]?.array?.map { $0["host"] } == ["sip1.example.org", .null])
+    }
+
+    @Test func `top returns the pipes that are nearest to their limit`() async throws {
+        let site = try site(of: "captures/4.0.1/ratelimit")
+        let all = try #require(try await site.get("/v1/pipes?at=%2B20s").json?["pipes"]?.array)
+        func load(_ pipe: JSONValue) -> Double {
+            Double(pipe["count"]?.integer ?? 0) / Double(pipe["limit"]?.integer ?? 1)
+        }
+        #expect(all.count > 1 && all.contains { $0["algorithm"] == "TAILDROP" })
+        let top = try await site.get("/v1/pipes?at=%2B20s&top=1").json?["pipes"]?.array
+        #expect(top?.map(load) == all.map(load).max().map { [$0] })
+        #expect(try await site.get("/v1/pipes?top=0").status == 400)
+    }
+
     @Test func `nothing can be changed`() async throws {
         let site = try site(of: "captures/4.0.1/usrloc")
         for method in [HTTPMethod.POST, .PUT, .DELETE, .PATCH, .OPTIONS] {

@@ -60,7 +60,7 @@
             #expect(await happens(isFilled), "\(console.errors)")
             #expect(await count("contacts/alice") == 0)
             #expect(await count("contacts/alice?at=\(time)") == 1)
-            #expect(await count("story?aor=alice") >= 2, "the sync and the removal")
+            #expect(await count("story?aor=alice") == 1, "the removal, but not the sync of the console")
             #expect(try await console.interrupt() == 0)
         }
     }

@@ -9,15 +9,19 @@ public struct ClusterStory: Sendable {
     public private(set) var entries: [Timeline.Entry] = []
     /// Whether there were more events than ``limit``. The oldest ones are then missing.
     public private(set) var isCut = false
+    private let hidesOwnSyncs: Bool
 
     /// The maximum number of events.
     public static let limit = 1000
 
-    /// - Parameter replay: passes all packets to a sink, oldest first. It may be called twice.
+    /// - Parameters:
+    ///   - hidesOwnSyncs: whether all syncs were requested by the observer that received the packets.
+    ///   - replay: passes all packets to a sink, oldest first. It may be called twice.
     init<Failure>(
-        of subject: Timeline.Subject, in nodes: CaptureNodes, until end: CaptureTime,
+        of subject: Timeline.Subject, in nodes: CaptureNodes, until end: CaptureTime, hidesOwnSyncs: Bool = false,
         replay: (inout Sink) throws(Failure) -> Void
     ) throws(Failure) {
+        self.hidesOwnSyncs = hidesOwnSyncs
         switch subject {
         case .user(let name):
             // Some clusters store names without domain. The timeline compares the complete names.
@@ -35,9 +39,10 @@ public struct ClusterStory: Sendable {
         _ replay: (inout Sink) throws(Failure) -> Void
     ) throws(Failure) -> [String] {
         let collector = Collector()
-        var sink = Sink(
-            words: words.compactMap(SearchedText.init),
-            timeline: Timeline(of: subject, in: nodes) { collector.append($0) })
+        let timeline = Timeline(of: subject, in: nodes) { [hidesOwnSyncs] entry in
+            if let entry = hidesOwnSyncs ? entry.withoutObserver : entry { collector.append(entry) }
+        }
+        var sink = Sink(words: words.compactMap(SearchedText.init), timeline: timeline)
         try replay(&sink)
         sink.timeline.advance(to: end)
         isCut = collector.entries.count > ClusterStory.limit
@@ -63,5 +68,26 @@ public struct ClusterStory: Sendable {
             if entries.count > 2 * ClusterStory.limit { entries.removeFirst(ClusterStory.limit) }
             entries.append(entry)
         }
+    }
+}
+
+extension Timeline.Entry {
+    /// The entry as it concerns the cluster; nil if it comes from a sync to the observer.
+    fileprivate var withoutObserver: Timeline.Entry? {
+        guard case .packet(var mention) = event else {
+            // The lists of servers are addressed to a node that does not exist. Its records expire, too.
+            return effects.contains { $0.node.id == .max } ? nil : self
+        }
+        if Timeline.Entry.isSync(mention.bytes) { return nil }
+        // The packets of a server are logged with the address of the observer.
+        mention.connection.destination = mention.route.receiver?.name ?? mention.connection.destination
+        return Timeline.Entry(time: time, event: .packet(mention), effects: effects)
+    }
+
+    /// Returns whether a packet with records belongs to a sync. Otherwise, records travel in their own capability.
+    private static func isSync(_ packet: [UInt8]) -> Bool {
+        let bytes = packet.span.bytes
+        guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3) else { return false }
+        return (try? OpenedPacket(bytes, header))?.belongsToCluster == true
     }
 }

@@ -70,7 +70,10 @@ public struct MemberHistory: Sendable {
             keepState()
         }
         current.receive(bytes, header, from: origin)
-        rates.receive(bytes, header, from: origin)
+        // The syncs of the member are not traffic of the cluster.
+        if ![.syncPacket, .syncEnd].contains(current.nodes.description.candidate?.kind) {
+            rates.receive(bytes, header, from: origin)
+        }
     }
 
     /// Keeps the current state if the packets since the last one take more than half as much memory.
@@ -139,13 +142,14 @@ public struct MemberHistory: Sendable {
         ForgottenData(release: current.nodes.interpreter.forcedRelease, at: address)
     }
 
-    /// Returns the history of a user or call.
+    /// Returns the history of a user or call, without the syncs that the member received.
     /// - Parameter forEachForgotten: passes on the ``ForgottenPackets/bytes`` of the time before ``start``, oldest first.
     public func story<Failure>(
         of subject: Timeline.Subject, _ forEachForgotten: (_ body: ([UInt8]) -> Void) throws(Failure) -> Void
     ) throws(Failure) -> ClusterStory {
         let end = log.end ?? begin
-        return try ClusterStory(of: subject, in: current.nodes, until: end) { (sink) throws(Failure) in
+        return try ClusterStory(of: subject, in: current.nodes, until: end, hidesOwnSyncs: true) {
+            (sink) throws(Failure) in
             try forEachForgotten { ForgottenPackets.replay($0, at: address, to: end, into: &sink) }
             log.replay(from: log.removed, to: end, into: &sink)
         }

@@ -15,13 +15,14 @@ public struct TrafficRates: PacketSink, Sendable {
 
     private static let intervalLimit = 256
     private static let nameLimit = 32
+    /// The seconds before and after a moment that count for its rate. Servers send PINGs every 4 seconds.
+    private static let reach = 10.0...30.0
 
     public init() {}
 
     public mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
-        let start = start ?? origin.time
-        self.start = start
-        let time = max(0, origin.time.nanosecondsSinceEpoch &- start.nanosecondsSinceEpoch)
+        start = start ?? origin.time
+        let time = elapsed(until: origin.time)
         while time / interval >= TrafficRates.intervalLimit { merge() }
         let index = Int(time / interval)
         let name = name(of: bytes.extracting(Int(header.capability.offset)..<header.typeOffset))
@@ -30,6 +31,44 @@ public struct TrafficRates: PacketSink, Sendable {
             packets[name, default: []].append(contentsOf: repeatElement(0, count: index + 1 - count))
         }
         packets[name]?[index] += 1
+    }
+
+    /// Returns the rates with intervals that reach to `end`, so that silence at the end counts.
+    package func extended(to end: CaptureTime) -> TrafficRates {
+        var rates = self
+        while elapsed(until: end) / rates.interval >= TrafficRates.intervalLimit { rates.merge() }
+        return rates
+    }
+
+    /// Returns the packets per second around each interval up to `end`.
+    ///
+    /// Packets come in bursts, so a single interval says little. The rate is a mean whose weights fall with the distance.
+    package func perSecond(of capability: String, until end: CaptureTime) -> [Double] {
+        let counts = packets[capability] ?? []
+        let span = Double(elapsed(until: end)) / Double(interval)
+        let count = max(counts.count, min(TrafficRates.intervalLimit, Int(span.rounded(.up))))
+        let seconds = Double(interval) / 1e9
+        // The last interval has not ended yet.
+        let lastLength = min(1, max(0, span - Double(count - 1)))
+        // Longer intervals tell the time of a burst less exactly, so more seconds are needed.
+        let wanted = min(TrafficRates.reach.upperBound, max(TrafficRates.reach.lowerBound, 16 * seconds))
+        let reach = max(2, min(Int(wanted / seconds), count / 3))
+        return (0..<count).map { index in
+            // At both ends, the window moves inwards instead of becoming shorter.
+            let centre = max(min(index, count - reach), min(reach - 1, count / 2))
+            var (sum, time) = (0.0, 0.0)
+            for other in max(0, centre - reach + 1)..<min(count, centre + reach) {
+                let distance = Double(other - centre) / Double(reach)
+                let weight = (1 - distance * distance) * (1 - distance * distance)
+                sum += weight * Double(other < counts.count ? counts[other] : 0)
+                time += weight * seconds * (other == count - 1 ? lastLength : 1)
+            }
+            return sum / max(time, seconds)
+        }
+    }
+
+    private func elapsed(until time: CaptureTime) -> Int64 {
+        max(0, time.nanosecondsSinceEpoch &- (start ?? time).nanosecondsSinceEpoch)
     }
 
     private mutating func name(of capability: RawSpan) -> String {

@@ -6,9 +6,10 @@ import BINText
 import BINWire
 
 extension ClusterPicture.Node {
-    var json: JSONValue {
+    func json(host: String?) -> JSONValue {
         [
             "id": .of(id), "name": .string(name), "address": address.map { .string($0) } ?? .null,
+            "host": host.map { .string($0) } ?? .null,
             "releases": releases == .all ? .null : .string("\(releases)"), "running": .bool(isRunning),
             "capabilities": .array(
                 capabilities.sorted { $0.key < $1.key }.map { name, isSynced -> JSONValue in
@@ -44,8 +45,25 @@ extension ProfileRecord {
 
 extension PipeRecord {
     var json: JSONValue {
-        ["pipe": .string(name), "limit": .of(limit), "count": .of(total), "nodes": .counts(nodes)]
+        [
+            "pipe": .string(name), "limit": .of(limit), "count": .of(total), "nodes": .counts(nodes),
+            "algorithm": algorithmName,
+        ]
     }
+
+    private var algorithmName: JSONValue {
+        switch algorithm {
+        case .none: .null
+        case .tailDrop: "TAILDROP"
+        case .red: "RED"
+        case .feedback: "FEEDBACK"
+        case .network: "NETWORK"
+        case .slidingWindow: "SBT"
+        }
+    }
+
+    /// The count as a multiple of the limit.
+    var load: Double { Double(total) / Double(max(1, limit)) }
 }
 
 extension ClusterData.HeldContact {

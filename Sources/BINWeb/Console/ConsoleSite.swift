@@ -80,8 +80,8 @@ package struct ConsoleSite: Sendable {
         case ("contacts", let aor?): return try await contacts(of: aor, at: query.time)
         case ("contacts", nil): return try await contacts(query)
         case ("dialogs", nil): return try await dialogs(query)
-        case ("profiles", let name): return try await profiles(name, at: query.time)
-        case ("pipes", let name): return try await pipes(name, at: query.time)
+        case ("profiles", let name): return try await profiles(name, query)
+        case ("pipes", let name): return try await pipes(name, query)
         case ("rates", nil): return rates()
         case ("story", nil): return try await story(request)
         default: throw ConsoleProblem.unknownPath
@@ -92,12 +92,14 @@ package struct ConsoleSite: Sendable {
 
     private func nodes(at time: CaptureTime?) async throws -> JSONValue {
         let picture = try await source.picture(at: time)
+        let hosts = try await source.hostNames()
         let period = source.period
         return [
             "time": .seconds(picture.time), "live": .bool(source.isLive),
             "stale": source.staleness.map { .string($0) } ?? .null,
             "from": .seconds(period.lowerBound), "to": .seconds(period.upperBound),
-            "nodes": .array(picture.nodes.map(\.json)), "links": .array(picture.links.map(\.json)),
+            "nodes": .array(picture.nodes.map { $0.json(host: hosts[$0.id]) }),
+            "links": .array(picture.links.map(\.json)),
             "tags": .array(picture.tags.map(\.json)),
         ]
     }
@@ -108,9 +110,14 @@ package struct ConsoleSite: Sendable {
     }
 
     private func rates() -> JSONValue {
-        let rates = source.rates
+        let end = source.period.upperBound
+        let rates = source.rates.extended(to: end)
         let capabilities = rates.packets.sorted { $0.key < $1.key }.map { name, counts -> JSONValue in
-            ["capability": .string(name), "packets": .array(counts.map { .of($0) })]
+            let perSecond = rates.perSecond(of: name, until: end).map { ($0 * 1000).rounded() / 1000 }
+            return [
+                "capability": .string(name), "packets": .array(counts.map { .of($0) }),
+                "perSecond": .array(perSecond.map { .number("\($0)") }),
+            ]
         }
         return [
             "start": rates.start.map { .seconds($0) } ?? .null,
@@ -157,23 +164,23 @@ package struct ConsoleSite: Sendable {
         ]
     }
 
-    private func profiles(_ name: String?, at time: CaptureTime?) async throws -> JSONValue {
-        let data = try await source.data(at: time)
+    private func profiles(_ name: String?, _ query: ConsoleQuery) async throws -> JSONValue {
+        let data = try await source.data(at: query.time)
         let records = try await data.profileCounters().filter { name == nil || $0.profile == name }
         if let name, records.isEmpty { throw ConsoleProblem(.notFound, "no node has counted calls in profile \(name)") }
         return [
             "time": .seconds(data.time),
-            "profiles": .array(records.map(\.json)),
+            "profiles": .array(query.highest(records, by: \.total).map(\.json)),
         ]
     }
 
-    private func pipes(_ name: String?, at time: CaptureTime?) async throws -> JSONValue {
-        let data = try await source.data(at: time)
+    private func pipes(_ name: String?, _ query: ConsoleQuery) async throws -> JSONValue {
+        let data = try await source.data(at: query.time)
         let records = try await data.pipeCounters().filter { name == nil || $0.name == name }
         if let name, records.isEmpty { throw ConsoleProblem(.notFound, "no node has a pipe \(name)") }
         return [
             "time": .seconds(data.time),
-            "pipes": .array(records.map(\.json)),
+            "pipes": .array(query.highest(records, by: \.load).map(\.json)),
         ]
     }
 
@@ -230,6 +237,8 @@ package struct ConsoleQuery: Sendable {
     var text: String
     var after: String?
     var limit = 100
+    /// The number of counters that are wanted; nil for all.
+    private var top: Int?
 
     /// - Parameter first: the beginning of the history.
     init(_ request: HTTPRequest, from first: CaptureTime) throws {
@@ -242,11 +251,19 @@ package struct ConsoleQuery: Sendable {
         }
         text = request.value("q") ?? ""
         after = request.value("after")
-        if let value = request.value("limit") {
-            guard let limit = Int(value), (1...1000).contains(limit) else {
-                throw ConsoleProblem(.badRequest, "'limit' is a number from 1 to 1000")
+        func count(_ name: String) throws -> Int? {
+            guard let value = request.value(name) else { return nil }
+            guard let count = Int(value), (1...1000).contains(count) else {
+                throw ConsoleProblem(.badRequest, "'\(name)' is a number from 1 to 1000")
             }
-            self.limit = limit
+            return count
         }
+        limit = try count("limit") ?? limit
+        top = try count("top")
+    }
+
+    /// Returns the counters with the highest values, highest first; all in their order unless `top` is given.
+    func highest<Record>(_ records: [Record], by value: (Record) -> some Comparable) -> [Record] {
+        top.map { Array(records.sorted { value($0) > value($1) }.prefix($0)) } ?? records
     }
 }

@@ -15,6 +15,8 @@ package protocol ConsoleSource: Sendable {
     var rates: TrafficRates { get }
     /// The changes of the cluster. A capture has none.
     var events: EventLog { get }
+    /// Returns the host names of the nodes whose URL has one, by node id.
+    func hostNames() async throws -> [Int32: String]
     /// Returns the nodes, links and findings at a time; by default the latest ones.
     func picture(at time: CaptureTime?) async throws -> ClusterPicture
     /// Returns the contacts, dialogs and counters at a time; by default the latest ones.
@@ -26,17 +28,20 @@ package protocol ConsoleSource: Sendable {
 extension ConsoleSource {
     package var isStore: Bool { false }
     package var staleness: String? { nil }
+    package func hostNames() -> [Int32: String] { [:] }
 }
 
 /// A capture for the console.
 package final class CaptureSource: ConsoleSource {
     private let cluster: CapturedCluster
     private let states: Task<CapturedData, any Error>
+    private let hosts: Task<[Int32: String], any Error>
     private let pictures = RecentAnswers<ClusterPicture>()
     private let records = RecentAnswers<ClusterData>()
 
     package init(_ cluster: CapturedCluster) {
         self.cluster = cluster
+        hosts = Task { try await NIOThreadPool.singleton.runIfActive { cluster.hostNames() } }
         // Takes seconds for a long capture. Meanwhile, the page shows the nodes.
         states = Task { try await NIOThreadPool.singleton.runIfActive { CapturedData(of: cluster) } }
     }
@@ -47,6 +52,8 @@ package final class CaptureSource: ConsoleSource {
     package var period: ClosedRange<CaptureTime> { cluster.period }
     package var rates: TrafficRates { cluster.rates }
     package let events = EventLog()
+
+    package func hostNames() async throws -> [Int32: String] { try await hosts.value }
 
     package func picture(at time: CaptureTime?) async throws -> ClusterPicture {
         try await pictures.answer(at: time ?? cluster.period.upperBound) { [cluster] time in

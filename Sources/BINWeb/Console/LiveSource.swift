@@ -20,6 +20,7 @@ package final class LiveSource: ConsoleSource {
     package let events: EventLog
     private let schedule: SyncSchedule
     private let records = RecentAnswers<ClusterData>()
+    private let hosts = HostDirectory()
 
     /// The pause between two looks at the nodes and findings.
     private static let pause = Duration.seconds(1)
@@ -151,6 +152,7 @@ package final class LiveSource: ConsoleSource {
                 lastReason = reason
             }
             let picture = await doctor.picture
+            hosts.note(doctor.cluster, picture.nodes)
             history.act { $0.note(picture) }
             for event in watch.update(picture.findings, at: picture.time) {
                 switch event {
@@ -194,6 +196,8 @@ package final class LiveSource: ConsoleSource {
         let start = file?.start.map { min(inMemory, CaptureTime(nanosecondsSinceEpoch: $0)) } ?? inMemory
         return start...max(start, .now)
     }
+
+    package func hostNames() -> [Int32: String] { hosts.names }
 
     package func picture(at time: CaptureTime?) async throws -> ClusterPicture { history.act { $0.picture(at: time) } }
 

@@ -5,6 +5,7 @@ const id = name => document.getElementById(name);
 const state = { at: null, q: "", aor: null, callid: null };
 let cluster = { nodes: [], links: [], tags: [], from: 0, to: 0, live: false };
 let counts = new Map();
+let findings = [];
 // The store of a mirror has only the latest phones and calls. The style hides all other parts of the page.
 const isStore = document.body.classList.contains("store");
 
@@ -40,7 +41,27 @@ const number = value => value.toLocaleString("en");
 const plural = (count, noun) => `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
 const day = time => new Date(time * 1000).toISOString().slice(0, 10);
 const clock = (time, digits = 8) => new Date(time * 1000).toISOString().slice(11, 11 + digits);
+const compare = new Intl.Collator("en", { numeric: true }).compare;
 const nodeName = node => cluster.nodes.find(n => n.id === node)?.name ?? String(node);
+const place = node => node.host ?? (node.address === node.name ? null : node.address);
+const shortened = (words, length) => words.length > length ? words.slice(0, length - 1) + "…" : words;
+
+// Returns the host name of a node without its domain, unless other nodes have the same; otherwise its address.
+function shortPlace(node) {
+  const first = other => other.host?.split(".")[0];
+  return node.host && !cluster.nodes.some(other => other.host !== node.host && first(other) === first(node)) ? first(node) : place(node);
+}
+
+function hostOrNumber(number) {
+  const node = cluster.nodes.find(n => n.id === number);
+  return node?.host ? shortPlace(node) : "node " + nodeName(number);
+}
+
+// Returns a node as people know it, such as "sip1 (node 1)".
+function nodeTitle(number) {
+  const node = cluster.nodes.find(n => n.id === number);
+  return node?.host ? `${shortPlace(node)} (node ${node.name})` : `node ${nodeName(number)}` + (node && place(node) ? ` (${place(node)})` : "");
+}
 
 function ago(time) {
   const seconds = Math.round(Math.abs(time));
@@ -82,11 +103,14 @@ function latest(task) {
 
 const refresh = latest(async () => {
   const at = state.at;
-  const [nodes, findings] = await Promise.all([get("nodes", { at }), get("findings", { at })]);
+  const [nodes, diagnosis] = await Promise.all([get("nodes", { at }), get("findings", { at })]);
   cluster = nodes;
+  findings = diagnosis.findings;
   showTime();
   showMap();
-  showFindings(findings.findings);
+  showSummary();
+  showFindings(diagnosis.scope);
+  showTags();
   showNodes();
   showRates();
   // After a long capture was opened, its data need some seconds more.
@@ -97,16 +121,58 @@ const refresh = latest(async () => {
 
 const refreshRates = latest(async () => showRates(await get("rates")));
 
+const refreshCounters = latest(async () => {
+  const [{ pipes }, { profiles }] = await Promise.all(["pipes", "profiles"].map(kind => get(kind, { at: state.at, top: counterRows + 1 })));
+  showPipes(pipes);
+  showProfiles(profiles);
+});
+
 // MARK: Nodes and links
 
-function showSummary(findings) {
+// Returns the highest severity of the findings whose place passes a test; undefined if there is none.
+const worst = test => ["critical", "warning", "notice"].find(severity => findings.some(f => f.severity === severity && test(f.where)));
+const nodeSeverity = number => worst(where => where.node === number);
+const nodeClass = node => nodeSeverity(node.id) ?? (node.running ? "fine" : "unknown");
+const absence = node => nodeSeverity(node.id) ? "does not run" : "not seen";
+
+// Only findings give a link the colour of a fault. A link that is not up is otherwise grey.
+function linkClass(link) {
+  const own = worst(where => where.link?.every(node => link.nodes.includes(node)));
+  if (own) return own;
+  if (link.observed === false) return "unknown";
+  if (link.state === "up") return "fine";
+  const stopped = cluster.nodes.filter(node => !node.running && link.nodes.includes(node.id)).map(node => node.id);
+  return worst(where => stopped.includes(where.node)) ?? "unknown";
+}
+const linkState = link => link.observed === false ? "not observed" : link.state;
+
+// Returns all links. In small clusters, these include the pairs of nodes about which nothing is known.
+function allLinks() {
+  const ids = cluster.links.length && cluster.nodes.length <= 8 ? cluster.nodes.map(node => node.id) : [];
+  const pairs = ids.flatMap(one => ids.filter(other => one < other).map(other => [one, other]));
+  const unlisted = pairs.filter(pair => !cluster.links.some(link => pair.every(node => link.nodes.includes(node))));
+  return [...cluster.links, ...unlisted.map(nodes => ({ nodes, observed: false }))];
+}
+
+function showSummary() {
   const running = cluster.nodes.filter(node => node.running).length;
-  const links = cluster.links.filter(link => link.state !== "up").length;
-  id("summary").textContent = !cluster.nodes.length ? "nothing is known about this moment" : [
-    running === cluster.nodes.length ? plural(running, "node") : `${running} of ${plural(cluster.nodes.length, "node")}`,
-    cluster.links.length ? (links ? `${plural(links, "link")} not up` : "all links up") : "",
-    findings ? plural(findings, "finding") : "nothing wrong",
-  ].filter(Boolean).join(" · ");
+  const states = allLinks().map(linkState);
+  const links = ["up", "one-way", "down", "not observed"].map(name => [states.filter(state => state === name).length, name])
+    .filter(([count]) => count).map(([count, name]) => `${plural(count, "link")} ${name}`);
+  const nodes = running === cluster.nodes.length ? plural(running, "node") : `${running} of ${plural(cluster.nodes.length, "node")}`;
+  id("summary").replaceChildren(...!cluster.nodes.length ? ["nothing is known about this moment"] : [
+    html("b", { class: worst(() => true) ?? "fine" }, findings.length ? plural(findings.length, "finding") : "No fault found"),
+    ["", nodes, ...links].join(" · "),
+  ]);
+}
+
+// Captures name a tag with its cluster, such as "vip/1".
+const isTag = (name, other) => name === other || name.replace(/\/\d+$/, "") === other;
+
+function showTags() {
+  id("duties").hidden = !cluster.tags.length;
+  id("tags").replaceChildren(...cluster.tags.map(tag => html("li", { class: "pill " + (worst(where => isTag(tag.name, where.tag)) ?? "") },
+    html("b", {}, tag.name), tag.nodes.length ? " is active on " + tag.nodes.map(nodeTitle).join(" and ") : " is active nowhere")));
 }
 
 // Returns places on a circle, stretched to the whole width and height.
@@ -127,48 +193,52 @@ function showMap() {
   const map = id("map"), count = cluster.nodes.length;
   const width = Math.max(260, map.clientWidth), isNarrow = width < 480;
   const radius = count > 12 ? 18 : isNarrow || count > 6 ? 26 : 34;
-  const height = count < 3 ? 150 : Math.min(380, Math.max(270, width * .5));
-  const [left, top] = [radius + (isNarrow ? 24 : 60), radius + 40];
-  const place = new Map(places(count, width - 2 * left, height - 2 * top)
-    .map(([x, y], index) => [cluster.nodes[index].id, [x + left, y + top]]));
-  const links = cluster.links.filter(link => link.nodes.every(node => place.has(node))).map(link => {
-    const [[x1, y1], [x2, y2]] = link.nodes.map(node => place.get(node));
-    const words = link.state !== "up" ? link.state : link.roundTrip === null ? "" : `${+(link.roundTrip * 1000).toPrecision(2)} ms`;
+  const height = count < 3 ? 200 : Math.min(400, Math.max(330, width * .5));
+  const [left, top] = [radius + (isNarrow ? 30 : 60), radius + 58];
+  const points = new Map(places(count, width - 2 * left, height - 2 * top)
+    .map(([x, y], index) => [cluster.nodes[index].id, [x + left, count < 3 ? radius + 20 : y + top]]));
+  const links = allLinks().filter(link => link.nodes.every(node => points.has(node))).map(link => {
+    const [[x1, y1], [x2, y2]] = link.nodes.map(node => points.get(node)), state = linkState(link);
+    const words = state !== "up" ? state : link.roundTrip === null ? "" : `${+(link.roundTrip * 1000).toPrecision(2)} ms`;
     const [x, y, size] = [(x1 + x2) / 2, (y1 + y2) / 2, words.length * 6.5 + 10];
-    return svg("g", {},
-      svg("line", { x1, y1, x2, y2, class: link.state }),
+    return svg("g", { class: `link ${linkClass(link)} ${state === "up" ? "" : "broken"}` },
+      svg("line", { x1, y1, x2, y2 }),
       words && count <= 8 ? [svg("rect", { x: x - size / 2, y: y - 9, width: size, height: 18 }), svg("text", { x, y: y + 4, class: "dim" }, words)] : null);
   });
   const nodes = cluster.nodes.map(node => {
-    const [x, y] = place.get(node.id), held = counts.get(node.id);
-    const words = !node.running ? ["does not run"] : held ? [plural(held.contacts, "phone"), plural(held.dialogs, "call")] : [];
+    const [x, y] = points.get(node.id), held = counts.get(node.id);
+    const tags = cluster.tags.filter(tag => tag.nodes.includes(node.id)).map(tag => tag.name).join(", ");
+    const lines = [
+      [shortPlace(node), "host"], [tags && "has " + tags, "duty"],
+      [!node.running ? absence(node) : held && !isNarrow && count <= 6 ? `${plural(held.contacts, "phone")}, ${plural(held.dialogs, "call")}` : "", "dim"],
+    ].filter(([words]) => words);
     // The words stand outside of the circle of nodes, where no link crosses them.
-    const start = count > 2 && y < height / 2 ? y - radius - 8 - 16 * (words.length - 1) : y + radius + 18;
-    return svg("g", { class: node.running ? "running" : "stopped" },
+    const start = count > 2 && y < height / 2 ? y - radius - 8 - 16 * (lines.length - 1) : y + radius + 18;
+    return svg("g", { class: `${node.running ? "running" : "stopped"} ${nodeClass(node)}` },
+      svg("title", {}, [`node ${node.name}`, node.host, node.address].filter(Boolean).join(", ")),
       svg("circle", { cx: x, cy: y, r: radius }),
       svg("text", { x, y: y + 7, class: "id" }, node.name.length > 6 ? "…" + node.name.slice(-5) : node.name),
-      words.map((line, index) => svg("text", { x, y: start + 16 * index }, line)));
+      lines.map(([words, kind], index) => svg("text", { x, y: start + 16 * index, class: kind }, shortened(words, isNarrow ? 15 : 28))));
   });
-  const states = cluster.links.map(link => `${link.nodes.map(nodeName).join(" and ")}: ${link.state}`).join(", ");
+  const states = allLinks().map(link => `${link.nodes.map(nodeName).join(" and ")}: ${linkState(link)}`).join(", ");
   map.replaceChildren(svg("svg", {
     viewBox: `0 0 ${width} ${height}`, role: "img",
     "aria-label": `${plural(count, "node")}. Links: ${states || "unknown"}`,
   }, links, nodes));
-  id("tags").replaceChildren(...cluster.tags.map(tag => html("li", { class: "pill" },
-    `${tag.name}: `, html("b", {}, tag.nodes.length ? "node " + tag.nodes.map(nodeName).join(" and ") : "active nowhere"))));
 }
 
 function showNodes() {
   const names = [...new Set(cluster.nodes.flatMap(node => node.capabilities.map(c => c.name)))];
-  const head = ["Node", "Address", "Releases that fit", "Phones", "Calls"];
+  const head = ["Node", "Host", "Releases that fit", "Phones", "Calls"];
   id("nodes").replaceChildren(
     html("thead", {}, html("tr", {}, head.map((title, index) => html("th", { scope: "col", class: index > 2 && "number" }, title)),
       names.length ? html("th", { scope: "col" }, "Capabilities") : null)),
     html("tbody", {}, cluster.nodes.map(node => {
       const held = counts.get(node.id);
       return html("tr", {},
-        html("td", {}, html("b", {}, node.name), node.running ? "" : html("span", { class: "bad" }, " stopped")),
-        html("td", { class: "code" }, text(node.address)), html("td", {}, node.releases ?? html("span", { class: "dim" }, "any")),
+        html("td", {}, html("b", { class: nodeSeverity(node.id) }, node.name), node.running ? "" : html("div", { class: nodeClass(node) }, absence(node))),
+        html("td", {}, [...new Set([node.host, node.address])].filter(Boolean).map((name, index) => html("div", { class: index > 0 && "dim" }, name))),
+        html("td", {}, node.releases ?? html("span", { class: "dim" }, "any")),
         html("td", { class: "number" }, held ? number(held.contacts) : "–"),
         html("td", { class: "number" }, held ? number(held.dialogs) : "–"),
         names.length ? html("td", {}, node.capabilities.map(capability => html("div", { class: capability.synced ? "" : "warn" },
@@ -178,15 +248,16 @@ function showNodes() {
 
 // MARK: Findings
 
-function showFindings(findings) {
-  showSummary(findings.length);
+// `scope` is a sentence about what was observed. It may be missing.
+function showFindings(scope) {
   // Keeps open what the reader opened.
   const open = new Set([...document.querySelectorAll("#findings details[open]")].map(details => details.dataset.key));
   id("findings").replaceChildren(...findings.map(finding => {
     const key = finding.rule + JSON.stringify(finding.where);
     const [remedy, ...commands] = finding.remedy.split("\n");
+    const nodes = [...new Set([finding.where.node ?? [], finding.where.link ?? []].flat())];
     return html("article", { class: "finding " + finding.severity },
-      html("span", { class: "severity" }, finding.severity),
+      html("span", { class: "severity" }, finding.severity), html("span", { class: "note" }, nodes.map(node => " · " + nodeTitle(node))),
       html("h3", {}, finding.summary), html("p", {}, finding.effect),
       html("details", { "data-key": key, open: open.has(key) },
         html("summary", {}, "What to do, and why"), html("p", {}, remedy),
@@ -194,16 +265,57 @@ function showFindings(findings) {
         html("ul", {}, finding.evidence.map(evidence => html("li", { class: "dim" },
           `${clock(evidence.time, 12)} ${evidence.link ? evidence.link.join(" → ") + " " : ""}${evidence.text}`)))));
   }));
-  if (!findings.length) {
-    id("findings").append(html("p", { class: "healthy" }, html("span", { class: "good", "aria-hidden": "true" }, "✓"), "Nothing is wrong."));
+  if (findings.length) {
+    if (scope) id("findings").append(html("p", { class: "note" }, scope));
+  } else if (cluster.nodes.length) {
+    id("findings").append(html("p", { class: "healthy" }, html("span", { class: "good", "aria-hidden": "true" }, "✓"), scope ?? "No fault found."));
+  } else {
+    id("findings").append(html("p", { class: "dim" }, "Nothing was observed until this moment."));
   }
+}
+
+// MARK: Counters
+
+const counterRows = 12;
+
+// Shows the first counters. `describe` returns the name, the share of the bar, the words beside it, and its class.
+function showCounters(list, records, describe) {
+  list.parentElement.hidden = !records.length;
+  list.replaceChildren(...records.slice(0, counterRows).map(record => [record, ...describe(record)])
+    .sort((a, b) => compare(a[1], b[1])).map(([record, name, share, words, kind]) => html("li", { class: kind },
+      html("b", {}, name),
+      svg("svg", { "aria-hidden": "true" }, share === null ? null : [
+        svg("rect", { width: "100%", height: "100%" }), svg("rect", { width: 100 * Math.max(0, Math.min(1, share)) + "%", height: "100%", class: "used" }),
+      ]),
+      html("span", { class: "number" }, words),
+      html("span", { class: "note" }, [
+        ...record.pipe === undefined ? [] : [`${record.algorithm ?? "no algorithm"}, limit ${number(record.limit)}`],
+        ...record.nodes.map(({ node, count }) => `${number(count)} on ${hostOrNumber(node)}`),
+      ].join(" · ")))),
+  records.length > counterRows ? html("li", { class: "note" }, `Only the ${counterRows} highest are shown.`) : "");
+}
+
+function showPipes(pipes) {
+  const hasInterval = pipe => ["TAILDROP", "RED"].includes(pipe.algorithm);
+  id("interval-note").hidden = !pipes.some(hasInterval);
+  showCounters(id("pipes"), pipes, pipe => {
+    // The limits of the other algorithms are not numbers of requests.
+    if (!hasInterval(pipe) && pipe.algorithm !== "SBT") return [pipe.pipe, null, number(pipe.count)];
+    const allowed = pipe.limit * (hasInterval(pipe) ? 10 : 1);
+    return [pipe.pipe, pipe.count / Math.max(1, allowed), `${number(pipe.count)} of ${number(allowed)}`, pipe.count > allowed && "full"];
+  });
+}
+
+function showProfiles(profiles) {
+  const most = Math.max(1, ...profiles.map(profile => profile.count));
+  showCounters(id("profiles"), profiles, ({ profile, value, count }) => [value ? `${profile}: ${value}` : profile, count / most, plural(count, "call")]);
 }
 
 // MARK: Replication
 
 // Returns the outline of a chart with the width 100 and the height 20.
 function outline(values, length) {
-  const top = Math.max(1, ...values), step = 100 / Math.max(1, length);
+  const top = Math.max(1e-3, ...values), step = 100 / Math.max(1, length);
   let path = "M0 20";
   for (let index = 0; index < length; index++) {
     const y = (20 - 18 * (values[index] ?? 0) / top).toFixed(2);
@@ -216,17 +328,17 @@ let rates = { start: null, interval: 1, capabilities: [] };
 
 function showRates(answer) {
   rates = answer ?? rates;
-  const length = Math.max(1, ...rates.capabilities.map(c => c.packets.length));
+  const length = Math.max(1, ...rates.capabilities.map(c => c.perSecond.length));
   const time = state.at ?? cluster.to;
   const index = Math.min(length - 1, Math.max(0, Math.floor((time - rates.start) / rates.interval)));
-  id("rates").replaceChildren(...rates.capabilities.map(({ capability, packets }) => {
+  id("rates").replaceChildren(...rates.capabilities.map(({ capability, packets, perSecond }) => {
     const total = packets.reduce((sum, count) => sum + count, 0);
-    const rate = (packets[index] ?? 0) / rates.interval;
+    const rate = perSecond[index] ?? 0;
     return html("li", { title: `${capability}: ${plural(total, "packet")}` }, html("span", {}, words[capability] ?? capability),
-      svg("svg", { viewBox: "0 0 100 20", preserveAspectRatio: "none", "aria-hidden": "true" }, svg("path", { d: outline(packets, length) })),
+      svg("svg", { viewBox: "0 0 100 20", preserveAspectRatio: "none", "aria-hidden": "true" }, svg("path", { d: outline(perSecond, length) })),
       html("span", { class: "number" }, `${number(+rate.toPrecision(2))} /s`));
   }));
-  const sums = Array.from({ length }, (_, index) => rates.capabilities.reduce((sum, c) => sum + (c.packets[index] ?? 0), 0));
+  const sums = Array.from({ length }, (_, index) => rates.capabilities.reduce((sum, c) => sum + (c.perSecond[index] ?? 0), 0));
   id("history").setAttribute("viewBox", "0 0 100 20");
   id("history").replaceChildren(svg("path", { d: outline(sums, length) }));
 }
@@ -250,6 +362,7 @@ function goTo(time) {
   showTime();
   remember();
   refresh();
+  refreshCounters();
   showRates();
   if (state.q) search();
 }
@@ -273,44 +386,64 @@ function remember() {
 
 // MARK: Search
 
-let next = { contacts: null, dialogs: null };
+const pageSize = 20;
+let wanted = pageSize;
 const story = id("story");
 
-async function find(isMore) {
+// Returns at least `wanted` records of a kind if there are so many, and whether these are all.
+async function load(kind, q, at) {
+  const records = [];
+  let after = null;
+  do {
+    const page = await get(kind, { q, at, limit: 200, after });
+    if (isStore) cluster.to = page.time;
+    records.push(...page[kind]);
+    after = page.next;
+  } while (after && records.length < wanted);
+  return { records, isComplete: !after };
+}
+
+// Sorts by name, with numbers by their value. A name that was entered in full comes first.
+function sorted(records, q, first, second) {
+  const isExact = record => [text(record[first]), text(record[first]).split("@")[0], text(record.callid)].includes(q);
+  return records.sort((a, b) => isExact(b) - isExact(a) || compare(text(a[first]), text(b[first])) || compare(text(a[second]), text(b[second])));
+}
+
+async function find() {
   const q = state.q, at = state.at;
   id("found").hidden = !q;
   if (!q) return;
-  const wanted = ["contacts", "dialogs"].filter(kind => !isMore || next[kind]);
-  const pages = await Promise.all(wanted.map(kind => get(kind, { q, at, limit: 20, after: isMore ? next[kind] : null })));
-  if (q !== state.q) return;
-  if (isStore) cluster.to = pages[0].time;
-  next = { contacts: null, dialogs: null };
-  const records = wanted.flatMap((kind, index) => {
-    next[kind] = pages[index].next;
-    return pages[index][kind].map(kind === "contacts" ? contactRow : dialogRow);
-  });
-  if (!isMore) {
-    // The story stands below its record, and outlives it.
-    id("found").append(story);
-    id("results").replaceChildren();
+  const [contacts, dialogs] = await Promise.all(["contacts", "dialogs"].map(kind => load(kind, q, at)));
+  if (!contacts.isComplete) {
+    // Pages are not in the order of names, so the phone with exactly this name can be on a later one.
+    const exact = (await get("contacts", { q: q.startsWith("sip:") ? q : "sip:" + q, at, limit: pageSize })).contacts;
+    const key = contact => JSON.stringify([contact.aor, contact.contact, contact.callid]), known = new Set(contacts.records.map(key));
+    contacts.records.push(...exact.filter(contact => !known.has(key(contact))));
   }
-  id("results").append(...records);
-  id("more").hidden = !next.contacts && !next.dialogs;
-  const count = id("results").querySelectorAll(".record").length;
+  if (q !== state.q) return;
+  // The story stands below its record, and outlives it.
+  id("found").append(story);
+  id("results").replaceChildren(
+    ...sorted(contacts.records, q, "aor", "contact").slice(0, wanted).map(contactRow),
+    ...sorted(dialogs.records, q, "fromUri", "callid").slice(0, wanted).map(dialogRow));
+  id("more").hidden = [contacts, dialogs].every(({ records, isComplete }) => isComplete && records.length <= wanted);
+  const count = contacts.records.length + dialogs.records.length;
   if (!count && !isStore) {
     // What is gone or never arrived has a story, too.
     id("results").append(...[["aor", "phone"], ["callid", "call"]].map(([kind, noun]) =>
       html("button", { class: "record", ...choice(kind, q) }, html("span", {}, `Look for packets about the ${noun} “${q}”`))));
   }
   showChosen();
-  id("found-title").textContent = count ? `Found ${count}${id("more").hidden ? "" : " and more"}` : `No phone and no call has “${q}”`;
+  id("found-title").textContent = count ? `Found ${number(count)}${contacts.isComplete && dialogs.isComplete ? "" : " and more"}` : `No phone and no call has “${q}”`;
 }
-const search = latest(() => find(false));
+const search = latest(find);
 
 function holders(record) {
   if (isStore) return html("span");
   const parts = [html("span", { class: "good" }, "on " + record.nodes.map(nodeName).join(", "))];
   if (record.missing.length) parts.push(html("span", { class: "bad" }, " not on " + record.missing.map(nodeName).join(", ")));
+  const unknown = cluster.nodes.filter(node => node.running && !record.nodes.includes(node.id) && !record.missing.includes(node.id));
+  if (unknown.length) parts.push(html("span", { class: "dim" }, " unknown on " + unknown.map(node => node.name).join(", ")));
   for (const { node, fields } of record.differences ?? []) {
     parts.push(html("span", { class: "warn" }, ` ${nodeName(node)} differs: ${fields.join(", ")}`));
   }
@@ -319,12 +452,13 @@ function holders(record) {
 
 function contactRow(contact) {
   const left = contact.expires ? contact.expires - (state.at ?? cluster.to) : 0;
-  const tag = contact.kv?._st, owner = cluster.tags.find(t => t.name === tag)?.nodes;
+  const tag = contact.kv?._st, owner = cluster.tags.find(t => isTag(t.name, tag))?.nodes;
   return html(isStore ? "div" : "button", { class: "record", ...choice("aor", text(contact.aor)) },
     html("b", {}, text(contact.aor)), html("span", { class: "wide" }, text(contact.contact)), holders(contact),
     html("span", { class: "dim" }, contact.expires ? `expires in ${ago(left)}` : "never expires"),
     html("span", { class: "wide dim" }, text(contact.userAgent)), html("span", { class: "wide dim" }, "Call-ID " + text(contact.callid)),
-    html("span", { class: "wide dim" }, tag ? `pinged with tag ${text(tag)}` + (owner?.length ? `, by ${owner.map(nodeName).join(", ")}` : "") : ""));
+    html("span", { class: "wide dim" }, tag ? `pinged with tag ${text(tag)}` + (owner?.length ? `, by ${owner.map(nodeTitle).join(", ")}` : "") : ""),
+    contact.received ? html("span", { class: "received" }, html("span", { class: "dim" }, "behind NAT, reached at "), text(contact.received)) : null);
 }
 
 function dialogRow(dialog) {
@@ -366,6 +500,7 @@ id("query").addEventListener("input", event => {
   clearTimeout(timer);
   timer = setTimeout(() => {
     state.q = event.target.value.trim();
+    wanted = pageSize;
     state.aor = state.callid = null;
     remember();
     search();
@@ -373,7 +508,10 @@ id("query").addEventListener("input", event => {
   }, 150);
 });
 id("search").addEventListener("submit", event => event.preventDefault());
-id("more").addEventListener("click", () => find(true));
+id("more").addEventListener("click", () => {
+  wanted += pageSize;
+  search();
+});
 id("close").addEventListener("click", () => {
   id("query").value = "";
   id("query").dispatchEvent(new Event("input"));
@@ -395,13 +533,18 @@ function showStory({ events, cut }) {
   // Nodes without any packet about it are shown, too: that is why a phone is missing there.
   const others = cluster.nodes.length <= 6 && events.length ? cluster.nodes.map(node => node.name) : [];
   const names = [...new Set(events.flatMap(event => [event.source, event.destination, event.restarted, ...event.changes.map(c => c.node)]).concat(others))]
-    .filter(Boolean).sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+    .filter(Boolean).sort(compare);
+  const heading = name => {
+    const node = cluster.nodes.find(node => node.name === name);
+    return node?.host ? nodeTitle(node.id) : "node " + name;
+  };
   story.style.setProperty("--lanes", Math.max(1, names.length));
   story.replaceChildren(
-    html("h3", {}, events.length ? `The story of ${state.aor ?? state.callid}` : "No packet is about it"),
+    html("h3", {}, events.length ? `The story of ${state.aor ?? state.callid}` : "No packet is about it" + (cluster.live ? ` since ${clock(cluster.from)}` : "")),
     cut ? html("p", { class: "dim" }, "Earlier events are left out.") : "",
+    cluster.live && events.length ? html("p", { class: "note" }, "Nodes send each change to all others. One of these packets is shown.") : "",
     html("div", { class: "ladder" },
-      html("div", { class: "lanes" }, html("span"), html("div", {}, names.map(name => html("b", {}, "node " + name)))),
+      html("div", { class: "lanes" }, html("span"), html("div", {}, names.map(name => html("b", {}, heading(name))))),
       html("ol", {}, events.map(event => step(event, names)))));
 }
 
@@ -477,7 +620,9 @@ function follow() {
   setInterval(() => {
     if (document.hidden) return;
     refreshRates();
-    if (state.at === null) refresh();
+    if (state.at !== null) return;
+    refresh();
+    refreshCounters();
   }, 3000);
 }
 
@@ -491,10 +636,12 @@ async function start() {
   if (isStore) {
     id("summary").textContent = document.title = "The store of a mirror";
     state.at = null;
+    refreshCounters();
     return search();
   }
   await Promise.all([refresh(), refreshRates()]);
   document.title = `Cluster: ${plural(cluster.nodes.length, "node")}`;
+  refreshCounters();
   await search();
   await tell();
   if (cluster.live) follow();
