@@ -3,13 +3,11 @@ import Testing
 
 /// The option `--hep`, which sends packets to Homer.
 @Suite struct HomerTests {
-    @Test func `packets arrive with the Call-ID of the registration, and those with several Call-IDs without one`()
-        throws
-    {
+    @Test func `packets arrive with the Call-ID of the registration, or else with their user or cluster`() throws {
         let homer = try #require(DatagramReceiver())
         let capture = "\(Tool.captures)/4.0.1/usrloc.pcap"
         let result = try Tool.run([
-            "inspect", capture, "--json", "--filter", "message=contact-*||message=sync-*", "--hep",
+            "inspect", capture, "--json", "--filter", "message=contact-*||message=sync-*||message=aor-*", "--hep",
             "udp:127.0.0.1:\(homer.port)",
         ])
         let packets = homer.received().map(chunks)
@@ -20,9 +18,10 @@ import Testing
             let text = String(decoding: packet[15] ?? [], as: UTF8.self)
             let callIDs = Set(text.matches(of: /"callid":"([^"]+)"/).map { String($0.1) })
             let correlation = packet[17].map { String(decoding: $0, as: UTF8.self) }
-            #expect(correlation == (callIDs.count == 1 ? callIDs.first : nil))
+            let aors = Set(text.matches(of: /"aor":"([^"]+)"/).map { String($0.1) })
+            #expect(correlation == ([callIDs, aors].first { $0.count == 1 }?.first ?? "bin-cluster-1"))
         }
-        #expect(packets.contains { $0[17] == Array("c-alice".utf8) })
+        for id in ["c-alice", "alice", "bin-cluster-1"] { #expect(packets.contains { $0[17] == Array(id.utf8) }) }
     }
 
     @Test func `an address without its transport is refused`() throws {

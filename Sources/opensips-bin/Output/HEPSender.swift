@@ -10,7 +10,7 @@ struct HEPAddress: ExpressibleByArgument {
     private let address: HostAndPort
 
     init?(argument text: String) {
-        guard text.hasPrefix("udp:"),
+        guard text.lowercased().hasPrefix("udp:"),
             let address = try? HostAndPort(parsing: String(text.dropFirst(4)), defaultPort: 9060)
         else { return nil }
         self.address = address
@@ -47,20 +47,27 @@ final class HEPSender: Sendable {
         let text = OutputBuffer(descriptor: -1, flushThreshold: 1024)
         PacketJSON(text).packet(bytes, header, description, from: origin)
         text.truncate(to: text.count - 1)
-        let packet = HEPPacket(Array(text.string.utf8), from: origin, correlationID: description.callID(in: bytes))
-            .bytes
+        let id = description.correlationID(in: bytes)
+        let packet = HEPPacket(Array(text.string.utf8), from: origin, correlationID: id).bytes
         _ = write(socket, packet, packet.count)
     }
 }
 
 extension PacketDescription {
-    /// The Call-ID in a packet; nil if there is none, or several, as in a sync.
-    fileprivate func callID(in bytes: RawSpan) -> String? {
-        var callIDs: Set<String> = []
-        for node in nodes where node.kind == .text && node.name.description == "callid" {
-            if let text = node.text.string(in: bytes), !text.isEmpty { callIDs.insert(text) }
-            if callIDs.count > 1 { return nil }
+    /// Returns the id under which Homer files a packet: its Call-ID, otherwise its address of record, otherwise its cluster.
+    fileprivate func correlationID(in bytes: RawSpan) -> String {
+        if let name = onlyText("callid", in: bytes) ?? onlyText("aor", in: bytes) { return name }
+        guard case .node(let cluster, _) = sender else { return "bin-cluster" }
+        return "bin-cluster-\(cluster)"
+    }
+
+    /// Returns the text of a field; nil if there is none, or several, as in a sync.
+    private func onlyText(_ name: String, in bytes: RawSpan) -> String? {
+        var texts: Set<String> = []
+        for node in nodes where node.kind == .text && node.name.description == name {
+            if let text = node.text.string(in: bytes), !text.isEmpty { texts.insert(text) }
+            if texts.count > 1 { return nil }
         }
-        return callIDs.first
+        return texts.first
     }
 }
