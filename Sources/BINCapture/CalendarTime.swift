@@ -25,16 +25,22 @@ package struct CalendarTime: CustomStringConvertible {
         "\(year)-\(two(month))-\(two(day)) \(two(secondOfDay / 3600)):\(two(secondOfDay / 60 % 60)):\(two(secondOfDay % 60))"
     }
 
-    /// Returns the seconds since 1970 for a text such as `2026-11-22 12:01:56`; nil if the text is not valid.
+    /// Returns the seconds since 1970 for a text such as `2026-11-22 12:01:56` or `2026-11-22 12:01`; nil if there is no
+    /// such time.
     package static func seconds(_ text: Substring) -> Int64? {
         let halves = text.split { $0 == " " || $0 == "T" }
         guard halves.count == 2 else { return nil }
-        let day = halves[0].split(separator: "-", omittingEmptySubsequences: false).compactMap { Int64($0) }
-        let time = halves[1].split(separator: ":", omittingEmptySubsequences: false).compactMap { Int64($0) }
+        // A part that is not a number becomes -1, which no range contains.
+        let day = halves[0].split(separator: "-", omittingEmptySubsequences: false).map { Int64($0) ?? -1 }
+        var time = halves[1].split(separator: ":", omittingEmptySubsequences: false).map { Int64($0) ?? -1 }
+        if time.count == 2 { time.append(0) }
         guard day.count == 3, (1970...2200).contains(day[0]), (1...12).contains(day[1]), (1...31).contains(day[2]),
             time.count == 3, (0..<24).contains(time[0]), (0..<60).contains(time[1]), (0...60).contains(time[2])
         else { return nil }
-        return days(year: day[0], month: day[1], day: day[2]) * 86_400 + time[0] * 3600 + time[1] * 60 + time[2]
+        let midnight = days(year: day[0], month: day[1], day: day[2]) * 86_400
+        // Some months are shorter.
+        guard CalendarTime(secondsSinceEpoch: midnight).day == day[2] else { return nil }
+        return midnight + time[0] * 3600 + time[1] * 60 + time[2]
     }
 
     /// Returns the number of days since 1970-01-01.

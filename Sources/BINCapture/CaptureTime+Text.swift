@@ -1,16 +1,16 @@
 extension CaptureTime {
-    /// Parses seconds since 1970, or a date and time such as `2026-11-22 12:01:56.5`.
-    /// - Parameter clock: the clock of the time, unless a zone such as `+01` or `Z` follows.
+    /// Parses seconds since 1970, or a date and time such as `2026-11-22 12:01` or `2026-11-22 12:01:56.5`.
+    /// - Parameter clock: the clock of the time, unless a zone such as `+01`, `Z` or `UTC` follows.
     package init?(text: Substring, by clock: WallClock = .local) {
         if let time = CaptureTime(seconds: text) {
             self = time
             return
         }
-        let zone = text.firstIndex(of: ":").flatMap { text[$0...].firstIndex { "+-Z".contains($0) } } ?? text.endIndex
+        guard let (time, clock) = clock.splittingZone(from: text) else { return nil }
         // `CalendarTime` parses only whole seconds, so the fraction is appended afterwards.
-        let parts = text[..<zone].split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+        let parts = time.split(maxSplits: 1, omittingEmptySubsequences: false) { $0 == "." || $0 == "," }
         guard let first = parts.first, let seconds = CalendarTime.seconds(first),
-            let clock = zone == text.endIndex ? clock : WallClock(zone: text[zone...])
+            parts.count == 1 || first.count(where: { $0 == ":" }) == 2
         else { return nil }
         self.init(
             seconds: "\(clock.secondsSinceEpoch(calendarSeconds: seconds))"

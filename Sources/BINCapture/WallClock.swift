@@ -10,10 +10,10 @@ package struct WallClock: Hashable, Sendable {
 
     private init(offset: Int64?) { fixedOffset = offset }
 
-    /// Creates the clock of a zone such as `Z`, `+01`, `-0330` or `+05:30`; nil if the text is not valid.
+    /// Creates the clock of a zone such as `Z`, `UTC`, `+01`, `-0330` or `+05:30`; nil if the text is not valid.
     package init?(zone: Substring) {
         let digits = zone.dropFirst().filter { $0 != ":" }
-        if zone == "Z" {
+        if ["Z", "UTC", "GMT"].contains(zone.uppercased()) {
             self = .utc
         } else if let sign = zone.first, "+-".contains(sign), digits.count == 2 || digits.count == 4,
             digits.allSatisfy({ $0.isASCII && $0.isNumber }), let hours = Int64(digits.prefix(2)),
@@ -23,6 +23,15 @@ package struct WallClock: Hashable, Sendable {
         } else {
             return nil
         }
+    }
+
+    /// Splits a text such as `12:01:56 UTC` into its time and its clock, which is this one if the text has no zone.
+    /// Returns nil if the zone is unknown.
+    package func splittingZone(from text: Substring) -> (time: Substring, clock: WallClock)? {
+        let colon = text.firstIndex(of: ":") ?? text.endIndex
+        let end = text[colon...].firstIndex { !$0.isNumber && !":.,".contains($0) } ?? text.endIndex
+        let zone = text[end...].filter { !$0.isWhitespace }
+        return (zone.isEmpty ? self : WallClock(zone: zone[...])).map { (text[..<end], $0) }
     }
 
     /// Returns a time such as `2026-11-22 12:01:56.123+01`, or `2026-11-22 11:01:56.123Z` in UTC.

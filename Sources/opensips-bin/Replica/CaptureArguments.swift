@@ -14,8 +14,8 @@ struct CaptureArguments: ParsableArguments {
 
     @Option(
         help: """
-            The time, such as 12:01:56 or '2026-11-22 12:01:56', in local time unless a zone such as +01 or Z follows; seconds \
-            since 1970; or +SECONDS from the beginning of the capture (default: its end).
+            The time, such as 12:01:56, '2026-11-22 12:01' or 'Nov 22 12:01:56', in local time unless a zone such as +01 or UTC \
+            follows; seconds since 1970; or +90 or +1m30s from the beginning of the capture (default: its end).
             """)
     var at: Moment?
 
