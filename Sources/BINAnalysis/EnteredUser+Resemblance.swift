@@ -1,4 +1,5 @@
 package import BINReplica
+import BINWire
 
 extension EnteredUser {
     /// Returns whether an address of record could be meant, although it belongs to another user.

@@ -127,7 +127,7 @@ extension ManagementClient.Reply {
         case .error(Self.unknownCommand, _):
             throw .refused("the module \(command.module) is not loaded: the server does not know \(command.name)")
         case .error(_, let message):
-            throw .refused("\(command.name): \(FieldText.escaped(String(message.prefix(200))))")
+            throw .refused("\(command.name): \(String(message.prefix(200)).printable)")
         }
     }
 }

@@ -20,41 +20,52 @@ extension Provisioning {
     /// - Throws: ``ProvisioningError`` with the line number. Unknown keys are errors, because most are misspelt.
     package init(yaml bytes: [UInt8]) throws(ProvisioningError) {
         self.init()
-        try YAMLMapping(YAMLReader.document(bytes), "a file").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
+            case tags, permissions, certificate, key, trust, mi, flags, sockets, relays
+            case sipAddress = "sip-address"
+            case pingRetries = "ping-retries"
+            case bridgesIn = "bridges-in"
+            case bridgesOut = "bridges-out"
+            case joinWarning = "join-warning"
+            case own = "self"
+            case dialogFlags = "dialog-flags"
+        }
+        try YAMLMapping(YAMLReader.document(bytes), "a file").forEach(Key.self) {
+            (key, value) throws(ProvisioningError) in
             switch key {
-            case "version": try value.checkVersion()
-            case "cluster": cluster = try value.id()
-            case "id": node = try value.id()
-            case "listen": url = try value.url()
-            case "release": release = try value.release()
-            case "sip-address": sipAddress = try value.text()
-            case "priority": priority = try value.number(0...Int32.max)
-            case "ping-retries": pingRetries = try value.number(0...Int32.max)
-            case "enabled": isEnabled = try value.flag()
-            case "closed": isClosed = try value.flag()
-            case "seed": isSeed = try value.flag()
-            case "nodes": nodes = try value.list(NodeConfiguration.init)
-            case "capabilities": capabilities = try value.list(CapabilityConfiguration.init)
-            case "tags": tags = try value.list(TagConfiguration.init)
-            case "bridges-in": bridgesIn = try value.list(InwardBridge.init)
-            case "bridges-out": bridgesOut = try value.list(OutwardBridge.init)
-            case "permissions": permissions = try Permissions(value)
-            case "certificate": certificate = try value.text()
-            case "key": self.key = try value.text()
-            case "trust": trust = try value.text()
-            case "mi" where value.word != nil: management = [try value.managementAddress()]
-            case "mi": management = try value.list { (item) throws(ProvisioningError) in try item.managementAddress() }
-            case "join-warning": warnsBeforeJoining = try value.flag()
-            case "self":
+            case .version: try value.checkVersion()
+            case .cluster: cluster = try value.id()
+            case .id: node = try value.id()
+            case .listen: url = try value.url()
+            case .release: release = try value.release()
+            case .sipAddress: sipAddress = try value.text()
+            case .priority: priority = try value.number(0...Int32.max)
+            case .pingRetries: pingRetries = try value.number(0...Int32.max)
+            case .enabled: isEnabled = try value.flag()
+            case .closed: isClosed = try value.flag()
+            case .seed: isSeed = try value.flag()
+            case .nodes: nodes = try value.list(NodeConfiguration.init)
+            case .capabilities: capabilities = try value.list(CapabilityConfiguration.init)
+            case .tags: tags = try value.list(TagConfiguration.init)
+            case .bridgesIn: bridgesIn = try value.list(InwardBridge.init)
+            case .bridgesOut: bridgesOut = try value.list(OutwardBridge.init)
+            case .permissions: permissions = try Permissions(value)
+            case .certificate: certificate = try value.text()
+            case .key: self.key = try value.text()
+            case .trust: trust = try value.text()
+            case .mi where value.word != nil && !value.isNull: management = [try value.managementAddress()]
+            case .mi: management = try value.list { (item) throws(ProvisioningError) in try item.managementAddress() }
+            case .joinWarning: warnsBeforeJoining = try value.flag()
+            case .own:
                 let own = try NodeConfiguration(value)
                 (node, url) = (own.node, own.url)
-            case "flags": branchFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
-            case "dialog-flags": dialogFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
-            case "sockets":
+            case .flags: branchFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
+            case .dialogFlags: dialogFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
+            case .sockets:
                 let tagged = try value.list { (item) throws(ProvisioningError) in try item.taggedSocket() }
                 sockets = Dictionary(tagged) { first, _ in first }
-            case "relays": relays = try value.list(NodeConfiguration.init)
-            default: throw value.unknownKey(key)
+            case .relays: relays = try value.list(NodeConfiguration.init)
             }
         }
     }
@@ -78,18 +89,22 @@ extension NodeConfiguration {
         var id: Int32?
         var url: BINEndpoint?
         var rest = NodeConfiguration(node: 1, url: BINEndpoint(host: "", port: 1))
-        try YAMLMapping(item, "a node").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case id, url, release, priority, enabled, addresses
+            case sipAddress = "sip-address"
+            case pingRetries = "ping-retries"
+        }
+        try YAMLMapping(item, "a node").forEach(Key.self) { (key, value) throws(ProvisioningError) in
             switch key {
-            case "id": id = try value.id()
-            case "url": url = try value.url()
-            case "release": rest.release = try value.release()
-            case "sip-address": rest.sipAddress = try value.text()
-            case "priority": rest.priority = try value.number(0...Int32.max)
-            case "ping-retries": rest.pingRetries = try value.number(0...Int32.max)
-            case "enabled": rest.isEnabled = try value.flag()
-            case "addresses":
+            case .id: id = try value.id()
+            case .url: url = try value.url()
+            case .release: rest.release = try value.release()
+            case .sipAddress: rest.sipAddress = try value.text()
+            case .priority: rest.priority = try value.number(0...Int32.max)
+            case .pingRetries: rest.pingRetries = try value.number(0...Int32.max)
+            case .enabled: rest.isEnabled = try value.flag()
+            case .addresses:
                 rest.addresses = try value.list { (item) throws(ProvisioningError) in try item.address() }
-            default: throw value.unknownKey(key)
             }
         }
         guard let id, let url else { throw item.error("a node needs id and url") }
@@ -107,17 +122,21 @@ extension CapabilityConfiguration {
         }
         var name: WireName?
         var rest = CapabilityConfiguration(WireName("-"))
-        try YAMLMapping(item, "a capability").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case name, announce, serve, sync, donors
+            case silenceLimit = "silence-limit"
+            case ownSiteOnly = "own-site-only"
+        }
+        try YAMLMapping(item, "a capability").forEach(Key.self) { (key, value) throws(ProvisioningError) in
             switch key {
-            case "name": name = try value.name()
-            case "announce": rest.isAnnounced = try value.flag()
-            case "serve": rest.servesSync = try value.flag()
-            case "sync": rest.syncsAtStart = try value.flag()
-            case "silence-limit": rest.silenceLimit = .seconds(try value.number(1...86_400))
-            case "own-site-only": rest.syncsFromOwnSiteOnly = try value.flag()
-            case "donors":
+            case .name: name = try value.name()
+            case .announce: rest.isAnnounced = try value.flag()
+            case .serve: rest.servesSync = try value.flag()
+            case .sync: rest.syncsAtStart = try value.flag()
+            case .silenceLimit: rest.silenceLimit = .seconds(try value.number(1...86_400))
+            case .ownSiteOnly: rest.syncsFromOwnSiteOnly = try value.flag()
+            case .donors:
                 rest.donors = Set(try value.list { (item) throws(ProvisioningError) in try item.id() })
-            default: throw value.unknownKey(key)
             }
         }
         guard let name else { throw item.error("a capability needs a name") }
@@ -136,11 +155,13 @@ extension TagConfiguration {
         }
         var name: WireName?
         var isActive = false
-        try YAMLMapping(item, "a sharing tag").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case name, active
+        }
+        try YAMLMapping(item, "a sharing tag").forEach(Key.self) { (key, value) throws(ProvisioningError) in
             switch key {
-            case "name": name = try value.name()
-            case "active": isActive = try value.flag()
-            default: throw value.unknownKey(key)
+            case .name: name = try value.name()
+            case .active: isActive = try value.flag()
             }
         }
         guard let name else { throw item.error("a sharing tag needs a name") }
@@ -153,14 +174,16 @@ extension InwardBridge {
         var source: Int32?
         var addresses: Set<IPAddress> = []
         var capabilities: Set<WireName> = []
-        try YAMLMapping(item, "a bridge").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case cluster, addresses, capabilities
+        }
+        try YAMLMapping(item, "a bridge").forEach(Key.self) { (key, value) throws(ProvisioningError) in
             switch key {
-            case "cluster": source = try value.id()
-            case "addresses":
+            case .cluster: source = try value.id()
+            case .addresses:
                 addresses = Set(try value.list { (item) throws(ProvisioningError) in try item.address() })
-            case "capabilities":
+            case .capabilities:
                 capabilities = Set(try value.list { (item) throws(ProvisioningError) in try item.name() })
-            default: throw value.unknownKey(key)
             }
         }
         guard let source, !addresses.isEmpty, !capabilities.isEmpty else {
@@ -175,12 +198,14 @@ extension OutwardBridge {
         var destination: Int32?
         var tag: WireName?
         var urls: [BINEndpoint] = []
-        try YAMLMapping(item, "a bridge").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case cluster, tag, urls
+        }
+        try YAMLMapping(item, "a bridge").forEach(Key.self) { (key, value) throws(ProvisioningError) in
             switch key {
-            case "cluster": destination = try value.id()
-            case "tag": tag = try value.name()
-            case "urls": urls = try value.list { (item) throws(ProvisioningError) in try item.url() }
-            default: throw value.unknownKey(key)
+            case .cluster: destination = try value.id()
+            case .tag: tag = try value.name()
+            case .urls: urls = try value.list { (item) throws(ProvisioningError) in try item.url() }
             }
         }
         guard let destination, let tag, !urls.isEmpty else {
@@ -193,13 +218,17 @@ extension OutwardBridge {
 extension Permissions {
     fileprivate init(_ item: YAMLValue) throws(ProvisioningError) {
         self.init()
-        try YAMLMapping(item, "permissions").forEach { (key, value) throws(ProvisioningError) in
+        enum Key: String, CaseIterable {
+            case commands, messages
+            case removeNodes = "remove-nodes"
+            case yieldTags = "yield-tags"
+        }
+        try YAMLMapping(item, "permissions").forEach(Key.self) { (key, value) throws(ProvisioningError) in
             switch key {
-            case "commands": commands = Set(try value.list { (item) throws(ProvisioningError) in try item.name() })
-            case "remove-nodes": removesNodes = try value.flag()
-            case "yield-tags": yieldsTags = try value.flag()
-            case "messages": genericMessages = try value.flag()
-            default: throw value.unknownKey(key)
+            case .commands: commands = Set(try value.list { (item) throws(ProvisioningError) in try item.name() })
+            case .removeNodes: removesNodes = try value.flag()
+            case .yieldTags: yieldsTags = try value.flag()
+            case .messages: genericMessages = try value.flag()
             }
         }
     }

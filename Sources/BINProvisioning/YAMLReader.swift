@@ -1,3 +1,4 @@
+import BINWire
 import CYAML
 
 /// Reads a YAML document with libyaml. The unsafe pointers of libyaml stay in this file.
@@ -30,9 +31,9 @@ struct YAMLReader: ~Copyable {
         guard bytes.count(where: { $0 == UInt8(ascii: "%") }) <= 1024 else {
             throw ProvisioningError("the file has more than 1024 percent signs")
         }
-        guard String(validating: bytes, as: UTF8.self) != nil else { throw ProvisioningError("the file is not UTF-8") }
-        guard !bytes.isEmpty else { throw ProvisioningError("the file is empty") }
-        return try bytes.withUnsafeBufferPointer { (input) throws(ProvisioningError) in
+        guard let text = String(savedText: bytes) else { throw ProvisioningError("the file is not UTF-8") }
+        guard !text.isEmpty else { throw ProvisioningError("the file is empty") }
+        return try Array(text.utf8).withUnsafeBufferPointer { (input) throws(ProvisioningError) in
             try YAMLReader(input).document()
         }
     }
@@ -97,7 +98,9 @@ struct YAMLReader: ~Copyable {
                     throw error(line, "more than \(Self.mostEntries) keys")
                 }
                 let (first, start) = try next()
-                entries.append((key, try value(first, start, depth: depth + 1)))
+                var entry = try value(first, start, depth: depth + 1)
+                entry.keyLine = place
+                entries.append((key, entry))
             }
         case .alias: throw error(line, "aliases are not supported: repeat the value")
         case .end, .streamEnd, .other: throw error(line, "a value is expected")
@@ -130,6 +133,16 @@ struct YAMLReader: ~Copyable {
             parser.pointee.error == YAML_READER_ERROR
             ? input.prefix(parser.pointee.problem_offset).count(where: { $0 == UInt8(ascii: "\n") })
             : parser.pointee.problem_mark.line
+        let lines = input.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        let text = lines.dropFirst(line).first ?? input[..<0]
+        if text.prefix(while: { " \t-".utf8.contains($0) }).contains(UInt8(ascii: "\t")) {
+            return error(line + 1, "the line is indented with a tab, but YAML allows only spaces")
+        }
+        if text.starts(with: "```".utf8) { return error(line + 1, "``` belongs to Markdown: remove the line") }
+        // After a colon, a no-break space joins key and value, which libyaml notices only in a later line.
+        if let index = lines.prefix(line + 1).firstIndex(where: { $0.firstRange(of: ":\u{A0}".utf8) != nil }) {
+            return error(index + 1, "a no-break space follows the colon, but YAML needs a plain space")
+        }
         return error(line + 1, sentence)
     }
 

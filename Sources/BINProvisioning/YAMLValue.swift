@@ -14,12 +14,31 @@ struct YAMLValue {
 
     let line: Int
     let content: Content
+    /// The line of the key, if the value belongs to a mapping. A list or a mapping begins below its key.
+    var keyLine: Int?
 
     var isMapping: Bool { if case .mapping = content { true } else { false } }
 
     func error(_ sentence: String) -> ProvisioningError { ProvisioningError("line \(line): \(sentence)") }
 
-    func unknownKey(_ key: String) -> ProvisioningError { error("unknown key '\(key)'") }
+    /// Whether the file has no value here, as after a key whose entries are all commented out.
+    var isNull: Bool { word.map { ["", "~", "null"].contains($0.lowercased()) } ?? false }
+
+    /// Returns the error for a value that is not of the expected kind.
+    private func mismatch(_ expectation: String) -> ProvisioningError {
+        error(expectation + (word.map { $0.isEmpty ? ", but the value is missing" : ", not '\($0.prefix(60))'" } ?? ""))
+    }
+
+    /// Returns the error for the key of this value.
+    /// - Parameter known: the keys to suggest.
+    func unknownKey(_ key: String, among known: [String] = []) -> ProvisioningError {
+        var hint = key.lowercased().nearest(in: known).map { ": did you mean '\($0)'?" }
+        if key.unicodeScalars.contains(where: { $0 != " " && $0.properties.isWhitespace }) {
+            hint = ": it contains a special space, such as a no-break space"
+        }
+        let others = known.isEmpty ? "" : ": the keys here are \(known.listed)"
+        return ProvisioningError("line \(keyLine ?? line): unknown key '\(key.prefix(60))'\(hint ?? others)")
+    }
 
     var word: String? { if case .scalar(let text) = content { text } else { nil } }
 
@@ -29,16 +48,16 @@ struct YAMLValue {
     }
 
     func flag() throws(ProvisioningError) -> Bool {
-        switch word {
+        switch word?.lowercased() {
         case "true", "yes", "on": return true
         case "false", "no", "off": return false
-        default: throw error("true or false is expected")
+        default: throw mismatch("true or false is expected")
         }
     }
 
     func number(_ range: ClosedRange<Int32>) throws(ProvisioningError) -> Int32 {
         guard let word, let number = Int32(word), range.contains(number) else {
-            throw error("a number from \(range.lowerBound) to \(range.upperBound) is expected")
+            throw mismatch("a number from \(range.lowerBound) to \(range.upperBound) is expected")
         }
         return number
     }
@@ -68,14 +87,14 @@ struct YAMLValue {
 
     func url() throws(ProvisioningError) -> BINEndpoint {
         guard let word, let url = BINEndpoint(nodeURL: word) else {
-            throw error("the address of a node is expected, such as bin:10.0.0.1:5555")
+            throw mismatch("the address of a node is expected, such as bin:10.0.0.1:5555")
         }
         return url
     }
 
     func release() throws(ProvisioningError) -> Release {
         guard let word, let release = Release(word) else {
-            throw error("a release of OpenSIPS from 2.1 on is expected, such as 3.4.18 or 3.4")
+            throw mismatch("a release of OpenSIPS from 2.1 on is expected, such as 3.4.18 or 3.4")
         }
         guard release.isPossible else { throw error("there is no release \(word)") }
         return release
@@ -90,14 +109,15 @@ struct YAMLValue {
     }
 
     func address() throws(ProvisioningError) -> IPAddress {
-        guard let word, let address = IPAddress(word) else { throw error("an IP address is expected") }
+        guard let word, let address = IPAddress(word) else { throw mismatch("an IP address is expected") }
         return address
     }
 
     func list<Item>(
         _ item: (YAMLValue) throws(ProvisioningError) -> Item
     ) throws(ProvisioningError) -> [Item] {
-        guard case .list(let entries) = content else { throw error("a list is expected") }
+        if isNull { return [] }
+        guard case .list(let entries) = content else { throw mismatch("a list is expected") }
         var items: [Item] = []
         for entry in entries { items.append(try item(entry)) }
         return items
@@ -110,13 +130,26 @@ struct YAMLMapping {
 
     /// - Parameter subject: a name for the mapping, used in error messages.
     init(_ value: YAMLValue, _ subject: String) throws(ProvisioningError) {
-        guard case .mapping(let entries) = value.content else {
-            throw value.error("\(subject) must consist of lines with key: value")
+        switch value.content {
+        case .mapping(let entries): self.entries = entries
+        case _ where value.isNull: entries = []
+        default: throw value.error("\(subject) must consist of lines with key: value")
         }
-        self.entries = entries
     }
 
     func forEach(_ body: (String, YAMLValue) throws(ProvisioningError) -> Void) throws(ProvisioningError) {
         for (key, value) in entries { try body(key, value) }
+    }
+
+    /// Passes on the entries with their keys as cases. Refuses other keys, and suggests the nearest case.
+    func forEach<Key: RawRepresentable<String> & CaseIterable>(
+        _: Key.Type, _ body: (Key, YAMLValue) throws(ProvisioningError) -> Void
+    ) throws(ProvisioningError) {
+        for (name, value) in entries {
+            guard let key = Key(rawValue: name) else {
+                throw value.unknownKey(name, among: Key.allCases.map(\.rawValue))
+            }
+            try body(key, value)
+        }
     }
 }

@@ -62,32 +62,14 @@ package struct FieldText {
 
     /// Appends a text without quotes. Escapes control characters and invalid UTF-8, and shows at most `limit` bytes.
     package func plain(_ text: RawSpan, limit: Int = FieldText.longestText) {
-        let shown = text.byteCount > limit ? text.extracting(0..<limit) : text
-        if let string = shown.validatedString(), !string.unicodeScalars.contains(where: \.isUnsafe) {
-            output.append(string)
-        } else {
-            shown.withUnsafeBytes { bytes in
-                for byte in bytes {
-                    switch byte {
-                    case 0x20..<0x7F: output.append(byte)
-                    case 0x0A: output.append("\\n" as StaticString)
-                    case 0x0D: output.append("\\r" as StaticString)
-                    case 0x09: output.append("\\t" as StaticString)
-                    default:
-                        output.append("\\x" as StaticString)
-                        output.appendHex(byte)
-                    }
-                }
-            }
-        }
-        if text.byteCount > shown.byteCount { output.append("… (\(text.byteCount) bytes)") }
+        // Nearly all texts need no escape, and therefore no string.
+        let isPlain = text.withUnsafeBytes { $0.count <= limit && $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F } }
+        if isPlain { output.append(text) } else { output.append(String(printing: text, limit: limit)) }
     }
 
-    /// Returns `text` with control characters escaped, as in ``plain(_:limit:)``.
-    package static func escaped(_ text: String) -> String {
-        if text.utf8.count <= longestText, text.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) { return text }
-        let output = OutputBuffer(descriptor: -1, flushThreshold: 256)
-        FieldText(output: output).plain(Array(text.utf8).span.bytes)
-        return output.string
+    /// Returns the printable form of a value, cut after ``longestText`` bytes.
+    static func shown(_ text: String) -> String {
+        text.utf8.count <= longestText
+            ? text.printable : String(printing: text.wireBytes.span.bytes, limit: longestText)
     }
 }

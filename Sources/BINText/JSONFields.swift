@@ -33,7 +33,8 @@ package struct JSONFields: FieldSource {
         case .keyValues: return keyValues(value)
         case .flagNames:
             guard let names = value.array else { return value.bytes }
-            return Array(names.compactMap(\.string).joined(separator: " ").utf8)
+            let words = names.compactMap(\.string)
+            return words.count == names.count ? Array(words.joined(separator: " ").utf8) : nil
         case .untypedVariables: return variables(value, .untyped)
         case .typedVariables: return variables(value, .typed)
         case .untypedProfiles: return profiles(value, .untyped)
@@ -76,7 +77,7 @@ package struct JSONFields: FieldSource {
         var records: [DialogText.Record] = []
         for item in list {
             guard let name = item["name"]?.bytes, let content = item["value"] else { return nil }
-            let type = UInt8(exactly: item["type"]?.integer ?? 1) ?? 1
+            guard let type = (item["type"] ?? 1).integer.flatMap({ UInt8(exactly: $0) }) else { return nil }
             let bytes = content.integer.map { Array("\($0)".utf8) } ?? content.bytes ?? composer.embedded(content)
             guard let bytes, type == 1 || type == 2 else { return nil }
             records.append(DialogText.Record(name: name, type: type, value: bytes))

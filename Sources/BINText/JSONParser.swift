@@ -56,12 +56,17 @@ package enum JSONParser {
         _ scanner: inout JSONScanner, depth: Int
     ) throws(JSONError) -> [(name: String, value: JSONValue)] {
         var members: [(name: String, value: JSONValue)] = []
+        // Only large objects pay for a set. Without it, their time would grow with the square of their size.
+        var laterNames: Set<[UInt8]> = []
         skipSpaces(&scanner)
         if scanner.take(UInt8(ascii: "}")) { return members }
         repeat {
             skipSpaces(&scanner)
+            guard scanner.next != UInt8(ascii: "}") else { throw error("a comma stands before '}'", scanner) }
             let name = try string(&scanner)
-            guard !members.contains(where: { $0.name.utf8.elementsEqual(name.utf8) }) else {
+            guard !members.prefix(32).contains(where: { $0.name.utf8.elementsEqual(name.utf8) }),
+                members.count < 32 || laterNames.insert(Array(name.utf8)).inserted
+            else {
                 throw error("the object has two members named '\(name)'", scanner)
             }
             skipSpaces(&scanner)

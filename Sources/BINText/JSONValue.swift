@@ -43,12 +43,19 @@ package indirect enum JSONValue: Equatable, Sendable {
 
     package var string: String? { if case .string(let string) = self { string } else { nil } }
     package var array: [JSONValue]? { if case .array(let values) = self { values } else { nil } }
-    package var integer: Int64? { if case .number(let digits) = self { Int64(digits) } else { nil } }
+
+    /// The value of a whole number. It may end in `.0`, unless it is so large that a `Double` may have rounded it.
+    package var integer: Int64? {
+        guard case .number(let digits) = self else { return nil }
+        if let integer = Int64(digits) { return integer }
+        guard digits.hasSuffix(".0"), let integer = Int64(digits.dropLast(2)) else { return nil }
+        return integer.magnitude < 1 << 53 ? integer : nil
+    }
 
     /// The bit pattern of a signed or unsigned 64-bit integer, such as a contact id; nil for other values.
     package var bits64: Int64? {
         if case .number(let digits) = self {
-            Int64(digits) ?? UInt64(digits).map { Int64(bitPattern: $0) }
+            integer ?? UInt64(digits).map { Int64(bitPattern: $0) }
         } else {
             nil
         }

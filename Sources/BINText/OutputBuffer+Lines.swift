@@ -1,3 +1,5 @@
+import BINWire
+
 extension OutputBuffer {
     package func append(line value: JSONValue) {
         value.writeCompact(to: JSONWriter(output: self))
@@ -6,7 +8,7 @@ extension OutputBuffer {
 
     /// Appends a text and a newline. Control characters are escaped, so that the text cannot control the terminal.
     package func append(line text: String) {
-        FieldText(output: self).plain(Array(text.utf8).span.bytes, limit: .max)
+        append(text.printable)
         append(UInt8(ascii: "\n"))
     }
 }

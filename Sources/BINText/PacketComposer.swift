@@ -6,6 +6,8 @@ package import BINWire
 package final class PacketComposer {
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
+
+        init(_ description: String) { self.description = description }
     }
 
     /// A composed packet, with the time and addresses from its JSON object.
@@ -19,39 +21,31 @@ package final class PacketComposer {
 
     package init() {}
 
+    /// Composes a packet that is to be sent or stored. Also refuses misspelt members, and those that contradict each other.
+    package func composeWhole(_ object: JSONValue) throws(Failure) -> Composed {
+        try PacketObject(object).checkSpelling()
+        let composed = try compose(object)
+        try PacketObject(object).checkAgreement()
+        return composed
+    }
+
     package func compose(_ object: JSONValue) throws(Failure) -> Composed {
-        guard let capability = object["capability"]?.string else {
-            throw Failure(description: "the object has no capability; a refused packet cannot be composed again")
-        }
-        guard let type = object["type"]?.integer.flatMap({ Int32(exactly: $0) }) else {
-            throw Failure(description: "the object has no type")
-        }
-        let framing: Framing
-        switch object["framing"]?.string ?? "2.3" {
-        case "2.1": framing = .v2_1
-        case "2.2": framing = .v2_2
-        case "2.3": framing = .v2_3
-        case let other: throw Failure(description: "there is no framing '\(other)'; there are 2.1, 2.2 and 2.3")
-        }
-        let version = object["version"]?.integer.flatMap { Int16(exactly: $0) }
-        if let error = object["error"], case .object = error {
+        let members = PacketObject(object)
+        let identity = try members.identity()
+        if case .object? = object["error"] {
             throw Failure(
-                description:
-                    "\(capability) type \(type) could not be read to its last byte, so it cannot be composed again")
+                "\(identity.capability) type \(identity.type ?? 0) could not be read to its last byte, "
+                    + "so it cannot be composed again")
         }
-        let outer = (object["layout"]?.string ?? "").split(separator: "/", maxSplits: 1).first ?? ""
-        let identity = PacketIdentity(
-            capability: capability, type: type, version: framing == .v2_1 ? nil : version ?? 1, framing: framing,
-            layouts: outer.split(separator: "|").map(String.init))
-        let routing = try routing(object["routing"])
+        let routing = try members.routing()
         do throws(CompositionFailure) {
             try Catalogue.declared.compose(
                 identity, from: JSONFields(object["fields"] ?? .object([]), inner(of: object)), routing: routing,
                 into: &writer)
         } catch {
-            throw Failure(description: "\(error)")
+            throw Failure("\(error)")
         }
-        return Composed(bytes: writer.copyBytes(), framing: framing, origin: try origin(object))
+        return Composed(bytes: writer.copyBytes(), framing: identity.framing, origin: try members.origin())
     }
 
     /// Returns another composer for the packets and chunks inside `object`, because ``writer`` is in use. The layout of
@@ -100,43 +94,5 @@ package final class PacketComposer {
     package func embedded(_ value: JSONValue) -> [UInt8]? {
         guard value["capability"] != nil, value["fields"] != nil else { return nil }
         return try? PacketComposer().compose(value).bytes
-    }
-
-    private func routing(_ value: JSONValue?) throws(Failure) -> Routing? {
-        guard let value, value != .null else { return nil }
-        func number(_ name: String) -> Int32? { value[name]?.integer.flatMap { Int32(exactly: $0) } }
-        guard let cluster = number("cluster"), let source = number("source"), let destination = number("destination")
-        else {
-            throw Failure(description: "the routing lacks cluster, source or destination")
-        }
-        if let other = number("destinationCluster") {
-            return Routing(bridgeFrom: cluster, to: other, source: source)
-        }
-        return Routing(cluster: cluster, source: source, destination: destination)
-    }
-
-    // MARK: Origin
-
-    private func origin(_ object: JSONValue) throws(Failure) -> PacketOrigin {
-        let transport = object["transport"]?.string == "udp" ? CapturedTransport.udp : .tcp
-        return PacketOrigin(
-            time: try time(object["time"]), transport: transport,
-            source: try endpoint(object["source"]?.string ?? "127.0.0.1:5555"),
-            destination: try endpoint(object["destination"]?.string ?? "127.0.0.2:5555"))
-    }
-
-    private func time(_ value: JSONValue?) throws(Failure) -> CaptureTime {
-        guard let value else { return CaptureTime(nanosecondsSinceEpoch: 0) }
-        guard case .number(let text) = value, let time = CaptureTime(seconds: text) else {
-            throw Failure(description: "the time \(value.text) is not a number of seconds")
-        }
-        return time
-    }
-
-    private func endpoint(_ text: String) throws(Failure) -> IPEndpoint {
-        guard let endpoint = IPEndpoint(text) else {
-            throw Failure(description: "'\(text)' is not an address and port, such as 127.0.0.1:5555 or [::1]:5555")
-        }
-        return endpoint
     }
 }

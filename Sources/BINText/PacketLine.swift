@@ -28,11 +28,11 @@ package struct PacketLine: Sendable {
         if let routing = description.routing {
             receiver = routing.destinationCluster.map { "cluster \($0)" } ?? "\(routing.destination)"
         }
-        capability = header.capability.string(in: bytes).map(FieldText.escaped) ?? "(not UTF-8)"
+        capability = header.capability.string(in: bytes).map(FieldText.shown) ?? "(not UTF-8)"
         message = description.message?.description ?? "type \(header.type)"
         summary = PacketSummary.phrases(for: description, bytes, at: origin.time)
         if let failure = description.failure {
-            self.failure = FieldText.escaped("offset \(failure.offset): \(failure)")
+            self.failure = "offset \(failure.offset): \(failure)".printable
         }
     }
 

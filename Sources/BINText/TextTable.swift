@@ -9,8 +9,8 @@ package struct TextTable {
         self.firstNumber = firstNumber
     }
 
-    /// Adds a row. Control characters in cells are escaped.
-    package mutating func append(_ row: [String]) { rows.append(row.map(FieldText.escaped)) }
+    /// Adds a row. Control characters in cells are escaped, and very long cells are cut.
+    package mutating func append(_ row: [String]) { rows.append(row.map(FieldText.shown)) }
 
     /// Leaves out columns until the table fits a terminal: those with the given titles, in this order.
     package mutating func fit(_ columns: Int, leavingOut titles: [String]) {

@@ -7,10 +7,11 @@ extension BINEndpoint {
 
     /// Parses the URL that a peer announces, such as `bin:10.0.0.7` or `bins:[2001:db8::7]:5556` (FR-32).
     ///
-    /// Stricter than ``init(parsing:)``: returns nil for UDP, port 0, invalid host names, and texts longer than
-    /// ``maximumURLLength``.
+    /// The scheme may be in upper case. Stricter than ``init(parsing:)``: returns nil for UDP, port 0, invalid host names,
+    /// and texts longer than ``maximumURLLength``.
     public init?(nodeURL text: some StringProtocol) {
-        guard text.utf8.count <= BINEndpoint.maximumURLLength, text.hasPrefix("bin:") || text.hasPrefix("bins:"),
+        let start = text.prefix(5).lowercased()
+        guard text.utf8.count <= BINEndpoint.maximumURLLength, start.hasPrefix("bin:") || start == "bins:",
             let endpoint = try? BINEndpoint(parsing: String(text)), endpoint.transport != .udp, endpoint.port > 0,
             // Only IPv6 addresses may stand in brackets.
             text.contains("[")

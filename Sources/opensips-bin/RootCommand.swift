@@ -1,6 +1,6 @@
 import ArgumentParser
-import BINAnalysis
 import BINText
+import BINWire
 import LibC
 
 @main
@@ -89,7 +89,7 @@ struct RootCommand: AsyncParsableCommand {
             switch exitCode(for: error) {
             case .validationFailure:
                 // The help of every command promises status 2 for wrong usage.
-                Terminal.write(withoutLogins(fullMessage(for: error)) + "\n", to: 2)
+                Terminal.write(withoutLogins(fullMessage(for: error)).printableLines + "\n", to: 2)
                 endProcess(2)
             case .failure where !(error is ExitCode):
                 Terminal.complain(withoutLogins(message(for: error)))

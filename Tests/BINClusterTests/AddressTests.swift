@@ -6,13 +6,15 @@ import Testing
     @Test(arguments: [
         ("bin:10.0.0.7:5555", "bin:10.0.0.7:5555"), ("bin:10.0.0.7", "bin:10.0.0.7:5555"),
         ("bins:[2001:db8::7]:5556", "bins:[2001:db8::7]:5556"), ("bins:sip.example.org", "bins:sip.example.org:5556"),
+        ("BIN:10.0.0.7", "bin:10.0.0.7:5555"), ("Bins:10.0.0.7:1", "bins:10.0.0.7:1"),
     ])
     func `a node URL is parsed with and without a port`(text: String, whole: String) throws {
         #expect(try #require(BINEndpoint(nodeURL: text)).description == whole)
     }
 
     @Test(arguments: [
-        "", "10.0.0.7:5555", "udp:10.0.0.7:5555", "bin:", "bin::5555", "bin:10.0.0.7:", "bin:10.0.0.7:0",
+        "", "10.0.0.7:5555", "udp:10.0.0.7:5555", "UDP:10.0.0.7:5555", "bin:", "bin::5555", "bin:10.0.0.7:",
+        "bin:10.0.0.7:0",
         "bin:10.0.0.7:65536",
         "bin:10.0.0.7:+80", "bin:10.0.0.7:5555:1", "bin:[::1", "bin:[10.0.0.7]:5555", "bin:a b:5555", "bin:é:5555",
         "bin:" + String(repeating: "a", count: 200),

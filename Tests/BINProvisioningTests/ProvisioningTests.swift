@@ -66,21 +66,31 @@ import Testing
         _ = try ClusterMember(member)
     }
 
-    @Test(arguments: [
-        ("", "the file is empty"), ("- 1", "line 1: a file must consist of lines with key: value"),
-        ("cluster: 0", "line 1: a number from 1 to 2147483647 is expected"),
-        ("cluster: 1\ncluster: 2", "line 2: duplicate key 'cluster'"), ("id: 1\nidd: 2", "line 2: unknown key 'idd'"),
-        ("listen: udp:1.2.3.4:5", "line 1: the address of a node is expected"),
-        ("release: 1.9", "line 1: a release of OpenSIPS"),
-        ("nodes:\n  - id: 3", "line 2: a node needs id and url"), ("nodes: 7", "line 1: a list is expected"),
-        ("seed: maybe", "line 1: true or false"), ("tags: ['']", "line 1: a name of 1 to"),
-        ("nodes: [", "line 2: "), ("a: &x [*x]", "line 1: aliases are not supported"),
-        ("id: 1\n---\nid: 2", "line 2: only one document"), ("id: 1\nlisten: \u{1}", "line 2: control characters"),
-        ("id: " + String(repeating: "[", count: 5000), "line 1: more than 16 levels of nesting"),
-        ("tags: [" + String(repeating: "a,", count: 1025) + "]", "line 1: the list has more than 1024 entries"),
-        ("bridges-out: [{cluster: 2}]", "needs cluster, tag and urls"),
-        ("? [a]\n: 1", "line 1: a key is expected"),
-    ])
+    @Test(
+        arguments: [
+            ("", "the file is empty"), ("- 1", "line 1: a file must consist of lines with key: value"),
+            ("cluster: 0", "line 1: a number from 1 to 2147483647 is expected"),
+            ("cluster: 1\ncluster: 2", "line 2: duplicate key 'cluster'"),
+            ("id: 1\nidd: 2", "line 2: unknown key 'idd'"),
+            ("listen: udp:1.2.3.4:5", "line 1: the address of a node is expected"),
+            ("release: 1.9", "line 1: a release of OpenSIPS"),
+            ("nodes:\n  - id: 3", "line 2: a node needs id and url"), ("nodes: 7", "line 1: a list is expected"),
+            ("seed: maybe", "line 1: true or false"), ("tags: ['']", "line 1: a name of 1 to"),
+            ("nodes: [", "line 2: "), ("a: &x [*x]", "line 1: aliases are not supported"),
+            ("id: 1\n---\nid: 2", "line 2: only one document"), ("id: 1\nlisten: \u{1}", "line 2: control characters"),
+            ("id: " + String(repeating: "[", count: 5000), "line 1: more than 16 levels of nesting"),
+            ("tags: [" + String(repeating: "a,", count: 1025) + "]", "line 1: the list has more than 1024 entries"),
+            ("bridges-out: [{cluster: 2}]", "needs cluster, tag and urls"),
+            ("? [a]\n: 1", "line 1: a key is expected"),
+            ("id: 1\nnode:\n  - id: 2", "line 2: unknown key 'node': did you mean 'nodes'?"),
+            ("nodes:\n  - URL: x", "line 2: unknown key 'URL': did you mean 'url'?"),
+            ("tags:\n  - colour: x", "line 2: unknown key 'colour': the keys here are name and active"),
+            ("nodes:\n\t- id: 1", "line 2: the line is indented with a tab"),
+            ("id: 1\n\u{A0}seed: true", "line 2: unknown key '\u{A0}seed': it contains a special space"),
+            ("id:\u{A0}1\nseed: true", "line 1: a no-break space follows the colon"),
+            ("```yaml\nid: 1", "line 1: ``` belongs to Markdown"),
+            ("closed:", "line 1: true or false is expected, but the value is missing"),
+        ] as [(String, String)])
     func `an invalid line is reported with its number`(text: String, words: String) {
         let error = #expect(throws: ProvisioningError.self) { try Provisioning(yaml: Array(text.utf8)) }
         #expect(error?.description.contains(words) == true, "\(error?.description ?? "")")
@@ -96,6 +106,15 @@ import Testing
         let told = try Provisioning(yaml: Array(text.utf8))
         let error = #expect(throws: ProvisioningError.self) { try told.member() }
         #expect(error?.description.contains(words) == true)
+    }
+
+    @Test(arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian])
+    func `upper case, empty lists and the marks of editors are understood`(encoding: String.Encoding) throws {
+        let text =
+            "\u{FEFF}listen: BIN:10.0.0.9\r\nclosed: True\r\nseed: NO\r\ntags:\r\n# - vip\r\nmi:\r\nnodes: ~\r\npermissions:"
+        let told = try Provisioning(yaml: Array(try #require(text.data(using: encoding))))
+        #expect(told.url == BINEndpoint(host: "10.0.0.9") && told.isClosed == true && told.isSeed == false)
+        #expect(told.tags.isEmpty && told.nodes.isEmpty && told.management.isEmpty)
     }
 
     @Test func `a missing, oversized or non-UTF-8 file is refused with its path`() throws {
@@ -147,7 +166,7 @@ import Testing
             """,
             "INSERT INTO clusterer VALUES (1, 1, 9, 'bin:10.0.0.9:5555', 1, 4, 30, 'sip:10.0.0.9', 'seed', 'us')",
             "INSERT INTO clusterer VALUES (2, 1, 2, 'bin:10.0.0.2:5555', 0, 5, 40, NULL, NULL, NULL)",
-            "INSERT INTO clusterer VALUES (3, 1, 1, 'bin:10.0.0.1', 1, 3, 50, 'sip:10.0.0.1', NULL, NULL)",
+            "INSERT INTO clusterer VALUES (3, 1, 1, 'BIN:10.0.0.1', 1, 3, 50, 'sip:10.0.0.1', NULL, NULL)",
             "INSERT INTO clusterer VALUES (4, 2, 1, 'bin:10.9.0.1:5555', 1, 3, 50, NULL, NULL, NULL)",
         ]
 

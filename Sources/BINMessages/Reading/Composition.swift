@@ -58,6 +58,19 @@ extension Catalogue {
         return Array(writer.copyBytes().dropFirst(start))
     }
 
+    /// Returns the names of the messages that `identity` allows. Releases differ in the numbers of some messages.
+    package func messageNames(for identity: PacketIdentity) -> [String] {
+        Set(candidates(for: identity).map(\.name.description)).sorted()
+    }
+
+    /// Returns whether the packets of `identity` end with their routing.
+    package func hasTrailer(_ identity: PacketIdentity) -> Bool {
+        let name = Array(identity.capability.utf8)
+        let capability = unsafe index.capability(named: name.span.bytes)
+        guard identity.framing == .v2_3, case .trailer = index.routing(of: capability) else { return false }
+        return true
+    }
+
     /// Writes a packet, and returns the offset of its first field.
     private func write(
         _ identity: PacketIdentity, from source: any FieldSource, _ routing: Routing?, _ writer: inout PacketWriter

@@ -363,7 +363,8 @@
                 return true
             }
             if let uri = unreadable?.prefix(200).prefix(while: { !$0.isNewline }) {
-                throw StoreFailure("Redis has the contact \(FieldText.escaped(String(uri))) in a newer or foreign form")
+                throw StoreFailure(
+                    "Redis has the contact \(String(uri.prefix(400)).printable) in a newer or foreign form")
             }
             return contacts
         }

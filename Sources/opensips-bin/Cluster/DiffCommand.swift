@@ -136,9 +136,8 @@ struct PrintedDifference {
             "\(name): " + records.map { "\($0.record.cell(name)) on \($0.node)" }.joined(separator: ", ")
         }
         let place = records.count == 1 ? "only on \(records[0].node)" : "missing on \(missing.listed)"
-        return FieldText.escaped(
-            "\(contact.aor.name)  \(contact.uri)  \(contact.callID)  "
-                + ((missing.isEmpty ? [] : [place]) + values).joined(separator: "; "))
+        return "\(contact.aor.name)  \(contact.uri)  \(contact.callID)  "
+            + ((missing.isEmpty ? [] : [place]) + values).joined(separator: "; ")
     }
 
     var json: JSONValue {

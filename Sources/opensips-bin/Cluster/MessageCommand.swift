@@ -53,10 +53,6 @@ struct MessageSendCommand: AsyncParsableCommand, JoinsBriefly {
             let object: JSONValue = ["node": .of(target), "reply": reply.map { .of(bytes: $0) } ?? .null]
             return Terminal.write(object.text + "\n")
         }
-        guard let reply else { return }
-        let output = OutputBuffer()
-        output.append(reply.span.bytes)
-        output.append(UInt8(ascii: "\n"))
-        output.flush()
+        if let reply { Terminal.write(value: reply) }
     }
 }

@@ -120,10 +120,10 @@ extension ClusterTopology {
     var text: String {
         var text = "cluster \(cluster): \(nodes.count.counted("node"))\n"
         func append(_ title: String, _ items: [String]) {
-            if !items.isEmpty { text += "  \(title): \(FieldText.escaped(items.joined(separator: ", ")))\n" }
+            if !items.isEmpty { text += "  \(title): \(items.joined(separator: ", ").printable)\n" }
         }
         for (id, node) in sortedNodes {
-            text += "node \(id)\(node.url.map { "  \($0)" } ?? "")\n"
+            text += "node \(id)\(node.url.map { "  \($0.printable)" } ?? "")\n"
             let links = node.neighbours.sorted().map { isMutual(id, $0) ? "\($0)" : "\($0) (one way)" }
             append("release", [node.releases.map { "\($0)" }].compactMap { $0 })
             append("linked to", links.isEmpty ? ["none"] : links)
@@ -132,7 +132,9 @@ extension ClusterTopology {
                 node.capabilities.sorted { $0.key < $1.key }.map { $0.value ? $0.key : "\($0.key) (not synced)" })
             append("sharing tags", node.tags.sorted())
         }
-        if !idleTags.isEmpty { text += "sharing tags on no node: \(idleTags.sorted().joined(separator: ", "))\n" }
+        if !idleTags.isEmpty {
+            text += "sharing tags on no node: \(idleTags.sorted().joined(separator: ", ").printable)\n"
+        }
         return text
     }
 
@@ -140,7 +142,8 @@ extension ClusterTopology {
         var text = "graph cluster_\(cluster) {\n  node [shape=box];\n"
         for (id, node) in sortedNodes {
             let lines = ["node \(id)"] + [node.url].compactMap { $0 } + node.tags.sorted().map { "tag \($0)" }
-            text += "  n\(id) [label=\"\(lines.joined(separator: "\\n").filter { $0 != "\"" })\"];\n"
+            let quoted = lines.map { $0.printable.replacing(/["\\]/.matchingSemantics(.unicodeScalar)) { "\\\($0.0)" } }
+            text += "  n\(id) [label=\"\(quoted.joined(separator: "\\n"))\"];\n"
         }
         for (id, node) in sortedNodes {
             for other in node.neighbours.sorted() {

@@ -203,7 +203,7 @@ struct ConformanceCommand: AsyncParsableCommand {
 
         func add(_ result: ConformanceResult) {
             let lines = state.withLock { $0.add(result) }
-            Terminal.write(isJSON ? result.json.text + "\n" : lines)
+            Terminal.write(isJSON ? result.json.text + "\n" : lines.printableLines)
         }
     }
 

@@ -142,7 +142,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         } catch is Interrupted {}
     }
 
-    /// Returns the first line of a file.
+    /// Returns the first line of a file, without the spaces around it, which HTTP removes from headers.
     private static func token(in path: String) throws -> String {
         let bytes: [UInt8]
         do {
@@ -150,8 +150,10 @@ struct ConsoleCommand: AsyncParsableCommand {
         } catch {
             throw CommandFailure("cannot read the token in \(path): \(error)")
         }
-        let line = bytes.prefix { ![0, 10, 13].contains($0) }
-        guard line.count >= 16 else { throw CommandFailure("the token in \(path) has fewer than 16 characters") }
-        return String(decoding: line, as: UTF8.self)
+        guard let text = String(savedText: bytes) else { throw CommandFailure("the token in \(path) is not UTF-8") }
+        var line = text.drop(while: \.isWhitespace).prefix { !$0.isNewline && $0 != "\0" }
+        while line.last?.isWhitespace == true { line.removeLast() }
+        guard line.utf8.count >= 16 else { throw CommandFailure("the token in \(path) has fewer than 16 characters") }
+        return String(line)
     }
 }

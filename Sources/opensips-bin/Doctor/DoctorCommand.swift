@@ -141,7 +141,7 @@ struct DoctorCommand: AsyncParsableCommand {
                 for line in finding.lines { output.append("\(line)\n") }
             }
         }
-        if findings.isEmpty, !json { output.append("\(results.healthySummary)\n") }
+        if findings.isEmpty, !json { output.append("\(results.healthySummary.printableLines)\n") }
         output.flush()
         for spot in results.blindSpots { Terminal.complain(notChecked: spot) }
         if !findings.isEmpty { throw ExitCode(3) }

@@ -1,6 +1,7 @@
 import BINAnalysis
 import BINCapture
 import BINText
+import BINWire
 
 extension Finding {
     /// The finding as text. Only commands may be longer than a line, so that they can be copied.
@@ -12,13 +13,13 @@ extension Finding {
                 lines.append("  \(index == 0 ? title : "")\(padding)\(line)")
             }
         }
-        lines += Paragraphs.wrapped(FieldText.escaped(summary), indent: 2).map { "  \($0)" }
-        if let place = place.text { append("where", Paragraphs.wrapped(place, indent: 12)) }
+        lines += Paragraphs.wrapped(summary.printable, indent: 2).map { "  \($0)" }
+        if let place = place.text { append("where", Paragraphs.wrapped(place.printable, indent: 12)) }
         if let since { append("since", [WallClock.local.text(since)]) }
-        append("effect", Paragraphs.wrapped(FieldText.escaped(effect), indent: 12))
+        append("effect", Paragraphs.wrapped(effect.printable, indent: 12))
         append("evidence", evidence.flatMap(\.lines))
-        append("remedy", Paragraphs.wrapped(FieldText.escaped(remedy), indent: 12))
-        lines += commands.map { "              \(FieldText.escaped($0))" }
+        append("remedy", Paragraphs.wrapped(remedy.printable, indent: 12))
+        lines += commands.map { "              \($0.printable)" }
         return lines
     }
 }
@@ -28,7 +29,7 @@ extension Finding.Place {
     fileprivate var text: String? {
         let parts = [
             cluster.map { "cluster \($0)" }, node.map { "node \($0)" }, link.map { "link \($0)" }, capability,
-            tag.map { "tag \(FieldText.escaped($0))" },
+            tag.map { "tag \($0)" },
         ].compactMap { $0 }
         return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
@@ -37,7 +38,7 @@ extension Finding.Place {
 extension Finding.Evidence {
     fileprivate var lines: [String] {
         let start = "\(WallClock.local.text(time, decimals: 3, hasDate: false))  \(link.map { "\($0)  " } ?? "")"
-        let text = Paragraphs.wrapped(FieldText.escaped(text), indent: 12 + start.count)
+        let text = Paragraphs.wrapped(text.printable, indent: 12 + start.count)
         return text.enumerated().map { ($0 == 0 ? start : String(repeating: " ", count: start.count)) + $1 }
     }
 }

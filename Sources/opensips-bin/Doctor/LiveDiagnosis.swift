@@ -4,6 +4,7 @@ import BINNode
 import BINProvisioning
 import BINText
 import BINWeb
+import BINWire
 
 /// A diagnosis of live clusters.
 struct LiveDiagnosis: Sendable {
@@ -93,7 +94,7 @@ struct LiveDiagnosis: Sendable {
             site?.update(watch.findings, of: cluster)
             for event in events { show(event) }
             if silent == nil, events.isEmpty, !json, !isBlind, cluster.runningNodes > 0 {
-                Terminal.write("\(results.healthySummary)\n")
+                Terminal.write("\(results.healthySummary.printableLines)\n")
             }
             for spot in results.blindSpots where !spots.contains(spot) { Terminal.complain(notChecked: spot) }
             (spots, silent) = (Set(results.blindSpots), failing)
@@ -112,7 +113,7 @@ struct LiveDiagnosis: Sendable {
             Terminal.write(
                 json
                     ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
-                    : "over: \(finding.rule): \(finding.summary)\n\n")
+                    : "over: \(finding.rule): \(finding.summary.printable)\n\n")
         }
     }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import BINGossip
 import BINNode
 import BINText
+import BINWire
 import LibC
 import ServiceLifecycle
 import UnixSignals
@@ -49,7 +50,7 @@ struct GossipKeyArguments: ParsableArguments {
                 throw ValidationError("cannot read the key file \(path): \(error)")
             }
             do throws(GossipKeyError) {
-                return try GossipKeys(parsing: String(decoding: bytes, as: UTF8.self))
+                return try GossipKeys(parsing: String(savedText: bytes) ?? String(decoding: bytes, as: UTF8.self))
             } catch {
                 throw ValidationError("cannot use the key file \(path): \(error)")
             }

@@ -42,7 +42,7 @@ struct StateGetCommand: AsyncParsableCommand {
         let path = "/state" + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
         let entries = try await member.client.object(path)["state"]?.array ?? []
         if key != nil, node != nil, !json {
-            for entry in entries { Terminal.write(entry.plain("value") + "\n") }
+            for entry in entries { Terminal.write(value: Array(entry.plain("value").utf8)) }
         } else {
             printTable(entries, ["node", "key", "value"], json: json) { entry in
                 ["node", "key", "value"].map { entry.plain($0) }

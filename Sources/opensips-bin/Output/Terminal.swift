@@ -1,4 +1,5 @@
 import BINText
+import BINWire
 import LibC
 
 extension Terminal {
@@ -24,8 +25,20 @@ extension Terminal {
     static var standardErrorIsTerminal: Bool { isatty(2) == 1 }
     static var standardOutputIsTerminal: Bool { isatty(1) == 1 }
 
-    /// Prints a line to standard error, after the name of the tool.
-    static func complain(_ line: String) { write("opensips-bin: \(line)\n", to: 2) }
+    /// Prints a line to standard error, after the name of the tool. Control characters are escaped.
+    static func complain(_ line: String) { write("opensips-bin: \(line.printable)\n", to: 2) }
+
+    /// Prints a value that a peer sent, and a line break. Programs get its bytes, and terminals its escaped form.
+    static func write(value bytes: [UInt8]) {
+        let output = OutputBuffer()
+        if standardOutputIsTerminal {
+            output.append(String(wire: bytes).printableLines)
+        } else {
+            output.append(bytes.span.bytes)
+        }
+        output.append(UInt8(ascii: "\n"))
+        output.flush()
+    }
 
     static func write(_ text: String, to descriptor: CInt = 1) {
         let output = OutputBuffer(descriptor: descriptor, flushThreshold: 256)

@@ -4,6 +4,7 @@ import BINMessages
 import BINProvisioning
 import BINRelay
 import BINText
+import BINWire
 
 struct RelayPlanCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -62,7 +63,7 @@ struct RelayPlanCommand: ParsableCommand {
         let (from, to) = try releases()
         let plan = UpgradePlan(from: from, to: to, cluster: try (config ?? provision).map(cluster))
         let output = OutputBuffer()
-        if json { output.append(line: plan.json) } else { output.append(PlanText(plan).text) }
+        if json { output.append(line: plan.json) } else { output.append(PlanText(plan).text.printableLines) }
         output.flush()
     }
 

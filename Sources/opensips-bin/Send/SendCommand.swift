@@ -34,7 +34,8 @@ struct SendLinesCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin send lines packets.json --to tcp:127.0.0.1:5555
 
-            Each line needs capability, type and fields. It may have framing (default 2.3), version, layout and routing.
+            Each object needs capability, type and fields, and routing if its message has one. It may have framing (default \
+            2.3), version, layout and message. It may be indented, and has at most \(PacketLines.megabytes) MB.
 
             Exit status: see send --help.
             """)

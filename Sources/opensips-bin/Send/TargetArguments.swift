@@ -82,7 +82,7 @@ struct TargetArguments: ParsableArguments {
         try certificates.apply(to: &configuration)
         let delivery = PacketDelivery(configuration)
         Interruption.watch { delivery.stop() }
-        let outcome = try await delivery.send(packets) { Terminal.complain(FieldText.escaped($0)) }
+        let outcome = try await delivery.send(packets) { Terminal.complain($0) }
         if !outcome.isEmpty {
             Terminal.complain(
                 "\(outcome.sent) packets sent" + (outcome.lost > 0 ? ", \(outcome.lost) lost" : "")

@@ -131,5 +131,5 @@ enum Source {
 
 extension Terminal {
     /// Says what an answer leaves out.
-    static func complain(notChecked phrase: String) { complain("not checked: \(FieldText.escaped(phrase))") }
+    static func complain(notChecked phrase: String) { complain("not checked: \(phrase)") }
 }

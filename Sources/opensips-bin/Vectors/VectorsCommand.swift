@@ -127,7 +127,7 @@ struct VectorsRunCommand: AsyncParsableCommand {
 extension VectorFailure {
     fileprivate func write(to output: OutputBuffer, json: Bool) {
         guard json else {
-            output.append("\(file): \(number) (\(comment)): expected \(expected), seen \(seen)\n")
+            output.append(line: "\(file): \(number) (\(comment)): expected \(expected), seen \(seen)")
             return
         }
         let object: JSONValue = [
