@@ -120,6 +120,7 @@ import Testing
             .appendingPathComponent("Corpus/captures/4.0.1/mixed-3.4.18-and-4.0.1.pcap").path
         let dom = try await visitConsole(of: capture, searching: "new1")
         #expect(dom.contains("packet ignored, as this release drops version 5"))
+        #expect(dom.contains(#"data-colours="critical,fine""#), "only node 1 has a finding")
     }
 
     @Test(.enabled(if: browser != nil, "Chromium is not installed"))
@@ -131,6 +132,7 @@ import Testing
                 for: Release(4, 0, 1), routing: Routing(cluster: 1, source: sender, destination: receiver))
             var contact = Contact(AddressOfRecord(name), uri: "sip:\(name)@192.0.2.\(sender)", expires: 1_900_000_000)
             contact.userAgent = name
+            contact.received = "sip:\(name)@198.51.100.7"
             let packets = [try producer.insert(AoRRecord(contact.aor)), try producer.insert(contact)]
             for (second, packet) in packets.enumerated() {
                 let origin = PacketOrigin(
@@ -146,6 +148,7 @@ import Testing
         let dom = try await visitConsole(of: file.path, searching: "onerror")
         #expect(dom.contains("&lt;img src=x onerror=") && !dom.contains("<img"))
         #expect(!dom.contains("<title>taken"))
+        #expect(dom.contains(#"data-received="198.51.100.7""#))
     }
 
     /// Uses the console of a capture as a person would, and returns the page as it is then.
@@ -199,6 +202,9 @@ import Testing
           goTo(cluster.from + 8);
           query.value = "\(word)"; query.dispatchEvent(new Event("input"));
           (await until("a record", () => document.querySelector(".record"))).click();
+          document.body.dataset.received = document.querySelector(".received")?.textContent.split("@").pop();
+          await until("its findings", () => Math.abs(cluster.time - state.at) < .001);
+          document.body.dataset.colours = [...document.querySelectorAll("#map .running")].map(node => node.classList[1]);
           (await until("a step", () => document.querySelector(".step button"))).click();
           await until("bytes", () => document.querySelector(".bytes span"));
           const slider = document.querySelector("#slider"); slider.value = 100; slider.dispatchEvent(new Event("input"));

@@ -241,8 +241,8 @@ function showNodes() {
         html("td", {}, node.releases ?? html("span", { class: "dim" }, "any")),
         html("td", { class: "number" }, held ? number(held.contacts) : "–"),
         html("td", { class: "number" }, held ? number(held.dialogs) : "–"),
-        names.length ? html("td", {}, node.capabilities.map(capability => html("div", { class: capability.synced ? "" : "warn" },
-          (capability.synced ? "✓ " : "… ") + capability.name + (capability.synced ? "" : ", not synced")))) : null);
+        names.length ? html("td", {}, node.capabilities.map(capability => html("div", { class: capability.synced ? "" : "warn", title: capability.name },
+          (capability.synced ? "✓ " : "… ") + (words[capability.name] ?? capability.name) + (capability.synced ? "" : ", not synced")))) : null);
     })));
 }
 
@@ -447,7 +447,7 @@ function holders(record) {
   for (const { node, fields } of record.differences ?? []) {
     parts.push(html("span", { class: "warn" }, ` ${nodeName(node)} differs: ${fields.join(", ")}`));
   }
-  return html("span", {}, parts);
+  return html("span", { class: "holders" }, parts);
 }
 
 function contactRow(contact) {
