@@ -32,9 +32,14 @@ public struct Recording: Sendable {
 
     /// Finds the syncs that broke off. A receiver keeps the records that had arrived, but no packet tells how many these are.
     public func brokenSyncs(progress: Progress? = nil) throws(RecordingError) -> [Finding] {
+        try observedCluster(progress: progress)?.findings(by: [.syncOverrun]) ?? []
+    }
+
+    /// Reads all files again for the links, syncs and coverage; nil if no packet is of a cluster.
+    package func observedCluster(progress: Progress? = nil) throws(RecordingError) -> ObservedCluster? {
         var observer = ClusterObserver(release: release)
         try read(into: &observer, progress: progress)
-        return observer.cluster()?.findings(by: [.syncOverrun]) ?? []
+        return observer.cluster()
     }
 
     /// Reads all files again, and passes their packets to `sink`.

@@ -108,15 +108,17 @@ struct BroadcastTracker: Sendable {
         holes[pair] = known + [start...time]
     }
 
-    mutating func note(_ change: Change, to receiver: Int32, at time: CaptureTime) {
+    /// - Parameter isNew: false if the packet may be a retransmission, whose other copies are older than the capture.
+    mutating func note(_ change: Change, to receiver: Int32, isNew: Bool = true, at time: CaptureTime) {
         finish(before: time.adding(seconds: -BroadcastTracker.copyingTime))
         guard let bit = bits[receiver], bits[change.sender] != nil else { return }
         deliveries[Delivery(sender: change.sender, receiver: receiver, capability: change.capability)] = time
         let key = change.key
-        if recent[key] != nil {
+        let expected = isNew ? (members[change.cluster] ?? 0) & ~(bits[change.sender] ?? 0) : 0
+        if let known = recent[key] {
             recent[key]?.receivers |= bit
+            if known.expected == 0 { recent[key]?.expected = expected }
         } else {
-            let expected = (members[change.cluster] ?? 0) & ~(bits[change.sender] ?? 0)
             recent[key] = Broadcast(change: change, time: time, expected: expected, receivers: bit)
             order.append(key)
         }

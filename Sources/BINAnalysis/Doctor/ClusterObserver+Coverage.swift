@@ -38,6 +38,7 @@ extension ClusterObserver {
 
     func coverage(_ directory: NodeDirectory) -> Coverage {
         var coverage = Coverage(holes: holes)
+        coverage.isRagged = holes * 10 > links.values.reduce(0) { $0 + $1.packets }
         for (address, time) in lastHoles {
             guard let node = directory.node(at: address) else { continue }
             coverage.lastHoles[node] = max(time, coverage.lastHoles[node] ?? time)

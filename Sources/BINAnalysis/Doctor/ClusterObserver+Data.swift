@@ -43,7 +43,7 @@ extension ClusterObserver {
             BroadcastTracker.Change(
                 subject: subject ^ uri.hash &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
                 kind: kind.rawValue, cluster: context.cluster, sender: routing.source),
-            to: routing.destination, at: context.time)
+            to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
     }
 
     /// Notes that a node sends data of a capability which it has called not synced.
@@ -99,7 +99,7 @@ extension ClusterObserver {
             BroadcastTracker.Change(
                 subject: id.hash, capability: .dialogs, isRemoval: kind == .dialogDeleted, kind: kind.rawValue,
                 cluster: context.cluster, sender: routing.source),
-            to: routing.destination, at: context.time)
+            to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
     }
 
     mutating func readPipes(_ packet: OpenedPacket, _ context: Context) {

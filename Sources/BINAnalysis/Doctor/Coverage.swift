@@ -10,12 +10,14 @@ struct Coverage: Sendable {
     var halfSeen: Set<Int32> = []
     /// Whether most connections were recorded in only one direction, as with the filter `dst port 5555`.
     var isOneSided = false
+    /// Whether there are holes everywhere, as with a short snap length.
+    var isRagged = false
 
     /// Returns whether the capture may lack a packet that a node sent after a time.
     func hasHole(from node: Int32, after time: CaptureTime) -> Bool { lastHoles[node].map { $0 >= time } ?? false }
 
     /// Returns whether the capture would show an answer that a finding misses.
-    func showsAnswers(at place: Finding.Place) -> Bool { !isOneSided && halfSeen.isDisjoint(with: place.nodes) }
+    func showsAnswers(at place: Finding.Place) -> Bool { !isOneSided && !isRagged && halfSeen.isDisjoint(with: place.nodes) }
 }
 
 extension ObservedCluster {

@@ -91,7 +91,9 @@ public struct Finding: Hashable, Sendable {
         if !costs.isEmpty {
             remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + costs.joined(separator: " ")
         }
-        commands += calls.flatMap { $0.lines(for: releases) }
+        // The lines for one release stay together, so that they can be copied at once.
+        let forms = calls.map { $0.lines(for: releases) }
+        commands += forms.compactMap(\.first) + forms.flatMap { $0.dropFirst() }
         calls = []
     }
 }

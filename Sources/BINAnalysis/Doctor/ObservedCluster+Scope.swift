@@ -1,4 +1,4 @@
-import BINCapture
+package import BINCapture
 import BINMessages
 import BINWire
 
@@ -31,8 +31,14 @@ extension ObservedCluster {
         let seen = Set(links.values.flatMap(\.keys).map { min($0, $0.reversed) }).filter {
             tools.isDisjoint(with: [$0.from, $0.to])
         }
+        let found = "No fault found\(seen.isEmpty ? "" : " on \(Self.phrase(seen.sorted()))") in \(seconds) s."
+        return limitsOfScope.map { "\(found) \($0)" } ?? found
+    }
+
+    /// What a capture has not shown, in sentences; nil if it has all links.
+    var limitsOfScope: String? {
         let unseen = unrecordedLinks(among: servers)
-        var sentences = ["No fault found\(seen.isEmpty ? "" : " on \(Self.phrase(seen.sorted()))") in \(seconds) s."]
+        var sentences: [String] = []
         if !unseen.isEmpty {
             sentences.append(
                 "\(Self.phrase(unseen).capitalizedFirst) \(unseen.count == 1 ? "was" : "were") not recorded.")
@@ -40,7 +46,8 @@ extension ObservedCluster {
         if coverage.isOneSided {
             sentences.append("Only one direction was recorded, so links and syncs were not checked.")
         }
-        return sentences.joined(separator: " ")
+        if coverage.isRagged { sentences.append("Many packets are cut or missing, so links and syncs were not checked.") }
+        return sentences.isEmpty ? nil : sentences.joined(separator: " ")
     }
 
     /// Returns the links between nodes of one cluster id of which the capture has no packet, each in one direction.
@@ -65,6 +72,7 @@ extension ObservedCluster {
                     + "only one direction of their connections")
         }
         if coverage.holes > 0 { spots.append("what the capture lacks at \(coverage.holes.counted("place"))") }
+        if coverage.isRagged { spots.append("links and syncs, because many packets are cut or missing") }
         if !sharedIDs.isEmpty { spots.append("links and syncs, because a node id is not unique") }
         for id in running where startedWithoutSync(id) {
             spots.append("the phones that node \(id) had at its start: it began without a sync, as from a database")
@@ -73,12 +81,32 @@ extension ObservedCluster {
     }
 
     /// Returns whether a node called its contacts complete from its start on, while other nodes had been running.
-    package func startedWithoutSync(_ id: Int32) -> Bool {
+    private func startedWithoutSync(_ id: Int32) -> Bool {
         guard let start = nodes[id]?.starts.last, let state = nodes[id]?.capabilities[CapabilityName.contacts] else {
             return false
         }
         return state.isSynced && nodes[id]?.restartedAt != nil && !(nodes[id]?.hasWaited ?? false)
             && !coverage.hasHole(from: id, after: start)
+    }
+
+    /// The nodes of which the capture lacks a link. They may have got records that it does not show.
+    var partlySeen: Set<Int32> {
+        Set(unrecordedLinks(among: ids.filter { roles[$0] == .server }).flatMap { [$0.from, $0.to] })
+    }
+
+    /// Returns why the records of a node may differ from those that its captured packets give, as sentences.
+    package func doubts(about capability: String, on id: Int32, at time: CaptureTime) -> [String] {
+        var doubts = findings(by: [.syncOverrun, .syncDropsCalls]).filter {
+            $0.place.node == id && $0.place.capability == capability && $0.since.map { $0 <= time } ?? true
+        }.map { "\($0.summary) Node \(id) may lack some of the data that are listed here" }
+        if capability == CapabilityName.contacts, startedWithoutSync(id), nodes[id]?.hasStarted(after: time) == false {
+            doubts.append("node \(id) started without a sync, and may have more contacts from a database")
+        }
+        let unseen = unrecordedLinks(among: ids.filter { roles[$0] == .server }).filter { $0.from == id || $0.to == id }
+        if !unseen.isEmpty {
+            doubts.append("the capture lacks \(Self.phrase(unseen)), so node \(id) may have other records")
+        }
+        return doubts
     }
 
     private static func phrase(_ links: [NodePair]) -> String {

@@ -16,6 +16,8 @@ public struct CapturedCluster: Sendable {
     public let nodes: CaptureNodes
     public let rates: TrafficRates
     let log: PacketLog
+    /// The nodes of which the capture lacks a link.
+    let partlySeen: Set<Int32>
     private let observers: SinkHistory<ClusterObserver>
 
     /// - Parameters:
@@ -37,6 +39,7 @@ public struct CapturedCluster: Sendable {
         self.nodes = nodes
         period = first...max(last, reader.log.end ?? last)
         rates = reader.rates
+        partlySeen = reader.observer.cluster()?.partlySeen ?? []
         log = reader.log
         observers = reader.history
     }
@@ -108,12 +111,14 @@ public struct CapturedCluster: Sendable {
 public struct CapturedData: Sendable {
     private let log: PacketLog
     private let states: SinkHistory<CapturedNodeStates>
+    private let partlySeen: Set<Int32>
 
     /// The maximum memory of all states, in bytes.
     private static let memory = 3 << 30
 
     public init(of cluster: CapturedCluster) {
         log = cluster.log
+        partlySeen = cluster.partlySeen
         var current = CapturedNodeStates(of: cluster.nodes, in: cluster.period)
         var states = SinkHistory<CapturedNodeStates>()
         for segment in log.removed...max(log.removed, log.lastSegment) {
@@ -126,6 +131,8 @@ public struct CapturedData: Sendable {
     }
 
     public func data(at time: CaptureTime) -> ClusterData {
-        states.state(at: time, in: log)?.data(at: time) ?? ClusterData([], counters: [], at: time)
+        var data = states.state(at: time, in: log)?.data(at: time) ?? ClusterData([], counters: [], at: time)
+        data.partlySeen = partlySeen
+        return data
     }
 }

@@ -108,7 +108,7 @@ extension ClusterData {
             let copies = copies[key] ?? []
             guard let latest = copies.max(by: { $0.contact.cseq < $1.contact.cseq }) else { return nil }
             var held = HeldContact(contact: latest.contact, sender: latest.sender, nodes: copies.map(\.node))
-            held.missing = nodes.map(\.id).filter { !held.nodes.contains($0) }
+            held.missing = nodes.map(\.id).filter { !held.nodes.contains($0) && !partlySeen.contains($0) }
             for copy in copies {
                 // Each node sets these fields itself.
                 let comparison = ContactComparison(
@@ -146,7 +146,7 @@ extension ClusterData {
             }
         }
         let names = found.keys.sorted().prefix(limit)
-        let ids = nodes.map(\.id)
+        let ids = nodes.map(\.id).filter { !partlySeen.contains($0) }
         var page = Page(elements: names.compactMap { found[$0] })
         for index in page.elements.indices {
             let holders = page.elements[index].nodes

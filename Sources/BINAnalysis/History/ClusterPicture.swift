@@ -46,6 +46,8 @@ public struct ClusterPicture: Sendable {
     public var links: [Link] = []
     public var tags: [Tag] = []
     public var findings: [Finding] = []
+    /// What a capture has shown, as sentences; nil for a live cluster.
+    package var scope: String?
 
     /// The sharing tags that are active on no node, because several nodes gave them up.
     var idleTags: Set<String> { Set(findings.filter { $0.rule == "tag-active-nowhere" }.compactMap(\.place.tag)) }
@@ -57,6 +59,7 @@ public struct ClusterPicture: Sendable {
     public init(_ cluster: ObservedCluster, _ snapshot: ClusterSnapshot? = nil) {
         time = cluster.end
         findings = cluster.findings()
+        if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
         let stopped = Set(findings.filter { $0.rule == "node-down" }.compactMap(\.place.node))
         // A member knows at once which nodes it reaches.
         let reached = snapshot.map {

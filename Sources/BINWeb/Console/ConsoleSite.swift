@@ -106,7 +106,10 @@ package struct ConsoleSite: Sendable {
 
     private func findings(at time: CaptureTime?) async throws -> JSONValue {
         let picture = try await source.picture(at: time)
-        return ["time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json))]
+        return [
+            "time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json)),
+            "scope": picture.scope.map { .string($0) } ?? .null,
+        ]
     }
 
     private func rates() -> JSONValue {

@@ -57,7 +57,7 @@ struct CaptureArguments: ParsableArguments {
     }
 
     /// Returns the states of the selected nodes at the selected time, and the names of all nodes by id.
-    /// - Parameter capability: the capability of the data to print. Syncs of it that broke off are reported.
+    /// - Parameter capability: the capability of the data to print. Doubts about them are reported.
     func states(
         of capability: String? = nil, release: Release?, _ configure: (inout ReplicaConfiguration) -> Void = { _ in }
     ) throws -> (states: [(node: CapturedNode, state: CapturedState)], names: [Int32: String]) {
@@ -76,12 +76,10 @@ struct CaptureArguments: ParsableArguments {
             states.append((node, state))
         }
         Terminal.complain(states[0].state.problems)
-        let syncs = capability == nil ? [] : try recording.brokenSyncs(progress: progress.update)
-        for sync in syncs where sync.place.capability == capability {
-            guard let (node, state) = states.first(where: { $0.node.id == sync.place.node }),
-                sync.since.map({ $0 <= state.time }) ?? true
-            else { continue }
-            Terminal.complain("\(sync.summary) Node \(node.name) may lack some of the data that are listed here")
+        if let capability, let cluster = try recording.observedCluster(progress: progress.update) {
+            for (node, state) in states {
+                for doubt in cluster.doubts(about: capability, on: node.id, at: state.time) { Terminal.complain(doubt) }
+            }
         }
         return (states, recording.nodes.names)
     }

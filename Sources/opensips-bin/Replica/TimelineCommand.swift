@@ -79,6 +79,12 @@ struct TimelineCommand: ParsableCommand {
             }
         }
         output.flush()
+        if let cluster = try recording.observedCluster(progress: progress.update) {
+            let capability = callID == nil ? CapabilityName.contacts : CapabilityName.dialogs
+            for node in recording.nodes.nodes {
+                for doubt in cluster.doubts(about: capability, on: node.id, at: cluster.end) { Terminal.complain(doubt) }
+            }
+        }
         guard timeline.messages > 0 else {
             Terminal.complain("no packet is about \(aor ?? callID ?? "it")")
             throw ExitCode(3)

@@ -43,7 +43,7 @@ extension DiagnosticRule {
         let senders = Set(refused.map(\.pair.from))
         // If all trouble is with one of several nodes, that node is the wrong one.
         let single = nodes.map(\.id).filter { id in refused.allSatisfy { $0.pair.from == id || $0.pair.to == id } }
-        let node = nodes.count > 2 && single.count == 1 ? single.first : nil
+        let node = nodes.count > 2 && single.count == 1 && !cluster.coverage.isOneSided ? single.first : nil
         // Nodes with two floating addresses also use different sockets, and each has both.
         let isCertain =
             refused.contains { NodeSockets.address(of: $0.socket) == cluster.nodes[$0.pair.from]?.address }

@@ -68,7 +68,8 @@ extension DiagnosticRule {
             summary:
                 "\(cluster.name(node).capitalizedFirst) "
                 + (isForgotten ? "no longer knows" : "does not know")
-                + " \(cluster.name(link.from)), or has disabled it.",
+                + " \(cluster.name(link.from)), or has disabled it."
+                + (cluster.nodes[node]?.isIDCertain == false ? " It may also have the same id." : ""),
             effect:
                 "Phones and calls of \(cluster.name(node)) are missing on "
                 + "\(cluster.name(link.from)), and the other way round.",

@@ -1,0 +1,125 @@
+import BINCapture
+import BINMessages
+import BINReplica
+import BINWire
+import Foundation
+import Testing
+
+@testable import BINAnalysis
+
+func situation(_ name: String) -> String {
+    FaultRecording.folder.deletingLastPathComponent().appendingPathComponent("situations/\(name).pcap").path
+}
+
+func observed(_ file: String) throws -> ObservedCluster {
+    try #require(try Recording([file]).observedCluster())
+}
+
+/// Recordings of real servers. The expected values are those that the servers themselves showed.
+@Suite struct SituationTests {
+    @Test(arguments: [
+        // Five calls without a tag; each server gave 10 as the size of their profile.
+        ("calls-counted-twice", ["calls-counted-twice"], "profiles caller and calls"),
+        ("calls-without-owner", ["tag-active-nowhere"], "sharing tag vip"),
+        // Only one node gets answers to its probes.
+        ("gateway-disputed", ["disputed-gateway"], "sip:gw1@127.0.34.200:6000 in group 1"),
+        // Two of 720 requests got through.
+        ("pipe-starved", ["full-pipe"], "pipe inbound"),
+        ("restart-loop", ["restart-loop"], "Node 2 starts again and again: 4 times"),
+        // The link 1–2 was cut while node 2 took the tag.
+        ("tag-active-twice", ["tag-active-twice", "lost-updates"], "vip is active on nodes 1 and 2"),
+        ("joining-drops-calls", ["foreign-dialog-socket", "sync-drops-calls", "not-synced"], "Node 1 dropped 8 calls"),
+    ])
+    func `a fault is named`(name: String, rules: [String], words: String) throws {
+        let findings = try observed(situation(name)).findings()
+        #expect(findings.map(\.rule) == rules)
+        #expect(findings.contains { $0.summary.contains(words) && $0.severity > .notice }, "\(findings.map(\.summary))")
+    }
+
+    @Test(arguments: ["pipe", "tagged-calls", "sql-restart", "two-addresses", "two-clusters"])
+    func `a healthy cluster gets no warning`(name: String) throws {
+        #expect(try observed(situation("healthy-\(name)")).findings().filter { $0.severity > .notice } == [])
+    }
+
+    @Test func `a start from a database is a doubt, not a loss`() throws {
+        let cluster = try observed(situation("healthy-sql-restart"))
+        let doubts = [1, 2].map { cluster.doubts(about: CapabilityName.contacts, on: $0, at: cluster.end) }
+        #expect(doubts == [[], ["node 2 started without a sync, and may have more contacts from a database"]])
+        let synced = try observed(FaultRecording(name: "healthy-restart").capture)
+        #expect(synced.blindSpots(beside: []) == [])
+    }
+
+    @Test func `a sender keeps the contact ids that it sent`() throws {
+        let recording = try Recording([situation("contact-id-of-sender")])
+        let contacts = try recording.state(of: recording.node(named: "1")).replica.contacts
+        var ids: Set<UInt64> = []
+        contacts.forEachAoR { ids.formUnion(contacts.contacts(of: $0).compactMap { contacts.copy(of: $0)?.record.contactID }) }
+        #expect(ids == [2_539_748_714_860_277_032, 2_539_607_977_371_921_105, 2_539_819_083_604_454_314, 2_539_678_346_116_100_613])
+    }
+
+    @Test func `a node without capabilities holds nothing`() throws {
+        let recording = try Recording([situation("front-node-holds-nothing")])
+        #expect(try recording.nodes.nodes.map { try recording.state(of: $0).replica.dialogs.count } == [0, 10, 10])
+    }
+
+    @Test func `data alone show the nodes of a cluster`() throws {
+        var sink = CapturedTopology(cluster: 1)
+        try PacketAssembler.read(situation("topology-with-counters"), into: &sink)
+        #expect(sink.topology.isMutual(1, 2))
+    }
+
+    @Test(arguments: [([12, 12, 6, 6], Finding.Severity.notice), ([12, 12, 6], .warning)])
+    func `equal groups of nodes may be the sites of a federation`(counts: [Int], severity: Finding.Severity) {
+        let now = CaptureTime(nanosecondsSinceEpoch: 0)
+        var cluster = ObservedCluster(period: now...now)
+        for (index, count) in counts.enumerated() {
+            var report = ServerReport(at: now)
+            (report.capabilities, report.contacts) = ([CapabilityName.contacts: true], count)
+            cluster.live.servers[Int32(index + 1)] = report
+        }
+        #expect(Set(cluster.findings(by: [.differentData]).map(\.severity)) == [severity])
+    }
+}
+
+@Suite struct RemedyTests {
+    private func commands(_ release: Release?, _ change: (inout ObservedCluster) -> Void) -> [String] {
+        let now = CaptureTime(nanosecondsSinceEpoch: 0)
+        var cluster = ObservedCluster(period: now...now)
+        for id: Int32 in [1, 2] {
+            cluster.nodes[id] = ObservedCluster.Node(id: id)
+            cluster.nodes[id]?.releases = release.map(ReleaseSet.init) ?? .all
+            cluster.live.servers[id] = ServerReport(at: now)
+        }
+        change(&cluster)
+        return cluster.findings().flatMap(\.commands)
+    }
+
+    private func difference(_ capability: String, missing: [String], surplus: [String]) -> (inout ObservedCluster) -> Void {
+        {
+            $0.live.differences = [
+                .init(node: 1, capability: capability, time: $0.end, missing: missing, surplus: surplus, count: 1)
+            ]
+        }
+    }
+
+    @Test func `a command has the name that its release knows`() {
+        let lack = difference(CapabilityName.contacts, missing: ["alice"], surplus: [])
+        #expect(commands(Release(3, 6, 0), lack) == ["opensips-cli -x mi ul_cluster_sync"])
+        #expect(commands(Release(4, 0, 1), lack) == ["opensips-cli -x mi usrloc:cluster_sync"])
+        #expect(commands(nil, lack).count == 2)
+    }
+
+    @Test func `no remedy deletes what only one node has`() {
+        let release = Release(3, 6, 0)
+        let phone = difference(CapabilityName.contacts, missing: [], surplus: ["alice"])
+        #expect(commands(release, phone) == ["opensips-cli -x mi ul_dump brief=1"])
+        let call = difference(CapabilityName.dialogs, missing: ["a"], surplus: ["b"])
+        #expect(commands(release, call) == ["opensips-cli -x mi dlg_list"])
+    }
+
+    @Test(arguments: [("a'; reboot #/1", #"'a'\''; reboot #/1'"#), ("-x/1", "tag=-x/1"), ("vip/1", "vip/1")])
+    func `a name from the wire is one word of a command`(tag: String, word: String) {
+        let found = commands(Release(3, 6, 0)) { for id: Int32 in [1, 2] { $0.live.servers[id]?.tags[tag] = true } }
+        #expect(found == ["opensips-cli -x mi clusterer_shtag_set_active \(word)"])
+    }
+}
