@@ -122,12 +122,19 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         // No node has the flag "seed". In some, node 2 is killed at the end.
         "2.4.2/cluster": ["node-down", "no-seed"], "2.4/cluster": ["node-down", "no-seed"],
         "3.0.5/cluster": ["node-down", "no-seed"], "3.1/cluster": ["node-down", "no-seed"],
-        "2.4.2/dialog": ["no-seed", "foreign-dialog-socket"], "2.4/dialog": ["no-seed", "foreign-dialog-socket"],
+        "2.4.2/dialog": ["no-seed", "foreign-dialog-socket"],
+        "2.4/dialog": ["no-seed", "foreign-dialog-socket"],
         "3.0.5/dialog": ["no-seed", "foreign-dialog-socket"], "3.1/dialog": ["no-seed", "foreign-dialog-socket"],
         "2.4.2/join": ["no-seed"], "2.4/join": ["no-seed"], "3.0.5/join": ["no-seed"], "3.1/join": ["no-seed"],
         "2.4/status": ["no-seed"], "2.4/status_probing": ["no-seed"], "3.1/status": ["no-seed"],
         // A node is killed, is never started, or hangs after another one was removed.
-        "3.1/join_nodb": ["node-down"], "3.1/relay": ["node-down"], "3.4.18/clusterer-remove3": ["node-down"],
+        "3.1/join_nodb": ["node-down"], "3.1/relay": ["calls-counted-twice", "node-down"], "3.4.18/clusterer-remove3": ["node-down"],
+        // Both nodes count each call that has no tag.
+        "3.0.5/dialog_ping": ["calls-counted-twice"], "3.2.0/dialog-socktag": ["calls-counted-twice"],
+        "3.2.19/dialog-socktag": ["calls-counted-twice"], "3.3.10/dialog-socktag": ["calls-counted-twice"],
+        "3.4.18/dialog-socktag": ["calls-counted-twice"], "3.5.9/dialog-socktag": ["calls-counted-twice"],
+        "3.6.8/dialog-socktag": ["calls-counted-twice"], "3.6.8/dialog-socktag-reinviteping": ["calls-counted-twice"],
+        "master/dialog-socktag": ["calls-counted-twice"],
         // Node 1 is disabled in the database of node 2.
         "3.4.18/clusterer-db": ["half-configured-node"],
         // Both nodes have a wrong port, so that packets go through the third node.

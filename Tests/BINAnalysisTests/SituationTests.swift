@@ -25,7 +25,8 @@ func observed(_ file: String) throws -> ObservedCluster {
         ("gateway-disputed", ["disputed-gateway"], "sip:gw1@127.0.34.200:6000 in group 1"),
         // Two of 720 requests got through.
         ("pipe-starved", ["full-pipe"], "pipe inbound"),
-        ("restart-loop", ["restart-loop"], "Node 2 starts again and again: 4 times"),
+        // The capture begins with the first of four starts.
+        ("restart-loop", ["restart-loop"], "Node 2 starts again and again: 3 times"),
         // The link 1–2 was cut while node 2 took the tag.
         ("tag-active-twice", ["tag-active-twice", "lost-updates"], "vip is active on nodes 1 and 2"),
         ("joining-drops-calls", ["foreign-dialog-socket", "sync-drops-calls", "not-synced"], "Node 1 dropped 8 calls"),

@@ -25,8 +25,7 @@ struct CallCounts: Sendable {
 
     struct Profile: Sendable {
         var counts: [Int32: Count] = [:]
-        /// The nodes that created calls in the profile, and when each first created one without a tag.
-        var creators: Set<Int32> = []
+        /// When each node first created a call without a tag in the profile.
         var untagged: [Int32: CaptureTime] = [:]
     }
 
@@ -56,9 +55,8 @@ struct CallCounts: Sendable {
 
     mutating func noteCreation(of call: Call, on node: Int32, at time: CaptureTime) {
         let names = call.profiles.filter { profiles[$0] != nil || profiles.count < Self.limit }.prefix(Self.limit)
-        for name in names where profiles[name]?.creators.count ?? 0 < Self.limit {
-            profiles[name, default: Profile()].creators.insert(node)
-            if call.tag == nil, profiles[name]?.untagged[node] == nil { profiles[name]?.untagged[node] = time }
+        for name in names where call.tag == nil && profiles[name]?.untagged[node] == nil {
+            if profiles[name]?.untagged.count ?? 0 < Self.limit { profiles[name, default: Profile()].untagged[node] = time }
         }
         guard let tag = call.tag else { return hold(call, on: node, at: time) }
         guard tagged[tag].map({ $0.open.count < Self.limit }) ?? (tagged.count < Self.limit) else { return }

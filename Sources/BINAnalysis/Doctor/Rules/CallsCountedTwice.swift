@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINReplica
 import BINWire
 
 extension DiagnosticRule {
@@ -40,9 +41,11 @@ extension DiagnosticRule {
             for (node, count) in profile.counts.sorted(by: { $0.key < $1.key }) where node != creator {
                 guard let rise = count.lastRise, rise > created else { continue }
                 let sockets = [creator, node].map { Set((cluster.nodes[$0]?.dialogSockets ?? [:]).keys) }
+                // Calls that still ring count too, but are not replicated yet.
                 let hasNoCalls =
-                    !profile.creators.contains(node) && !cluster.coverage.isOneSided
+                    sockets[1].isEmpty && !cluster.coverage.isOneSided
                     && !cluster.coverage.hasHole(from: node, after: cluster.period.lowerBound)
+                    && !sockets[0].contains { NodeSockets.address(of: $0) == cluster.nodes[creator]?.address }
                 guard hasNoCalls || !sockets[0].isDisjoint(with: sockets[1]) else { continue }
                 return Finding.Evidence(
                     created, NodePair(creator, node), "call without a tag; the counts of both nodes then rise")

@@ -16,6 +16,8 @@ extension DiagnosticRule {
         cluster.ids.compactMap { cluster.nodes[$0] }.flatMap { node in
             CapabilityRank.sorted(node.capabilities.keys).compactMap { name in
                 guard let state = node.capabilities[name], state.wasWithdrawn,
+                    // Earlier releases cannot disable a capability (CL-46).
+                    !node.releases.isSubset(of: ReleaseSet(.from((2, 1), through: (3, 1)))),
                     node.lastSign.map({ $0.seconds(since: state.since) > 5 }) == true,
                     node.lastChanges[name].map({ $0.seconds(since: state.since) < 1 }) ?? true,
                     cluster.knowsState(of: name, on: node.id),

@@ -5,7 +5,7 @@ extension DiagnosticRule {
     static let restartLoop = DiagnosticRule(
         "restart-loop", consequences: ["flapping-node", "lost-updates"],
         explanation: """
-            A server started three times within ten minutes. It probably crashes, and its service manager starts it again. \
+            A server restarted three times within ten minutes. It probably crashes, and its service manager starts it again. \
             Each start shows in the numbers of its topology updates, which begin at 0.
 
             Each time it loses the requests in progress, and another node sends it all data.
@@ -14,7 +14,9 @@ extension DiagnosticRule {
             """
     ) { cluster in
         cluster.ids.compactMap { id in
-            guard cluster.roles[id] == .server, let starts = cluster.nodes[id]?.starts,
+            // The first start in a capture may be that of the whole cluster.
+            guard cluster.roles[id] == .server, let node = cluster.nodes[id], let firstSign = node.firstSign,
+                case let starts = node.starts.filter({ $0.seconds(since: firstSign) > 4 }),
                 let first = zip(starts, starts.dropFirst(2)).first(where: { $1.seconds(since: $0) < 600 })?.0,
                 case let recent = starts.filter({ $0 >= first }), let last = recent.last
             else { return nil }

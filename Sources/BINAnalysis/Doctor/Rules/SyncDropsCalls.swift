@@ -6,7 +6,7 @@ extension DiagnosticRule {
     static let syncDropsCalls = DiagnosticRule(
         "sync-drops-calls", consequences: ["different-data"],
         explanation: """
-            A running server synced its calls, and the sync lacked some of them. From 3.2 on, it then deletes those that \
+            A running server synced its calls, and the sync lacked some of them. It then deletes those that \
             have no sharing tag. A server with a backup tag asks for such a sync whenever any node comes up.
 
             The deleted calls go on, but the server no longer finds them for a BYE, for accounting or for a time limit.
@@ -40,6 +40,6 @@ extension DiagnosticRule {
         }
     }
 
-    /// The releases in which a sync deletes no calls (DL-25).
-    private static let keepingReleases = ReleaseSet(.from((2, 1), through: (3, 1)))
+    /// The releases in which a sync may delete no calls (DL-25). A server of 3.2.0 kept them.
+    private static let keepingReleases = ReleaseSet(.from((2, 1), through: (3, 2)))
 }

@@ -20,7 +20,9 @@ extension DiagnosticRule {
     /// Returns findings for tags whose calls no node counts, although the owner of the tag would.
     private static func callsWithoutOwner(in cluster: ObservedCluster) -> [Finding] {
         cluster.calls.tagged.sorted { $0.key < $1.key }.compactMap { name, calls in
-            guard cluster.tags[name] == nil, let open = calls.open.values.min(),
+            // In 2.4, the module dialog announces tags by itself.
+            guard !cluster.nodes.values.contains(where: { $0.releases.isSubset(of: ReleaseSet(.series(2, 4))) }),
+                cluster.tags[name] == nil, let open = calls.open.values.min(),
                 cluster.end.seconds(since: open) > 3, !cluster.live.tagStates.keys.contains(name),
                 cluster.servers.allSatisfy({ !cluster.coverage.hasHole(from: $0, after: open) })
             else { return nil }
