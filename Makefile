@@ -55,7 +55,7 @@ examples: setup ## build the programs in Examples/
 	$(SWIFT) build --package-path Examples
 
 test: setup ## run all tests, or those that FILTER= selects
-	@./.ci/setup redis-server
+	@./.ci/setup redis-server bzip2 tcpdump xz-utils zstd
 	$(SWIFT) build --build-tests $(FLAGS)
 ifdef FILTER
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(FILTER)'

@@ -39,7 +39,7 @@ package struct CaptureSet: Sendable {
         var offset: Int64 = 0
         /// Whether the streams of the file must not be joined with those of other files.
         var standsAlone = false
-        /// The same number for files that share connections.
+        /// The same number for files that come from one cluster.
         var family = 0
 
         var size: UInt64? { if case .stored(let file) = content { file.size } else { nil } }
@@ -116,7 +116,7 @@ package struct CaptureSet: Sendable {
     /// The paths as one text, for messages.
     package var name: String { CaptureSet.name(of: paths) }
 
-    /// The sets of files that share no connection, and may therefore come from different clusters; the oldest first.
+    /// The sets of files that may come from different clusters, the oldest first. See ``FileRelations/families``.
     package var unrelatedParts: [CaptureSet] {
         var places: [Int: Int] = [:]
         var parts: [[File]] = [[]]

@@ -1,11 +1,16 @@
+import BINWire
+
 /// How the files of a capture relate to each other. Files are known by their index.
 struct FileRelations {
     /// For each file, by how many nanoseconds its clock is ahead of the clock of file `reference`.
     private(set) var clocks: [(reference: Int, offset: Int64)]
     /// The files whose streams have the addresses and sequence numbers of an earlier file, but other bytes.
     private(set) var contradicting: Set<Int> = []
-    /// For each file, the first file with which it shares a connection, directly or through others.
+    /// For each file, the first file with which it shares a connection or, at the same time, a host; directly or through others.
     private(set) var families: [Int]
+
+    /// The time by which files without BIN packets may lie outside of the others of their family, in nanoseconds.
+    private static let margin: Int64 = 10_000_000_000
 
     init(_ surveys: [FileSurvey]) {
         clocks = surveys.indices.map { ($0, 0) }
@@ -27,12 +32,39 @@ struct FileRelations {
         var owners: [Fingerprint: Int] = [:]
         for file in files {
             for connection in surveys[file].connections {
-                guard let other = owners.updateValue(file, forKey: connection) else { continue }
-                let (one, two) = (root(of: file), root(of: other))
-                families[Swift.max(one, two)] = Swift.min(one, two)
+                if let other = owners.updateValue(file, forKey: connection) { join(file, other) }
+            }
+        }
+        var periods: [Int: (first: CaptureTime, last: CaptureTime)] = [:]
+        var hosts: [Int: Set<IPAddress>] = [:]
+        for file in files {
+            guard let times = surveys[file].times else { continue }
+            let family = root(of: file)
+            let known = periods[family] ?? times
+            periods[family] = (Swift.min(known.first, times.first), Swift.max(known.last, times.last))
+            hosts[family, default: []].formUnion(surveys[file].hosts)
+        }
+        // Attempts to connect come shortly before or after the packets of their cluster.
+        let withBIN = Set(files.filter { surveys[$0].hasBIN }.map { root(of: $0) })
+        for (family, period) in periods where !withBIN.contains(family) {
+            periods[family] = (period.first.earlier(by: Self.margin), period.last.earlier(by: -Self.margin))
+        }
+        var latest: [IPAddress: (family: Int, last: CaptureTime)] = [:]
+        for (family, period) in periods.sorted(by: { $0.value.first < $1.value.first }) {
+            for host in hosts[family] ?? [] {
+                if let other = latest[host], period.first <= other.last {
+                    join(family, other.family)
+                    if period.last <= other.last { continue }
+                }
+                latest[host] = (family, period.last)
             }
         }
         for file in files { families[file] = root(of: file) }
+    }
+
+    private mutating func join(_ file: Int, _ other: Int) {
+        let (one, two) = (root(of: file), root(of: other))
+        families[Swift.max(one, two)] = Swift.min(one, two)
     }
 
     private mutating func root(of file: Int) -> Int {

@@ -1,13 +1,16 @@
 import BINWire
 
-/// What must be known of a file to merge it with others: its times, its connections, and a sample of its frames.
-struct FileSurvey {
+/// The facts by which a file is merged with others: its times, its connections, and a sample of its frames.
+package struct FileSurvey {
     /// The times of the first and the last frame; nil without frames.
     private(set) var times: (first: CaptureTime, last: CaptureTime)?
     /// The times of the BIN frames with the lowest fingerprints. All files choose alike, so common frames meet.
     private(set) var samples: [Fingerprint: CaptureTime] = [:]
     /// The connections, with one fingerprint for both directions.
     private(set) var connections: Set<Fingerprint> = []
+    /// The addresses of ``connections``.
+    private(set) var hosts: Set<IPAddress> = []
+    private(set) var hasBIN = false
     /// The hash of each stream that begins with sequence number 1, as all streams of a ``CaptureFileWriter`` do.
     private(set) var writtenStreams: [Fingerprint: Fingerprint] = [:]
 
@@ -15,9 +18,12 @@ struct FileSurvey {
     private var highestSample = UInt64.max
 
     /// - Parameter limit: the maximum number of entries in each collection.
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
-    mutating func add(_ frame: RawSpan, linkType: LinkType, at time: CaptureTime) {
+    /// The size of the largest collection.
+    package var count: Int { Swift.max(samples.count, connections.count, writtenStreams.count) }
+
+    package mutating func add(_ frame: RawSpan, linkType: LinkType, at time: CaptureTime) {
         times = (times?.first ?? time, time)
         guard case .internetProtocol(let offset) = LinkLayer.content(of: frame, linkType: linkType),
             var packet = InternetPacket(frame, at: offset)
@@ -59,10 +65,12 @@ struct FileSurvey {
     }
 
     private mutating func noteConnection(_ source: IPEndpoint, _ destination: IPEndpoint, isBIN: Bool) {
+        hasBIN = hasBIN || isBIN
         // Other services cannot take the room of BIN.
         guard connections.count < (isBIN ? limit : limit / 2) else { return }
         let (forth, back) = (Fingerprint(from: source, to: destination), Fingerprint(from: destination, to: source))
-        connections.insert(forth.value < back.value ? forth : back)
+        guard connections.insert(forth.value < back.value ? forth : back).inserted else { return }
+        hosts.formUnion([source.address, destination.address])
     }
 
     private mutating func sample(_ frame: Fingerprint, at time: CaptureTime) {

@@ -61,7 +61,11 @@ struct TCPReassembly {
         latest = time
         let isCopy = (segment.isSYN || segment.isFIN || segment.isRST) && isCopy(segment, &context)
         if segment.isSYN {
-            if isCopy { return }
+            // Without a number of its own, the SYN of the next connection may equal that of a closed one.
+            let mayBeNew =
+                segment.transmission == nil
+                && places[key].map { slots[$0].carriesBIN && slots[$0].stream.isClosed } == true
+            if isCopy, !mayBeNew { return }
             report(segment.isACK ? .accepted : .requested, carriesBIN: false, context, &sink)
         }
         let own = place(of: key, segment, &context, &sink)
@@ -80,10 +84,14 @@ struct TCPReassembly {
             if slots[own].stream.isRepeated(segment, at: time) {
                 report(.repeated, carriesBIN: carriesBIN, context, &sink)
             }
-            let before = slots[own].stream.bufferedBytes
+            let (before, streams) = (slots[own].stream.bufferedBytes, context.counters.streams)
             slots[own].stream.receive(segment, in: frame, &context, &sink)
             bufferedBytes += slots[own].stream.bufferedBytes - before
-            if slots[own].stream.isBIN { slots[own].carriesBIN = true }
+            // The stream may have begun and ended with this segment.
+            if slots[own].stream.isBIN || context.counters.streams != streams {
+                slots[own].carriesBIN = true
+                carriesBIN = true
+            }
             // A stream that is still open has ignored the reset, or waits for missing segments.
             isReset = isReset && slots[own].stream.isClosed
             isEnd = segment.isFIN || isReset

@@ -247,12 +247,12 @@ struct Tool {
         #expect(inspect.lines.count == 23)
     }
 
-    @Test func `a truncated capture shows its whole packets, with status 1`() throws {
+    @Test func `a truncated capture shows its whole packets, with a warning`() throws {
         let data = try Data(contentsOf: URL(fileURLWithPath: "\(Tool.captures)/2.1/usrloc.pcap"))
         let result = try Tool.run(["inspect", "-"], input: data.dropLast(30))
         #expect(result.lines.count == 22)
-        #expect(result.status == 1)
-        #expect(result.errors.contains("the capture ends inside the record"))
+        #expect(result.status == 0)
+        #expect(result.errors.contains("warning: standard input: the capture ends inside the record"))
     }
 
     @Test func `a packet that cannot be decoded is shown with the reason, with status 3`() throws {

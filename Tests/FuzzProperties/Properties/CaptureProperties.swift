@@ -20,6 +20,16 @@ extension FuzzProperty {
         for packet in whole.sink.packets {
             try require(packet.count <= Framing.maximumLength, "a packet of \(packet.count) bytes")
         }
+        let unpacked = CaptureReading(gzipped(bytes), largestRead: 1 + bytes.count % 61, decompresses: true)
+        try require(whole.sink.packets == unpacked.sink.packets, "other packets when compressed")
+        // The input itself may be compressed.
+        if var reader = try? CaptureFileReader(decompressing: ByteInput(bytes: bytes)) {
+            var survey = FileSurvey(limit: 2)
+            while reader.offset < 1 << 16, let frame = try? reader.next() {
+                survey.add(reader.bytes(of: frame), linkType: frame.linkType, at: frame.time)
+            }
+            try require(survey.count <= 2, "a survey has \(survey.count) entries")
+        }
     }
 
     /// Segments of a stream may be cut, reordered, repeated and overlapping. When all bytes have arrived, all packets
@@ -54,6 +64,14 @@ extension FuzzProperty {
     }
 }
 
+/// Returns an unfinished gzip member with up to 65,535 bytes in one stored block.
+private func gzipped(_ bytes: [UInt8]) -> [UInt8] {
+    var member: [UInt8] = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 3, 0]
+    member.append(littleEndian: UInt16(clamping: bytes.count))
+    member.append(littleEndian: ~UInt16(clamping: bytes.count))
+    return member + bytes
+}
+
 private enum IPFrameFlags {
     static let syn = IPFrame.TCPFields.syn
     static let data = IPFrame.TCPFields.push | IPFrame.TCPFields.acknowledge
@@ -83,7 +101,7 @@ private struct CaptureReading {
     var counters = CaptureCounters()
     var left = 0
 
-    init(_ bytes: [UInt8], largestRead: Int) {
+    init(_ bytes: [UInt8], largestRead: Int, decompresses: Bool = false) {
         var limits = CaptureLimits()
         limits.flows = 8
         limits.bufferedBytes = 4096
@@ -91,7 +109,8 @@ private struct CaptureReading {
         limits.fragmentedPackets = 4
         var assembler = PacketAssembler(limits: limits)
         do throws(CaptureError) {
-            var reader = try CaptureFileReader(ByteInput(bytes: bytes, largestRead: largestRead))
+            let input = ByteInput(bytes: bytes, largestRead: largestRead)
+            var reader = try decompresses ? CaptureFileReader(decompressing: input) : CaptureFileReader(input)
             try assembler.receive(contentsOf: &reader, into: &sink)
         } catch {
             self.error = error
@@ -119,7 +138,7 @@ private struct Connection {
     }
 }
 
-/// Capture files with a few packets, as datagrams or streams.
+/// Capture files with a few packets, as datagrams or streams, some in tunnels or compressed.
 struct CaptureInputs: FuzzInputs {
     private static let datagrams = PacketInputs(fixed: .v2_1)
     private static let streams = PacketInputs(fixed: .v2_3)
@@ -130,7 +149,8 @@ struct CaptureInputs: FuzzInputs {
             let isDatagram = random.oneIn(3)
             packets.append(((isDatagram ? Self.datagrams : Self.streams).generate(&random), isDatagram ? .udp : .tcp))
         }
-        return Self.file(packets, &random)
+        let file = Self.file(packets, &random)
+        return random.oneIn(20) ? gzipped(file) : random.oneIn(2) ? Self.tunnelled(file, &random) : file
     }
 
     func mutate(_ input: [UInt8], _ random: inout SeededRandom, plain: ([UInt8]) -> [UInt8]) -> [UInt8] {
@@ -162,6 +182,23 @@ struct CaptureInputs: FuzzInputs {
                 time: CaptureTime(nanosecondsSinceEpoch: Int64(index) * 1_000_000_000), transport: transport,
                 source: IPEndpoint(source, port: 40_001), destination: IPEndpoint(destination, port: 5555))
             try? writer.append(packet.span.bytes, from: origin)
+        }
+        return writer.takeBytes()
+    }
+
+    /// Puts the frames of a file into a tunnel, and some files into NFLOG.
+    private static func tunnelled(_ file: [UInt8], _ random: inout SeededRandom) -> [UInt8] {
+        guard var reader = try? CaptureFileReader(ByteInput(bytes: file)) else { return file }
+        let tunnel = Encapsulation.allCases[random.below(Encapsulation.allCases.count)]
+        let isLogged = random.oneIn(4)
+        var options = CaptureFileWriter.Options()
+        options.linkType = isLogged ? LinkType(rawValue: 239) : .rawIP
+        var writer = CaptureFileWriter(options)
+        while let frame = try? reader.next() {
+            var bytes = tunnel.wrap(
+                Array(reader.bytes(of: frame).array.dropFirst(frame.linkType == .ethernet ? 14 : 0)))
+            if isLogged { bytes = Encapsulation.netfilterLog(bytes, bigEndian: random.oneIn(2)) }
+            writer.append(frame: bytes.span.bytes, originalLength: bytes.count, at: frame.time)
         }
         return writer.takeBytes()
     }
