@@ -167,9 +167,7 @@ package struct CaptureSet: Sendable {
         for index in files.indices {
             let (reference, offset) = relations.clocks[index]
             files[index].offset = offset
-            files[index].times = surveys[index].times.map {
-                ($0.first.earlier(by: offset), $0.last.earlier(by: offset))
-            }
+            files[index].times = relations.times(of: index, surveys)
             files[index].standsAlone = relations.contradicting.contains(index)
             files[index].family = relations.families[index]
             guard offset.magnitude >= notableOffset else { continue }

@@ -12,6 +12,9 @@ struct FileRelations {
     /// The time by which files without BIN packets may lie outside of the others of their family, in nanoseconds.
     private static let margin: Int64 = 10_000_000_000
 
+    /// After a longer pause between two files, in nanoseconds, equal addresses and ports are another connection.
+    private static let longestPause: Int64 = 120_000_000_000
+
     init(_ surveys: [FileSurvey]) {
         clocks = surveys.indices.map { ($0, 0) }
         families = Array(surveys.indices)
@@ -24,21 +27,29 @@ struct FileRelations {
             }
         }
         let files = surveys.indices.filter { !contradicting.contains($0) }
-        findFamilies(files, surveys)
         compareClocks(files, surveys)
+        findFamilies(files, surveys)
+    }
+
+    /// Returns the corrected times of the first and the last frame of a file.
+    func times(of file: Int, _ surveys: [FileSurvey]) -> (first: CaptureTime, last: CaptureTime)? {
+        let offset = clocks[file].offset
+        return surveys[file].times.map { ($0.first.earlier(by: offset), $0.last.earlier(by: offset)) }
     }
 
     private mutating func findFamilies(_ files: [Int], _ surveys: [FileSurvey]) {
-        var owners: [Fingerprint: Int] = [:]
-        for file in files {
+        let dated = files.compactMap { file in times(of: file, surveys).map { (file: file, times: $0) } }
+        var owners: [Fingerprint: (file: Int, last: CaptureTime)] = [:]
+        for (file, times) in dated.sorted(by: { $0.times < $1.times }) {
             for connection in surveys[file].connections {
-                if let other = owners.updateValue(file, forKey: connection) { join(file, other) }
+                let other = owners[connection]
+                if let other, times.first.nanoseconds(since: other.last) <= Self.longestPause { join(file, other.file) }
+                owners[connection] = (file, Swift.max(times.last, other?.last ?? times.last))
             }
         }
         var periods: [Int: (first: CaptureTime, last: CaptureTime)] = [:]
         var hosts: [Int: Set<IPAddress>] = [:]
-        for file in files {
-            guard let times = surveys[file].times else { continue }
+        for (file, times) in dated {
             let family = root(of: file)
             let known = periods[family] ?? times
             periods[family] = (Swift.min(known.first, times.first), Swift.max(known.last, times.last))

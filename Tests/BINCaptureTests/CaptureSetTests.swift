@@ -72,6 +72,12 @@ import Testing
         }
     }
 
+    @Test func `equal ports an hour later do not relate two files`() throws {
+        var later = Traffic()
+        later.add(Sample.packet(), at: 3_600_000, sequence: 77_000)
+        try withFiles([stream(2).file, later.file]) { #expect(CaptureSet($0).unrelatedParts.count == 2) }
+    }
+
     @Test func `a cut last record is one warning, however often the file is read`() throws {
         let warnings = Mutex<[String]>([])
         try withFiles([stream(3).file.dropLast(5)]) { paths in
