@@ -141,6 +141,11 @@ public struct CapturedTopology: CollectingSink, Sendable {
         try? reported.apply(packet, message.kind, in: layout)
     }
 
+    public mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+        problems.append(.notice(notice), origin)
+        observer.notice(notice, from: origin)
+    }
+
     public mutating func ended(from origin: PacketOrigin) { observer.ended(from: origin) }
 
     public mutating func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {

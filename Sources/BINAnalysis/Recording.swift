@@ -2,7 +2,7 @@ public import BINCapture
 public import BINMessages
 public import BINReplica
 
-/// One or more capture files, read as one recording in the order given.
+/// One or more capture files, in any order, merged by time.
 ///
 /// ```swift
 /// let recording = try Recording(["cluster.pcap"])
@@ -11,22 +11,28 @@ public import BINReplica
 /// print(state.replica.contacts.count)
 /// ```
 ///
-/// The files cannot be pipes, because they are read more than once.
+/// The files are read more than once, so pipes are copied to temporary files.
 public struct Recording: Sendable {
     /// Receives the progress while a file is read: its path, the number of bytes read and, if known, its size.
     public typealias Progress = (_ file: String, _ bytes: UInt64, _ total: UInt64?) -> Void
 
     public let files: [String]
     public let nodes: CaptureNodes
+    private let capture: CaptureSet
     private let release: Release?
 
     /// Reads the files and finds the nodes.
     /// - Parameter release: the release of all nodes; nil to detect it.
     public init(_ files: [String], release: Release? = nil, progress: Progress? = nil) throws(RecordingError) {
-        self.files = files
+        try self.init(CaptureSet(files, progress: progress), release: release, progress: progress)
+    }
+
+    package init(_ capture: CaptureSet, release: Release?, progress: Progress?) throws(RecordingError) {
+        self.files = capture.paths
+        self.capture = capture
         self.release = release
         var nodes = CaptureNodes(release: release)
-        try Recording.read(files, into: &nodes, progress)
+        try Recording.read(capture, into: &nodes, progress)
         self.nodes = nodes
     }
 
@@ -44,21 +50,14 @@ public struct Recording: Sendable {
 
     /// Reads all files again, and passes their packets to `sink`.
     public func read(into sink: inout some PacketSink, progress: Progress? = nil) throws(RecordingError) {
-        try Recording.read(files, into: &sink, progress)
+        try Recording.read(capture, into: &sink, progress)
     }
 
-    static func read(
-        _ files: [String], into sink: inout some PacketSink, _ progress: Progress?
+    private static func read(
+        _ capture: CaptureSet, into sink: inout some PacketSink, _ progress: Progress?
     ) throws(RecordingError) {
-        for file in files {
-            do throws(CaptureError) {
-                try PacketAssembler.read(file, into: &sink) {
-                    progress?(file, $0, $1)
-                    return true
-                }
-            } catch {
-                throw .unreadable(file: file, error)
-            }
+        do { try capture.read(into: &sink, progress: progress) } catch {
+            throw .unreadable(file: error.file, error.error)
         }
     }
 

@@ -160,14 +160,13 @@ package final class FollowingMirror: Sendable {
         guard follower.act({ !$0.unshared.contains(kind.followed) }) else { return }
         let replica = follower.act { $0.replica }
         let result = await insist { () throws(StoreFailure) -> (kept: Int?, swept: Int) in
-            // Calls are too short for their number to show a loss.
-            if kind == .contacts, !replaces, let kept = try await store.outnumbering(kind, of: replica) {
-                return (kept, 0)
-            }
+            let kept = replaces ? nil : try await store.outnumbering(kind, of: replica)
+            // Calls are set aside all the same: they are too short for their number to prove a loss.
+            if kind == .contacts, let kept { return (kept, 0) }
             let valid = try await store.count(of: kind, at: replica.time.seconds)
             _ = try await store.endResync(of: kind, replica)
             if replaces { try await store.discardSwept(kind, at: .max, oldestCall: 0) }
-            return (nil, replaces ? 0 : try await max(0, valid - store.count(of: kind, at: replica.time.seconds)))
+            return (kept, replaces ? 0 : try await max(0, valid - store.count(of: kind, at: replica.time.seconds)))
         }
         guard let result else { return }
         state.act { $0.keptCheck = .now }

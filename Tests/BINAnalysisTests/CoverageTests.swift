@@ -59,7 +59,9 @@ private struct Frames {
             case 4: frames.all.removeAll { !$0.goesToServer }
             default: break
             }
-            if Bool.random(using: &random) { frames.all.removeFirst(.random(in: 0...frames.all.count / 2, using: &random)) }
+            if Bool.random(using: &random) {
+                frames.all.removeFirst(.random(in: 0...frames.all.count / 2, using: &random))
+            }
             let share = try #require([0, 0.01, 0.03, 0.1].randomElement(using: &random))
             frames.all.removeAll { _ in Double.random(in: 0..<1, using: &random) < share }
             let findings = try frames.read { try Recording([$0]).observedCluster()?.findings() ?? [] }

@@ -54,8 +54,14 @@ func observed(_ file: String) throws -> ObservedCluster {
         let recording = try Recording([situation("contact-id-of-sender")])
         let contacts = try recording.state(of: recording.node(named: "1")).replica.contacts
         var ids: Set<UInt64> = []
-        contacts.forEachAoR { ids.formUnion(contacts.contacts(of: $0).compactMap { contacts.copy(of: $0)?.record.contactID }) }
-        #expect(ids == [2_539_748_714_860_277_032, 2_539_607_977_371_921_105, 2_539_819_083_604_454_314, 2_539_678_346_116_100_613])
+        contacts.forEachAoR {
+            ids.formUnion(contacts.contacts(of: $0).compactMap { contacts.copy(of: $0)?.record.contactID })
+        }
+        #expect(
+            ids == [
+                2_539_748_714_860_277_032, 2_539_607_977_371_921_105, 2_539_819_083_604_454_314,
+                2_539_678_346_116_100_613,
+            ])
     }
 
     @Test func `a node without capabilities holds nothing`() throws {
@@ -95,7 +101,9 @@ func observed(_ file: String) throws -> ObservedCluster {
         return cluster.findings().flatMap(\.commands)
     }
 
-    private func difference(_ capability: String, missing: [String], surplus: [String]) -> (inout ObservedCluster) -> Void {
+    private func difference(_ capability: String, missing: [String], surplus: [String]) -> (inout ObservedCluster) ->
+        Void
+    {
         {
             $0.live.differences = [
                 .init(node: 1, capability: capability, time: $0.end, missing: missing, surplus: surplus, count: 1)

@@ -4,7 +4,10 @@ import Testing
 /// The commands print the same for a capture in several files or in a pipe as for the plain file.
 @Suite struct CaptureFormTests {
     static let capture = "\(Tool.captures)/4.0.1/usrloc.pcap"
-    static let commands = [["inspect", "--json"], ["doctor"], ["topology"], ["tag"], ["watch"]]
+    static let commands = [
+        ["inspect", "--json"], ["doctor"], ["topology"], ["tag"], ["watch"], ["contacts"],
+        ["timeline", "--aor", "alice"],
+    ]
 
     /// Writes each record of the capture to a file of its own, and passes the paths to `body`, the latest first.
     private func withRing(_ body: ([String]) throws -> Void) throws {

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import re
+import shutil
 import time
 
 from bench import Bench, free_port, json_lines
@@ -118,6 +119,14 @@ def cluster():
     ports = {name: free_port() for name in ("join", "mirror", "relay", "doctor", "console")}
     joining = bench.node(options=f"--tag vip=active --http {ports['join']}")
     routes("join", ports["join"], "/healthz /metrics")
+    shutil.copy(bench.folder / "mirror-4.0.db", bench.folder / "unrestored.db")
+    unrestored = bench.start(f"mirror {joining(8)} --to sqlite:unrestored.db --json")
+    counters = bench.folder / "counters.yaml"
+    announced = [{"name": name, "announce": True} for name in ("dialog-prof-repl", "ratelimit-pipe-repl")]
+    counters.write_text(json.dumps({"capabilities": announced}))
+    bench.start(f"join {joining(9)} --config {counters}")
+    bench.until("kept calls", lambda: re.search(r'"kept":\{[^}]*"dialogs".*\n', unrestored.read_text()))
+    seen.update(f"mirror: {key}" for line in json_lines(unrestored.read_text()) for key in keys(line))
     for id, name, options in ((2, "mirror", "--to sqlite:mirror-4.0.db --restore"), (3, "relay", "")):
         member = joining(id)
         output = bench.start(f"{name} {member} {options} --json --http {ports[name]}")

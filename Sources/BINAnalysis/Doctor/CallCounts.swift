@@ -56,7 +56,9 @@ struct CallCounts: Sendable {
     mutating func noteCreation(of call: Call, on node: Int32, at time: CaptureTime) {
         let names = call.profiles.filter { profiles[$0] != nil || profiles.count < Self.limit }.prefix(Self.limit)
         for name in names where call.tag == nil && profiles[name]?.untagged[node] == nil {
-            if profiles[name]?.untagged.count ?? 0 < Self.limit { profiles[name, default: Profile()].untagged[node] = time }
+            if profiles[name]?.untagged.count ?? 0 < Self.limit {
+                profiles[name, default: Profile()].untagged[node] = time
+            }
         }
         guard let tag = call.tag else { return hold(call, on: node, at: time) }
         guard tagged[tag].map({ $0.open.count < Self.limit }) ?? (tagged.count < Self.limit) else { return }

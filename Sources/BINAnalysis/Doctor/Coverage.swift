@@ -17,7 +17,9 @@ struct Coverage: Sendable {
     func hasHole(from node: Int32, after time: CaptureTime) -> Bool { lastHoles[node].map { $0 >= time } ?? false }
 
     /// Returns whether the capture would show an answer that a finding misses.
-    func showsAnswers(at place: Finding.Place) -> Bool { !isOneSided && !isRagged && halfSeen.isDisjoint(with: place.nodes) }
+    func showsAnswers(at place: Finding.Place) -> Bool {
+        !isOneSided && !isRagged && halfSeen.isDisjoint(with: place.nodes)
+    }
 }
 
 extension ObservedCluster {

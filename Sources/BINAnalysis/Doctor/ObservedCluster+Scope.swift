@@ -46,7 +46,9 @@ extension ObservedCluster {
         if coverage.isOneSided {
             sentences.append("Only one direction was recorded, so links and syncs were not checked.")
         }
-        if coverage.isRagged { sentences.append("Many packets are cut or missing, so links and syncs were not checked.") }
+        if coverage.isRagged {
+            sentences.append("Many packets are cut or missing, so links and syncs were not checked.")
+        }
         return sentences.isEmpty ? nil : sentences.joined(separator: " ")
     }
 

@@ -11,6 +11,7 @@ struct PacketLog: PacketSink, Sendable {
             case packet(PacketHeader, start: Int)
             case ended
             case connection(ConnectionEvent)
+            case notice(CaptureNotice)
         }
 
         var origin: PacketOrigin
@@ -53,6 +54,11 @@ struct PacketLog: PacketSink, Sendable {
     mutating func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
         makeRoom(for: origin)
         append(.connection(event), origin)
+    }
+
+    mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+        makeRoom(for: origin)
+        append(.notice(notice), origin)
     }
 
     /// Begins a new segment if the last one is full.
@@ -107,6 +113,7 @@ extension PacketLog.Segment {
             case .packet(let header, let start):
                 sink.receive(bytes.extracting(start..<(start + header.length)), header, from: entry.origin)
             case .ended: sink.ended(from: entry.origin)
+            case .notice(let notice): sink.notice(notice, from: entry.origin)
             case .connection(let event): sink.connection(event, from: entry.origin)
             }
         }

@@ -36,6 +36,8 @@
         }
 
         private let name: String
+        /// The number of seconds after which this mirror takes another one for stopped.
+        private var patience = RedisStore.leaseSeconds
         /// The cluster of a follower, which decides by itself which version of a record is right; nil for other writers.
         var claimed: Int32?
         /// When this mirror last registered, and when it last saw the mirrors change.
@@ -64,6 +66,9 @@
             _ = try cluster.primaries()
             if let conflict = try cluster.versionConflict(marks: false) { throw conflict }
         }
+
+        /// Lets other mirrors count as running for longer than ``leaseSeconds``.
+        package func waitForOthers(seconds: Int) { patience = seconds }
 
         // MARK: Writing
 
@@ -258,7 +263,7 @@
             let key = cluster.mirrorsKey
             let answers = try cluster.run([
                 RedisCommand("ZADD", key, "\(now)", name),
-                RedisCommand("ZREMRANGEBYSCORE", key, "-inf", "\(now &- Int64(RedisStore.leaseSeconds))"),
+                RedisCommand("ZREMRANGEBYSCORE", key, "-inf", "\(now &- Int64(patience))"),
                 RedisCommand("ZRANGE", key, "0", "-1"),
             ])
             // A user without the right to this key works alone.

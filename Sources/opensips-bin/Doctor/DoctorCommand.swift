@@ -28,7 +28,7 @@ struct DoctorCommand: AsyncParsableCommand {
             A capture of half a minute is enough for most findings. It should have the traffic of the cluster and all \
             attempts to connect, also those to wrong ports:
 
-            tcpdump -i any -w capture.pcap 'tcp port 5555 or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0'
+            tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]))'
 
             With --from, the command joins a live cluster as an observer, looks for half a minute, and leaves. It asks each \
             node once for its phones and calls, and compares them. --mi reads the management interfaces of servers, too. \

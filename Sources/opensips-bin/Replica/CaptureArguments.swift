@@ -6,7 +6,7 @@ import BINReplica
 import BINText
 
 struct CaptureArguments: ParsableArguments {
-    @Argument(help: ArgumentHelp("The files of a capture, in their order.", valueName: "capture"))
+    @Argument(help: CaptureSet.help)
     var capture: [String] = []
 
     @Option(help: "The id of the node or, in captures of 2.1 and 2.2, its address (default: all nodes).")
@@ -51,9 +51,6 @@ struct CaptureArguments: ParsableArguments {
             }
             return
         }
-        if capture.contains("-") {
-            throw ValidationError("the capture is read twice, so it cannot come from standard input")
-        }
     }
 
     /// Returns the states of the selected nodes at the selected time, and the names of all nodes by id.
@@ -61,8 +58,9 @@ struct CaptureArguments: ParsableArguments {
     func states(
         of capability: String? = nil, release: Release?, _ configure: (inout ReplicaConfiguration) -> Void = { _ in }
     ) throws -> (states: [(node: CapturedNode, state: CapturedState)], names: [Int32: String]) {
-        let progress = Progress()
-        let recording = try Recording(capture, release: release, progress: progress.update)
+        let progress = Progress(besideOutput: true)
+        let files = CaptureSet(capture, for: .repeatedly, showing: progress)
+        let recording = try Recording(files, release: release, progress: progress.update)
         let first = recording.nodes.nodes.first?.name ?? ""
         // Throws an error if the node is unknown, or if the capture has no node.
         let selected = try recording.node(named: node ?? first)

@@ -24,7 +24,7 @@ struct TimelineCommand: ParsableCommand {
             Exit status: 0 something was found, 1 a file could not be read, 2 wrong usage, 3 no packet is about it.
             """)
 
-    @Argument(help: ArgumentHelp("The files of a capture, in their order.", valueName: "capture"))
+    @Argument(help: CaptureSet.help)
     var files: [String]
 
     @Option(help: "The address of record to follow.")
@@ -48,14 +48,13 @@ struct TimelineCommand: ParsableCommand {
     func validate() throws {
         if aor == nil, callID == nil { throw ValidationError("--aor or --call-id is needed") }
         if aor != nil, callID != nil { throw ValidationError("--aor and --call-id cannot be combined") }
-        if files.contains("-") {
-            throw ValidationError("the capture is read twice, so it cannot come from standard input")
-        }
     }
 
     func run() throws {
         let progress = Progress()
-        let recording = try Recording(files, release: release, progress: progress.update)
+        let opening = Progress(besideOutput: true)
+        let capture = CaptureSet(files, for: .repeatedly, showing: opening)
+        let recording = try Recording(capture, release: release, progress: opening.update)
         let output = OutputBuffer()
         let columns = PacketColumns(width: Terminal.width)
         func print(_ line: TimelineLine) {
@@ -82,7 +81,9 @@ struct TimelineCommand: ParsableCommand {
         if let cluster = try recording.observedCluster(progress: progress.update) {
             let capability = callID == nil ? CapabilityName.contacts : CapabilityName.dialogs
             for node in recording.nodes.nodes {
-                for doubt in cluster.doubts(about: capability, on: node.id, at: cluster.end) { Terminal.complain(doubt) }
+                for doubt in cluster.doubts(about: capability, on: node.id, at: cluster.end) {
+                    Terminal.complain(doubt)
+                }
             }
         }
         guard timeline.messages > 0 else {

@@ -65,7 +65,7 @@ extension DiagnosticRule {
                     "Find out which packets are lost: run this on one of the nodes for half a minute, and give the "
                     + "file to opensips-bin doctor:",
                 commands: [
-                    "tcpdump -i any -w capture.pcap 'tcp port 5555 or tcp[tcpflags] & (tcp-syn|tcp-rst) != 0'",
+                    "tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]))'",
                     "opensips-bin doctor capture.pcap",
                 ])
         }
