@@ -80,6 +80,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/busy.py $(OPENSIPS)
 	@./Tests/LiveTests/library.py $(OPENSIPS)
 	@./Tests/LiveTests/copies.py $(OPENSIPS)
+	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests
