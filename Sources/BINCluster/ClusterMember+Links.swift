@@ -197,17 +197,28 @@ extension ClusterMember {
     mutating func takePing(_ ping: Ping, _ index: Int, _ source: PacketSource) {
         table[index].knowsThisRun = true
         guard configuration.comesUp else { return pingFailedNode(index) }
-        var pong = Pong()
-        pong.origin = origin
+        answer(pong(for: index, withNodes: ping.requestsNodeList != 0), source, table[index].dialect)
         if ping.requestsNodeList != 0 {
-            let asker = table[index].id
-            pong.nodes = table.nodes.map(\.id).filter { $0 != asker }
+            table[index].secondPongDueAt = now.nanoseconds.adding(configuration.timing.restartDelay.wholeNanoseconds)
         }
-        answer(pong, source, table[index].dialect)
         // A node requests the node list only while its link to this node is not up.
         noteLinkBack(index, isUp: ping.requestsNodeList == 0)
         table[index].mayHaveRestarted = table[index].mayHaveRestarted && ping.requestsNodeList != 0
         pingFailedNode(index)
+    }
+
+    private func pong(for index: Int, withNodes: Bool) -> Pong {
+        var pong = Pong()
+        pong.origin = origin
+        if withNodes { pong.nodes = table.nodes.map(\.id).filter { $0 != table[index].id } }
+        return pong
+    }
+
+    /// Frees the link of a server that got the first PONG before it had noted its PING (CL-90).
+    mutating func repeatPongIfDue(to index: Int) {
+        guard table[index].secondPongDueAt <= now.nanoseconds else { return }
+        table[index].secondPongDueAt = .max
+        if !table[index].linksBack, table[index].isNeighbour { send(pong(for: index, withNodes: true), to: index) }
     }
 
     /// Records whether the link from a node to this node is up.

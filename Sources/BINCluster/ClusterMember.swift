@@ -113,6 +113,7 @@ public struct ClusterMember: MemberStateMachine {
         var next = Swift.min(tags.repeatAt, announcementDueAt)
         for index in table.indices where table[index].isEnabled {
             next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt, restartNoticeDueAt(index))
+            next = Swift.min(next, table[index].secondPongDueAt)
         }
         for capability in capabilities {
             next = Swift.min(next, syncDueAt(capability))
@@ -130,6 +131,7 @@ public struct ClusterMember: MemberStateMachine {
             }
             tickLink(index)
             sendRestartNoticeIfDue(to: index)
+            repeatPongIfDue(to: index)
         }
         for index in capabilities.indices { tickSync(index) }
         repeatTags()

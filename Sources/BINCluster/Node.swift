@@ -33,6 +33,8 @@ struct Node: Hashable, Sendable {
     var oneWaySince = Int64.max
     /// Whether the node has sent a PING since the local member started, or was told about that start.
     var knowsThisRun = false
+    /// When to repeat a PONG that should bring the link of the node up, in nanoseconds.
+    var secondPongDueAt = Int64.max
     /// Whether the node was sent an LS_UPDATE since the local member started.
     var hasLinkNumber = false
     /// Whether a connection has closed since the node last showed that it has not restarted.

@@ -112,6 +112,20 @@ import Testing
         #expect(reports(&simulation) == ["2 true"])
     }
 
+    @Test(arguments: [(false, 1), (true, 2)])
+    mutating func `a PONG is repeated only if no topology follows it`(isStuck: Bool, expected: Int) throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1]))
+        var pongs = 0
+        simulation.onSend = { from, _, bytes in
+            if from == 9, (try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3))?.type == 1 { pongs += 1 }
+        }
+        simulation.connects = { from, _ in from == 9 || pongs == 0 || !isStuck }
+        simulation.act(1) { $0.sendFailed(to: 9, at: $1) }
+        simulation.run(for: .milliseconds(900))
+        #expect(pongs == expected)
+    }
+
     @Test mutating func `a member that stays down is heard all the same`() throws {
         try add(holder(1))
         try add(Simulation.configuration(9, knows: [1])) { $0.comesUp = false }
