@@ -24,7 +24,8 @@ package final class Restoration: Sendable {
         defer { pending.act { _ = $0.remove(kind) } }
         let (replica, releases) = source.follower.act { ($0.replica, $0.releases) }
         let noun = kind == .contact ? "contacts" : "calls"
-        let missing = kind == .contact ? missingContacts(stored, in: replica) : Self.lostCalls(stored, in: replica)
+        let missing =
+            kind == .contact ? missingContacts(stored, in: replica) : Self.lostCalls(stored, in: replica, names: names)
         var lines: [String] = []
         if stored.damaged > 0 {
             lines.append(
@@ -39,7 +40,7 @@ package final class Restoration: Sendable {
         }
         if !missing.isEmpty { source.follower.act { $0.note(ClusterGap("\(noun) were restored"), in: [kind]) } }
         lines.append(
-            "\(result.count - result.refused) \(noun) restored on \(result.nodes) nodes"
+            "\(result.count - result.refused) \(noun) restored on \(result.nodes.counted("node"))"
                 + (result.refused > 0 ? "; \(result.refused) cannot be replicated by this release" : ""))
         return lines + result.failures.sorted { $0.key < $1.key }.map { "node \($0) did not get all \(noun): \($1)" }
     }
@@ -56,12 +57,14 @@ package final class Restoration: Sendable {
     /// Returns the stored calls that began before the oldest one of the cluster. Later ones have ended.
     ///
     /// The newest comes first, so that the rest of a restore that breaks off still counts as lost.
-    static func lostCalls(_ stored: RecoverableRecords, in replica: Replica) -> [ClusterRecord] {
+    static func lostCalls(_ stored: RecoverableRecords, in replica: Replica, names: ScriptNames = ScriptNames())
+        -> [ClusterRecord]
+    {
         let oldest = replica.dialogs.oldestStart
         let dialogs = stored.records.compactMap { record -> Dialog? in
             guard case .dialog(let dialog) = record, (3...4).contains(dialog.state.state) else { return nil }
             return UInt64(clamping: dialog.state.startTime) < oldest ? dialog : nil
         }
-        return dialogs.sorted { $0.state.startTime > $1.state.startTime }.map { .dialog($0) }
+        return dialogs.sorted { $0.state.startTime > $1.state.startTime }.map { .dialog(names.replicated($0)) }
     }
 }

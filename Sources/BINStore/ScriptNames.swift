@@ -1,4 +1,6 @@
 package import BINMessages
+package import BINReplica
+import BINWire
 
 /// The names in the script of the servers that their tables need, but their packets lack.
 package struct ScriptNames: Sendable {
@@ -25,6 +27,16 @@ package struct ScriptNames: Sendable {
     static func mask(of names: [String], in order: [String]) -> Int32? {
         let bits = names.compactMap { order.prefix(32).firstIndex(of: $0) }
         return bits.count == names.count ? bits.reduce(0) { $0 | 1 << $1 } : nil
+    }
+
+    /// Returns a stored call with the tags of its sockets. Lists of servers have the addresses, which others refuse.
+    package func replicated(_ dialog: Dialog) -> Dialog {
+        var dialog = dialog
+        for socket: WritableKeyPath<DialogState, Text> in [\.caller.socket, \.callee.socket] {
+            let address = dialog.text(socket)
+            if let tagged = sockets.first(where: { $0.value == address })?.key { dialog.replace(socket, by: tagged) }
+        }
+        return dialog
     }
 
     /// Returns a stored contact in the form that all servers accept: with the tag of its socket, and both forms of its flags.

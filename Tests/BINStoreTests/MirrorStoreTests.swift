@@ -115,14 +115,29 @@
         @Test(arguments: [false, true])
         func `the store of another cluster is refused`(isRedis: Bool) async throws {
             try await withStore(isRedis) { open in
-                try await open().claim(cluster: 1)
+                try await started(open()).write([.contact(serial: 1, Self.phone())])
                 let failure = await #expect(throws: StoreFailure.self) { try await open().claim(cluster: 2) }
                 #expect(failure?.description.contains("mirrors cluster 1, not cluster 2") == true)
                 try await open().claim(cluster: 1)
             }
         }
 
+        @Test func `a restored call has the tag of its socket`() throws {
+            var call = try Self.call()
+            call.replace(\.caller.socket, by: "udp:192.0.2.9:5060")
+            let restored = ScriptNames(sockets: ["udp:phones": "udp:192.0.2.9:5060"]).replicated(call)
+            #expect([restored.text(\.caller.socket), restored.callID] == ["udp:phones", "call"])
+        }
+
         // MARK: SQLite
+
+        @Test func `a file without records goes to the next cluster`() async throws {
+            try await withStore(false) { open in
+                try await open().claim(cluster: 2)
+                try await started(open()).write([.contact(serial: 1, Self.phone())])
+                await #expect(throws: StoreFailure.self) { try await open().claim(cluster: 2) }
+            }
+        }
 
         private func text(_ sql: String, in store: SQLiteStore) throws -> String {
             var text = ""

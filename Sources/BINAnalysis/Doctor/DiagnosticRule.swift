@@ -41,6 +41,11 @@ public struct DiagnosticRule: Sendable {
             stuckLink, capabilityDisabled, noSeed, syncOverrun, lostUpdates, notSynced,
         ].map(\.name))
 
+    /// The rules whose remedy is a restart of a node that has data.
+    static let needingRestart = Set(
+        [wrongClusterID, wrongURL, capabilityMissing, differentAoRFormat, foreignDialogSocket, differentPipeLimits].map(
+            \.name))
+
     /// Returns the rule with a name.
     public static func named(_ name: String) -> DiagnosticRule? { all.first { $0.name == name } }
 }
@@ -49,11 +54,18 @@ extension ObservedCluster {
     /// Returns the findings, the most harmful first. Leaves out the consequences of other findings.
     public func findings(by rules: [DiagnosticRule] = DiagnosticRule.all) -> [Finding] {
         var found: [(rule: DiagnosticRule, finding: Finding)] = []
-        let bystanders = bystanders
+        let (bystanders, partlySeen) = (bystanders, isCaptured ? partlySeen : [])
         for rule in rules {
             for var finding in rule.findings(self) where finding.place.nodes.isDisjoint(with: bystanders) {
                 if DiagnosticRule.needingAnswers.contains(rule.name) {
                     guard sharedIDs.isEmpty, coverage.showsAnswers(at: finding.place) else { continue }
+                    if !partlySeen.isDisjoint(with: finding.place.nodes) {
+                        finding.addToRemedy(
+                            "The capture lacks links of the node, so the cause may be another: record there, too.")
+                    }
+                }
+                if DiagnosticRule.needingRestart.contains(rule.name) {
+                    finding.addToRemedy("A restart loses the phones and calls that no other node has.")
                 }
                 finding.evidence.sort { $0.time < $1.time }
                 finding.spellCalls(for: releases(at: finding.place))

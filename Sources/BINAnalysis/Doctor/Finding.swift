@@ -85,12 +85,13 @@ public struct Finding: Hashable, Sendable {
         self.calls = calls
     }
 
+    mutating func addToRemedy(_ sentence: String) {
+        remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + sentence
+    }
+
     /// Moves ``calls`` to ``commands``, and adds what they cost to the remedy.
     mutating func spellCalls(for releases: ReleaseSet) {
-        let costs = calls.compactMap(\.cost)
-        if !costs.isEmpty {
-            remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + costs.joined(separator: " ")
-        }
+        for cost in calls.compactMap(\.cost) { addToRemedy(cost) }
         // The lines for one release stay together, so that they can be copied at once.
         let forms = calls.map { $0.lines(for: releases) }
         commands += forms.compactMap(\.first) + forms.flatMap { $0.dropFirst() }

@@ -43,6 +43,9 @@ extension ObservedCluster {
             sentences.append(
                 "\(Self.phrase(unseen).capitalizedFirst) \(unseen.count == 1 ? "was" : "were") not recorded.")
         }
+        if !unseen.isEmpty, allLinks.contains(where: { !$0.link.outages.isEmpty }) {
+            sentences.append("A link was interrupted, and changes of that time may be lost.")
+        }
         if coverage.isOneSided {
             sentences.append("Only one direction was recorded, so links and syncs were not checked.")
         }
@@ -72,6 +75,9 @@ extension ObservedCluster {
             spots.append(
                 "links and syncs\(coverage.isOneSided ? "" : " of \(names(coverage.halfSeen))"), because the capture has "
                     + "only one direction of their connections")
+        }
+        if isCaptured, end.seconds(since: period.lowerBound) < 20 {
+            spots.append("silent nodes, stuck links and waiting syncs; they show after 20 seconds")
         }
         if coverage.holes > 0 { spots.append("what the capture lacks at \(coverage.holes.counted("place"))") }
         if coverage.isRagged { spots.append("links and syncs, because many packets are cut or missing") }

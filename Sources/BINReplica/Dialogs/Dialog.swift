@@ -79,6 +79,11 @@ public struct Dialog: Sendable {
 
     func string(_ text: Text) -> String { String(wire: Array(bytes(text))) }
 
+    package mutating func replace(_ field: WritableKeyPath<DialogState, Text>, by value: String) {
+        state[keyPath: field] = Text(texts.count..<texts.count + value.utf8.count)
+        texts += value.utf8
+    }
+
     public var callID: String { string(state.callID) }
     public var fromURI: String { string(state.fromURI) }
     public var toURI: String { string(state.toURI) }

@@ -17,6 +17,13 @@
                         return
                     }
                     guard owner != cluster else { return }
+                    // A mirror with a mistyped id has stored nothing.
+                    let tables = ["location", "dialog", SweptRows.contacts, SweptRows.dialogs]
+                    let rows = tables.map { "EXISTS (SELECT 1 FROM \($0))" }.joined(separator: " + ")
+                    if try StoredTables.number("SELECT \(rows) AS number", database) == 0 {
+                        try database.run("UPDATE bin_mirror SET cluster = ?", cluster)
+                        return
+                    }
                     throw StoreFailure("it mirrors cluster \(owner), not cluster \(cluster); name another file")
                 }
             }

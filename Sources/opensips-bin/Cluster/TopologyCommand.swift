@@ -74,7 +74,8 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
         let topology = try await self.topology()
         if !files.isEmpty, topology.nodes.isEmpty {
             throw CommandFailure(
-                "there is no packet of cluster \(topology.cluster) in \(files.joined(separator: ", "))")
+                "there is no packet of cluster \(topology.cluster) in \(files.joined(separator: ", ")); --cluster names another one"
+            )
         }
         print(topology)
     }

@@ -175,7 +175,7 @@ struct MirrorCommand: AsyncParsableCommand {
         }
         Terminal.complain(
             "the lists of a server lack variables and profiles of calls, and branch flags up to 3.5; "
-                + "a record gets them with its next change. A mirror that joins has all of them")
+                + "stored records lose them, too, until their next change. A mirror that joins has all of them")
         let services = try await services(MirrorSession(follower, mirror, printer: printer), nil, metrics)
         try await membership.log.run([source] + services + [ServiceManager(isAlive: {})])
         return mirror

@@ -76,7 +76,7 @@ extension DiagnosticRule {
             evidence: evidence,
             remedy:
                 "Add \(cluster.name(link.from)) to the table clusterer that \(cluster.name(node)) "
-                + "reads, and reload it there. Then sync the contacts on both nodes:",
+                + "reads, or correct its URL if it is there, and reload the table. Then sync the contacts on both nodes:",
             commands: [
                 "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\(cluster.url(of: link.from))');"
             ], calls: [.reloadNodes, .syncPhones])

@@ -156,7 +156,7 @@ extension DiagnosticRule {
             effect: "Phones cannot register there, and its calls have lost their server. The other nodes keep copies.",
             evidence: evidence,
             remedy: isConnected
-                ? "Its machine still takes packets, so the server hangs or was disabled. Look at its log and state:"
+                ? "Its machine still takes packets, so the server hangs, was disabled, or a firewall drops its answers. Look at its log and state:"
                 : "Start \(name) again. It gets the data of the others by itself:",
             commands: [isConnected ? "systemctl status opensips" : "systemctl start opensips"],
             calls: isConnected ? [.listNodes] : [])

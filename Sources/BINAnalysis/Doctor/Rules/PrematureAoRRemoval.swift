@@ -35,7 +35,7 @@ extension DiagnosticRule {
                 },
                 remedy:
                     "Let nothing call or message a phone through another node in the very moment in "
-                    + "which it registers. Each phone is back with its next REGISTER.",
+                    + "which it registers. Each phone is back with its next REGISTER. To see who is registered:",
                 calls: [.listPhones])
         ]
     }
