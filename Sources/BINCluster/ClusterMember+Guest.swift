@@ -5,8 +5,8 @@ import BINMessages
 extension ClusterMember {
     /// The time after which a guest repeats its announcement, in nanoseconds.
     private static let announcementInterval: Int64 = 10_000_000_000
-    /// How long a member asks a new neighbour for its capabilities, in nanoseconds. A node may have none.
-    private static let askingTime: Int64 = 30_000_000_000
+    /// The pause at which a member ceases to ask for capabilities, in nanoseconds. A node may have none.
+    private static let longestRequestPause: Int64 = 10_000_000_000
 
     /// Whether this node tells others its links.
     var reportsLinks: Bool { configuration.relays && configuration.attractsRoutes && configuration.comesUp }
@@ -54,12 +54,14 @@ extension ClusterMember {
 
     /// Repeats the request for the capabilities of a new neighbour. A server ignores it if its number seems old: after a
     /// restart of this member (CL-23), or if a later update arrives first through another node.
-    mutating func askAgainForCapabilities(_ index: Int) {
+    mutating func askAgainForCapabilitiesIfDue(_ index: Int) {
         let node = table[index]
-        guard configuration.comesUp, !node.announcesItself, !node.knowsThisRun || !node.capabilities.isEmpty,
-            node.oneWaySince != .max, now.nanoseconds < node.oneWaySince.adding(Self.askingTime)
-        else { return }
+        guard node.requestDueAt <= now.nanoseconds else { return }
+        table[index].requestDueAt = .max
+        guard node.isNeighbour, !node.announcesItself, !node.knowsThisRun || !node.capabilities.isEmpty else { return }
         sendCapabilities(to: index, requiresReply: true)
+        let pause = max(node.requestPause.multiplied(by: 2), 100_000_000)
+        if pause < Self.longestRequestPause { table[index].askAgain(after: pause, at: now) }
     }
 
     /// Returns when to tell a node that this member has restarted (CL-84).

@@ -70,6 +70,8 @@ extension ClusterMember {
         announceLink(index, isUp: true)
         sendTopology(to: index, knows: listed)
         sendCapabilities(to: index, requiresReply: true)
+        let pause = configuration.timing.restartDelay.wholeNanoseconds
+        table[index].askAgain(after: pause, at: now)
         // Needed for nodes that were already reachable through others: `nodeCameUp(_:)` is not called for them.
         announcePendingTags(to: index)
     }
@@ -245,10 +247,8 @@ extension ClusterMember {
     }
 
     mutating func takePong(_ pong: Pong, _ index: Int) {
-        let wasUp = table[index].link.state == .up
         let number = changeLink(index, listed: pong.nodes) { $0.pong(at: $1) }
         guard let number else { return }
-        if wasUp { askAgainForCapabilities(index) }
         let patience = configuration.timing.pingInterval.wholeNanoseconds.multiplied(by: 3)
         if configuration.comesUp, !table[index].linksBack, table[index].oneWaySince.adding(patience) <= now.nanoseconds
         {

@@ -26,6 +26,8 @@ extension ClusterMember {
             table[receiver].hasLinkNumber = true
             send(update, to: receiver)
         }
+        // The receivers pass it on to all others.
+        if path == nil { for other in table.indices { table[other].hasLinkNumber = true } }
     }
 
     /// Sends a neighbour the links of all nodes, and a description of each node that is not in `knows` (CL-7).

@@ -113,7 +113,7 @@ public struct ClusterMember: MemberStateMachine {
         var next = Swift.min(tags.repeatAt, announcementDueAt)
         for index in table.indices where table[index].isEnabled {
             next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt, restartNoticeDueAt(index))
-            next = Swift.min(next, table[index].secondPongDueAt)
+            next = Swift.min(next, table[index].secondPongDueAt, table[index].requestDueAt)
         }
         for capability in capabilities {
             next = Swift.min(next, syncDueAt(capability))
@@ -132,6 +132,7 @@ public struct ClusterMember: MemberStateMachine {
             tickLink(index)
             sendRestartNoticeIfDue(to: index)
             repeatPongIfDue(to: index)
+            askAgainForCapabilitiesIfDue(index)
         }
         for index in capabilities.indices { tickSync(index) }
         repeatTags()

@@ -33,6 +33,9 @@ struct Node: Hashable, Sendable {
     var oneWaySince = Int64.max
     /// Whether the node has sent a PING since the local member started, or was told about that start.
     var knowsThisRun = false
+    /// When to repeat the request for its capabilities, and the pause before that, in nanoseconds.
+    var requestDueAt = Int64.max
+    var requestPause: Int64 = 0
     /// When to repeat a PONG that should bring the link of the node up, in nanoseconds.
     var secondPongDueAt = Int64.max
     /// Whether the node was sent an LS_UPDATE since the local member started.
@@ -121,6 +124,10 @@ struct Node: Hashable, Sendable {
     /// Returns whether the node answers a request for its data. A standby does, although it shares no work.
     func canDonate(_ name: WireName) -> Bool {
         hasCurrentCapabilities && GuestMark.resolved(capabilities).contains { $0.name == name && $0.isSynced }
+    }
+
+    mutating func askAgain(after pause: Int64, at now: Instant) {
+        (requestDueAt, requestPause) = (now.nanoseconds.adding(pause), pause)
     }
 
     /// Forgets the capabilities of the node, because it may have restarted without data.

@@ -126,6 +126,15 @@ import Testing
         #expect(pongs == expected)
     }
 
+    @Test mutating func `all servers notice a member that leaves in its first second`() throws {
+        for id: Int32 in [1, 2] { try add(holder(id)) }
+        try simulation.add(Simulation.configuration(9, knows: [1, 2]))
+        simulation.run(for: .milliseconds(400))
+        simulation.act(9) { $0.leave(at: $1) }
+        simulation.run(for: .milliseconds(50))
+        #expect([1, 2].allSatisfy { simulation.members[$0]?.snapshot.nodes.first { $0.node == 9 }?.link != .up })
+    }
+
     @Test mutating func `a member that stays down is heard all the same`() throws {
         try add(holder(1))
         try add(Simulation.configuration(9, knows: [1])) { $0.comesUp = false }

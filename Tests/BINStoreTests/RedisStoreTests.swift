@@ -233,8 +233,6 @@
             // A single mirror has no counters to refresh yet.
             #expect(try await one.maintain { copy }.isEmpty)
             let two = try RedisStore(servers.location, name: "two")
-            // On a busy machine, a lease could end between two steps.
-            for store in [one, two] { await store.waitForOthers(seconds: 600) }
             try await two.maintain { copy }.write(to: two)
             try await one.maintain { copy }.write(to: one)
             var reader = try RedisReader(servers.location)

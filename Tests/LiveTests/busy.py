@@ -210,7 +210,8 @@ def failover_nodes_cause_no_sync(cluster):
 @harmless(joins=True)
 def serving_takes_no_pings(cluster):
     store = f"sqlite:{cluster.directory}/{cluster.user()}.db"
-    for command in (("join", "--no-packets", "--serve", CAPABILITY), ("mirror", "--restore", "--to", store)):
+    mirror = ("mirror", "--to", store)
+    for command in (("join", "--no-packets", "--serve", CAPABILITY), mirror, (*mirror, "--restore")):
         # Any sync of dialogs can make a server of 4.0 lose the changes of that moment (DL-38).
         with cluster.phones.lock:
             time.sleep(1)

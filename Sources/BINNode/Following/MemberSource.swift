@@ -171,7 +171,11 @@ package final class MemberSource: LinkObserver {
         default: return
         }
         state.act { $0.failures[kind] = failure == nil ? 0 : $0.failures[kind, default: 0] + 1 }
-        follower.act { $0.endReading(kind, failure: failure) }
+        let isCurrent = follower.act {
+            $0.endReading(kind, failure: failure)
+            return $0.gap(in: [kind]) == nil
+        }
+        if isCurrent { state.act { $0.offers[kind]?.fill() } }
     }
 
     /// Returns all records of a kind for a node that has asked for them; nil if the copy is withheld.

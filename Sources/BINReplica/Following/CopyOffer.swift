@@ -25,6 +25,9 @@ package struct CopyOffer: Sendable {
         self.seedDelay = seedDelay
     }
 
+    /// Notes a complete read. The servers may be gone before the next update.
+    package mutating func fill() { isFilled = true }
+
     /// - Parameters:
     ///   - hasServer: whether a running server has the records.
     ///   - hasDonor: whether a server or another copy has them.

@@ -36,8 +36,6 @@
         }
 
         private let name: String
-        /// The number of seconds after which this mirror takes another one for stopped.
-        private var patience = RedisStore.leaseSeconds
         /// The cluster of a follower, which decides by itself which version of a record is right; nil for other writers.
         var claimed: Int32?
         /// When this mirror last registered, and when it last saw the mirrors change.
@@ -66,9 +64,6 @@
             _ = try cluster.primaries()
             if let conflict = try cluster.versionConflict(marks: false) { throw conflict }
         }
-
-        /// Lets other mirrors count as running for longer than ``leaseSeconds``.
-        package func waitForOthers(seconds: Int) { patience = seconds }
 
         // MARK: Writing
 
@@ -263,7 +258,7 @@
             let key = cluster.mirrorsKey
             let answers = try cluster.run([
                 RedisCommand("ZADD", key, "\(now)", name),
-                RedisCommand("ZREMRANGEBYSCORE", key, "-inf", "\(now &- Int64(patience))"),
+                RedisCommand("ZREMRANGEBYSCORE", key, "-inf", "\(now &- Int64(RedisStore.leaseSeconds))"),
                 RedisCommand("ZRANGE", key, "0", "-1"),
             ])
             // A user without the right to this key works alone.
@@ -278,7 +273,8 @@
         }
 
         public func maintain(_ replica: @Sendable () -> Replica) async throws(StoreFailure) -> [RecordChange] {
-            let isFirst = registered == nil
+            // Until it registers, a follower writes all records.
+            let isFirst = registered == nil && claimed != nil
             try meet()
             if isFirst { settled = mirrors }
             let (before, doubtful) = (settled, cluster.doubtful)
