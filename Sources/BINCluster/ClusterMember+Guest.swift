@@ -77,6 +77,7 @@ extension ClusterMember {
     mutating func sendRestartNoticeIfDue(to index: Int) {
         guard restartNoticeDueAt(index) <= now.nanoseconds else { return }
         table[index].knowsThisRun = true
+        table[index].resetUntil = now.nanoseconds.adding(configuration.timing.restartDelay.wholeNanoseconds)
         reportLinkDown(to: index)
     }
 }

@@ -185,7 +185,9 @@ extension ClusterMember {
         let index = try admit(packet, source, directly: false)
         reviveLink(index)
         // A busy server keeps its link through a cut, and then sends data but no PING (CL-85).
-        if table.missesLinkBack(at: index), table.onlyNode(at: source.address) == packet.node {
+        if table.missesLinkBack(at: index), table[index].resetUntil <= now.nanoseconds,
+            table.onlyNode(at: source.address) == packet.node
+        {
             noteLinkBack(index, isUp: true)
         }
         guard packet.routing?.destination == configuration.node else {

@@ -36,6 +36,8 @@ struct Node: Hashable, Sendable {
     /// When to repeat the request for its capabilities, and the pause before that, in nanoseconds.
     var requestDueAt = Int64.max
     var requestPause: Int64 = 0
+    /// Until when data of the node may be older than the reset of its link, in nanoseconds.
+    var resetUntil = Int64.min
     /// When to repeat a PONG that should bring the link of the node up, in nanoseconds.
     var secondPongDueAt = Int64.max
     /// Whether the node was sent an LS_UPDATE since the local member started.
