@@ -25,7 +25,7 @@ package final class Restoration: Sendable {
         let (replica, releases) = source.follower.act { ($0.replica, $0.releases) }
         let noun = kind == .contact ? "contacts" : "calls"
         let missing =
-            kind == .contact ? missingContacts(stored, in: replica) : Self.lostCalls(stored, in: replica, names: names)
+            kind == .contact ? missingContacts(stored, in: replica) : lostCalls(stored, in: replica)
         var lines: [String] = []
         if stored.damaged > 0 {
             lines.append(
@@ -57,9 +57,7 @@ package final class Restoration: Sendable {
     /// Returns the stored calls that began before the oldest one of the cluster. Later ones have ended.
     ///
     /// The newest comes first, so that the rest of a restore that breaks off still counts as lost.
-    static func lostCalls(_ stored: RecoverableRecords, in replica: Replica, names: ScriptNames = ScriptNames())
-        -> [ClusterRecord]
-    {
+    private func lostCalls(_ stored: RecoverableRecords, in replica: Replica) -> [ClusterRecord] {
         let oldest = replica.dialogs.oldestStart
         let dialogs = stored.records.compactMap { record -> Dialog? in
             guard case .dialog(let dialog) = record, (3...4).contains(dialog.state.state) else { return nil }

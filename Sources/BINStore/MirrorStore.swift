@@ -35,6 +35,11 @@ package struct RecoverableRecords: Sendable {
     package var damaged = 0
 
     package init() {}
+
+    /// - Parameter dialog: nil for a stored call that cannot be read.
+    mutating func add(_ dialog: Dialog?) {
+        if let dialog { records.append(.dialog(dialog)) } else { damaged += 1 }
+    }
 }
 
 extension DialogStore {

@@ -6,7 +6,7 @@ extension ObservedCluster {
     /// The parts of the cluster about which the observations say too little, as phrases after "not checked".
     package func blindSpots(beside findings: [Finding]) -> [String] {
         let named = bystanders.union(findings.flatMap(\.place.nodes))
-        let running = ids.filter { nodes[$0]?.isRunning(at: end) == true && !bystanders.contains($0) }
+        let running = servers
         guard live.isPassive else { return captureLimits(among: running.filter { !named.contains($0) }) }
         var spots: [String] = []
         if live.servers.isEmpty { spots.append("the whole cluster, because no server answers") }
@@ -98,9 +98,10 @@ extension ObservedCluster {
     }
 
     /// The nodes of which the capture lacks a link. They may have got records that it does not show.
-    var partlySeen: Set<Int32> {
-        Set(unrecordedLinks(among: ids.filter { roles[$0] == .server }).flatMap { [$0.from, $0.to] })
-    }
+    var partlySeen: Set<Int32> { Set(unrecordedDataLinks.flatMap { [$0.from, $0.to] }) }
+
+    /// The unrecorded links between nodes that had data, including stopped ones.
+    private var unrecordedDataLinks: [NodePair] { unrecordedLinks(among: ids.filter { roles[$0] == .server }) }
 
     /// Returns why the records of a node may differ from those that its captured packets give, as sentences.
     package func doubts(about capability: String, on id: Int32, at time: CaptureTime) -> [String] {
@@ -110,7 +111,7 @@ extension ObservedCluster {
         if capability == CapabilityName.contacts, startedWithoutSync(id), nodes[id]?.hasStarted(after: time) == false {
             doubts.append("node \(id) started without a sync, and may have more contacts from a database")
         }
-        let unseen = unrecordedLinks(among: ids.filter { roles[$0] == .server }).filter { $0.from == id || $0.to == id }
+        let unseen = unrecordedDataLinks.filter { $0.from == id || $0.to == id }
         if !unseen.isEmpty {
             doubts.append("the capture lacks \(Self.phrase(unseen)), so node \(id) may have other records")
         }

@@ -27,13 +27,7 @@
                 }
                 try cluster.forEachHash(hashes) { fields in
                     for value in fields.values where RedisStore.isCurrent(value, at: time) {
-                        if let dialog = Dialog(
-                            stored: String(value.dropFirst(RedisStore.sortKeyLength)), using: composer)
-                        {
-                            found.records.append(.dialog(dialog))
-                        } else {
-                            found.damaged += 1
-                        }
+                        found.add(Dialog(stored: String(value.dropFirst(RedisStore.sortKeyLength)), using: composer))
                     }
                     return true
                 }

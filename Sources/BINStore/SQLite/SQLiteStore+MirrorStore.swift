@@ -47,11 +47,7 @@
                 try forEach(table, "SELECT * FROM \(table)") { row in
                     let end = UInt64(clamping: row.integer("timeout") ?? 0)
                     guard end == 0 || end > time else { return true }
-                    if let dialog = DialogRow.replicated(row, in: form) {
-                        found.records.append(.dialog(dialog))
-                    } else {
-                        found.damaged += 1
-                    }
+                    found.add(DialogRow.replicated(row, in: form))
                     return true
                 }
             }
