@@ -42,7 +42,7 @@ public struct PacketOrigin: Hashable, Sendable, BitwiseCopyable {
     public var transport: CapturedTransport
     public var source: IPEndpoint
     public var destination: IPEndpoint
-    /// False until the capture has a frame in the opposite direction of the TCP connection. It is no part of the identity.
+    /// False until the capture has a frame in the opposite direction of the TCP connection. `==` ignores this value.
     @usableFromInline package var isAcknowledged = true
 
     public static func == (left: Self, right: Self) -> Bool {

@@ -32,7 +32,7 @@ extension TCPStream {
         }
     }
 
-    /// The end of acknowledged bytes that are neither captured nor reported; nil if there are none.
+    /// The sequence number after a hole that an acknowledgement has shown; nil if all holes are reported.
     var unreportedEnd: UInt32? { acknowledged.flatMap { unreportedBytes(before: $0) > 1 && isBIN ? $0 : nil } }
 
     /// Reports acknowledged bytes as missing. The stream does not skip them, because they may only be late in the file.

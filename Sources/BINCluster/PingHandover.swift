@@ -1,6 +1,6 @@
 package import BINMessages
 
-/// Lets servers take over the phones of a stopped one that they still call up (CL-88).
+/// The handover of NAT pings from a stopped server that others still report as up (CL-88).
 ///
 /// Servers share their pings among the nodes that have all contacts. So it is enough to report that this node has none.
 package struct PingHandover: Sendable {

@@ -58,7 +58,7 @@ import Testing
         cluster.relay.deliveryFailed(to: hanging, at: cluster.now)
         cluster.run(for: 2)
         #expect(cluster.jobs.last == .read(.contacts, from: hanging))
-        // Servers of 4.0 report a stopped node as up, so the relay sees only that it is no longer synced.
+        // Servers of 4.0 report a stopped node as up. The only sign of its restart is the state "not synced".
         cluster.servers[3] = Replica(ReplicaConfiguration(release: Self.old, seed: 3))
         cluster.relay.setNodes([1: Self.new, 2: Self.new, 3: Self.old])
         cluster.relay.syncStateChanged(of: 3, .contacts, isSynced: false, at: cluster.now)

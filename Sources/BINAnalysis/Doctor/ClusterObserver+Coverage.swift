@@ -1,7 +1,7 @@
 public import BINCapture
 import BINWire
 
-// What the observer may conclude from packets that it has not seen.
+// The conclusions that missing packets allow.
 
 extension ClusterObserver {
     public mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
@@ -12,7 +12,7 @@ extension ClusterObserver {
         case .gap, .cutDatagram, .evicted: holes += 1
         case .unread: break
         }
-        // Its sender runs, although the capture lacks what it said.
+        // Missing bytes still prove that their sender runs.
         signs[route.from]?.last = origin.time
         noteHole(on: route, at: origin.time)
         if openHoles.count < ClusterObserver.limit { openHoles.insert(route) }
@@ -67,7 +67,7 @@ extension ClusterObserver {
         for index in tags.indices where tags[index].port == port { unconfirmedTags[route]?[index].repetitions += 1 }
     }
 
-    /// Decides the fate of announcements when their sender goes on. On the same connection, they have arrived.
+    /// Marks repeated announcements as lost if their sender continues on another connection.
     mutating func settleTags(on route: Route, port: UInt16) {
         guard let pending = unconfirmedTags[route] else { return }
         // Packets that follow at once prove nothing.

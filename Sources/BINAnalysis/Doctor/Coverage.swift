@@ -1,6 +1,6 @@
 import BINCapture
 
-/// What a capture does not show. The lack of a packet proves something only where the capture would have it.
+/// The gaps of a capture. The lack of a packet proves something only where the capture would have it.
 struct Coverage: Sendable {
     /// The time of the latest bytes that the capture lacks, by their sender.
     var lastHoles: [Int32: CaptureTime] = [:]

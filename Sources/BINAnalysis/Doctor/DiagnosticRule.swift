@@ -61,7 +61,8 @@ extension ObservedCluster {
                     guard sharedIDs.isEmpty, coverage.showsAnswers(at: finding.place) else { continue }
                     if !partlySeen.isDisjoint(with: finding.place.nodes) {
                         finding.addToRemedy(
-                            "The capture lacks links of the node, so the cause may be another: record there, too.")
+                            "The capture lacks some links of this node, so the cause is uncertain. Record on that node, too."
+                        )
                     }
                 }
                 if DiagnosticRule.needingRestart.contains(rule.name) {

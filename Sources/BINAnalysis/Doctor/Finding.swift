@@ -89,7 +89,7 @@ public struct Finding: Hashable, Sendable {
         remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + sentence
     }
 
-    /// Moves ``calls`` to ``commands``, and adds what they cost to the remedy.
+    /// Turns ``calls`` into command lines for these releases. The remedy then states their cost.
     mutating func spellCalls(for releases: ReleaseSet) {
         for cost in calls.compactMap(\.cost) { addToRemedy(cost) }
         // The lines for one release stay together, so that they can be copied at once.

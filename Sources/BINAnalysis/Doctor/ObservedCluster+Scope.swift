@@ -24,7 +24,7 @@ extension ObservedCluster {
         return spots
     }
 
-    /// What a capture without findings has shown, and what not, in sentences.
+    /// The result of a capture without findings: its links, its duration and its limits, as sentences.
     package var scope: String {
         let seconds = Int(end.seconds(since: period.lowerBound))
         let tools = bystanders
@@ -35,7 +35,7 @@ extension ObservedCluster {
         return limitsOfScope.map { "\(found) \($0)" } ?? found
     }
 
-    /// What a capture has not shown, in sentences; nil if it has all links.
+    /// The limits of a capture, as sentences; nil if the capture is complete.
     var limitsOfScope: String? {
         let unseen = unrecordedLinks(among: servers)
         var sentences: [String] = []

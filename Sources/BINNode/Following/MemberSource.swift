@@ -25,7 +25,7 @@ package final class MemberSource: LinkObserver {
             guard kind.subject != nil else { return [] }
             let donors = roster.donors(of: kind.capability)
             guard let offer = offers[kind], offer.isStanding, offer.isFilled else { return donors }
-            // Another copy is no better than this one, unless it is its origin. Two would read each other for ever.
+            // Among guests, only the previous donor counts. Otherwise two copies would sync from each other for ever.
             return donors.filter { id in id == origins[kind] || roster.peers.contains { $0.id == id && !$0.isGuest } }
         }
     }

@@ -3,7 +3,7 @@
     import BINWire
     import SQLiteFile
 
-    /// How records become rows that the servers load, and what is lost on the way.
+    /// The conversion of records to rows that servers can load. It collects a warning for each missing name.
     struct RowForm: Sendable {
         var names = ScriptNames()
         var dialogVersion = StoredTables.dialogVersion

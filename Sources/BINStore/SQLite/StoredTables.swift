@@ -37,7 +37,7 @@
             try note("dialog", version, database)
         }
 
-        /// Returns the column `number` of a query's first row; nil if there is none.
+        /// Returns the column `number` of a query's first row; nil if the result is empty.
         static func number(_ sql: String, _ database: Database) throws -> Int64? {
             var number: Int64?
             try database.forEachRow(of: sql) { row in

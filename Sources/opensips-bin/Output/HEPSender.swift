@@ -61,7 +61,7 @@ extension PacketDescription {
         return "bin-cluster-\(cluster)"
     }
 
-    /// Returns the text of a field; nil if there is none, or several, as in a sync.
+    /// Returns the text of a field; nil if the packet lacks the field or, like a sync, has several values for it.
     private func onlyText(_ name: String, in bytes: RawSpan) -> String? {
         var texts: Set<String> = []
         for node in nodes where node.kind == .text && node.name.description == name {

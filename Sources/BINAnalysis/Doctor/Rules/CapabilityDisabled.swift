@@ -5,10 +5,10 @@ extension DiagnosticRule {
     static let capabilityDisabled = DiagnosticRule(
         "capability-disabled", consequences: ["not-synced", "no-seed", "lost-updates", "different-data"],
         explanation: """
-            Somebody disabled a capability on a running node. The node announced that it is no longer synced, asked for no \
-            sync, and sends no more data of that kind.
+            A capability was disabled on a running node. The node announced that it is no longer synced. Since then, it has \
+            neither asked for a sync nor sent data of that kind.
 
-            It also drops such data of the other nodes, while all links stay up.
+            The node also drops such data of the other nodes, while all links stay up.
 
             Enable the capability, and sync.
             """

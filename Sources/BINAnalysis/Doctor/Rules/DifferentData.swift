@@ -13,7 +13,7 @@ extension DiagnosticRule {
             lost.
 
             Sync the contacts on this node. Do not delete what only one node has: it may be the only copy of a live phone or \
-            call. In a federation, each site has phones of its own, which is no fault.
+            call. In a federation, sites normally have different phones.
             """
     ) { cluster in
         let compared = cluster.live.differences.map { difference -> Finding in
@@ -55,7 +55,7 @@ extension DiagnosticRule {
                 node, CapabilityName.contacts, at: cluster.end, "has \(count.counted("phone")), another node \(most)",
                 hasMissing: true, hasSurplus: false,
                 counts.sorted { $0.key < $1.key }.map { "node \($0) has \($1.counted("phone"))" }, in: cluster)
-            finding.effect += " In a federation, each site has phones of its own, and this is no fault."
+            finding.effect += " In a federation, sites normally have different phones."
             if mayBeSites { finding.severity = .notice }
             return finding
         }
