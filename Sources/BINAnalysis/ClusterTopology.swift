@@ -28,6 +28,8 @@ public struct ClusterTopology: Hashable, Sendable {
     public var nodes: [Int32: Node] = [:]
     /// The sharing tags that are active on no node, because several nodes gave them up.
     public var idleTags: Set<String> = []
+    /// The links of which a capture has no packet, each with the lower id first. They may be up or down.
+    package var unobservedLinks: [NodePair] = []
 
     public init(cluster: Int32) { self.cluster = cluster }
 
@@ -119,6 +121,8 @@ public struct CapturedTopology: CollectingSink, Sendable {
         let senders = observer.capture.interpreter.senders
         var topology = reported
         topology.idleTags = picture.idleTags
+        topology.unobservedLinks = cluster.unrecordedLinks(among: reported.nodes.keys.sorted())
+            .filter { !cluster.hasDetour($0) }
         for id in reported.nodes.keys {
             topology.nodes[id]?.releases = senders[.node(cluster: topology.cluster, node: id)]
             topology.nodes[id]?.tags.subtract(picture.idleTags)

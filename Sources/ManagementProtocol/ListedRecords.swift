@@ -95,11 +95,9 @@ extension PipeCount {
     /// Creates a pipe with the count of the whole cluster. Servers do not list its flags.
     package init?(listed item: JSONValue) {
         guard let name = item["id"]?.string else { return nil }
-        let algorithms: [String: PipeAlgorithm] = [
-            "TAILDROP": .tailDrop, "RED": .red, "FEEDBACK": .feedback, "NETWORK": .network, "SBT": .slidingWindow,
-        ]
+        let algorithm = PipeAlgorithm.allCases.first { $0.scriptName == item.text(of: "algorithm") }
         self.init(
-            name: name, algorithm: algorithms[item.text(of: "algorithm")] ?? .none, limit: item.bits(of: "limit"),
+            name: name, algorithm: algorithm ?? .none, limit: item.bits(of: "limit"),
             count: item.bits(of: "counter"), flags: [])
     }
 }

@@ -17,7 +17,7 @@ public struct ClusterData: Sendable {
     public var time: CaptureTime
     public var nodes: [Node]
     /// The nodes that may have records which were not observed.
-    var partlySeen: Set<Int32> = []
+    package var partlySeen: Set<Int32> = []
     /// Replicas that received the counters of all or some nodes.
     private let counters: [Replica]
 

@@ -33,7 +33,12 @@ extension ClusterPicture.Tag {
 }
 
 extension ClusterData.Node {
-    var counts: JSONValue { ["node": .of(id), "contacts": .of(contacts.count), "dialogs": .of(dialogs.count)] }
+    func counts(isComplete: Bool) -> JSONValue {
+        [
+            "node": .of(id), "contacts": .of(contacts.count), "dialogs": .of(dialogs.count),
+            "complete": .bool(isComplete),
+        ]
+    }
 }
 
 extension ProfileRecord {
@@ -47,19 +52,8 @@ extension PipeRecord {
     var json: JSONValue {
         [
             "pipe": .string(name), "limit": .of(limit), "count": .of(total), "nodes": .counts(nodes),
-            "algorithm": algorithmName,
+            "algorithm": algorithm.scriptName.map { .string($0) } ?? .null,
         ]
-    }
-
-    private var algorithmName: JSONValue {
-        switch algorithm {
-        case .none: .null
-        case .tailDrop: "TAILDROP"
-        case .red: "RED"
-        case .feedback: "FEEDBACK"
-        case .network: "NETWORK"
-        case .slidingWindow: "SBT"
-        }
     }
 
     /// The count as a multiple of the limit.

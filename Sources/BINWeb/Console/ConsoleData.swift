@@ -25,7 +25,7 @@ package struct ConsolePage: Sendable {
 
 // A search looks at every record, so it runs outside of the concurrency pool.
 extension ClusterData: ConsoleData {
-    package func counts() -> [JSONValue] { nodes.map(\.counts) }
+    package func counts() -> [JSONValue] { nodes.map { $0.counts(isComplete: !partlySeen.contains($0.id)) } }
 
     package func contacts(ofUser name: String) async throws -> [JSONValue] {
         try await NIOThreadPool.singleton.runIfActive { contacts(of: name).map(\.json) }

@@ -210,7 +210,7 @@ function showMap() {
     const tags = cluster.tags.filter(tag => tag.nodes.includes(node.id)).map(tag => tag.name).join(", ");
     const lines = [
       [shortPlace(node), "host"], [tags && "has " + tags, "duty"],
-      [!node.running ? absence(node) : held && !isNarrow && count <= 6 ? `${plural(held.contacts, "phone")}, ${plural(held.dialogs, "call")}` : "", "dim"],
+      [!node.running ? absence(node) : held && !isNarrow && count <= 6 ? `${atLeast(held)}${plural(held.contacts, "phone")}, ${atLeast(held)}${plural(held.dialogs, "call")}` : "", "dim"],
     ].filter(([words]) => words);
     // The words stand outside of the circle of nodes, where no link crosses them.
     const start = count > 2 && y < height / 2 ? y - radius - 8 - 16 * (lines.length - 1) : y + radius + 18;
@@ -227,6 +227,11 @@ function showMap() {
   }, links, nodes));
 }
 
+// A node whose links were not all recorded may have more records.
+function atLeast(held) {
+  return held.complete === false ? "≥ " : "";
+}
+
 function showNodes() {
   const names = [...new Set(cluster.nodes.flatMap(node => node.capabilities.map(c => c.name)))];
   const head = ["Node", "Host", "Releases that fit", "Phones", "Calls"];
@@ -239,8 +244,8 @@ function showNodes() {
         html("td", {}, html("b", { class: nodeSeverity(node.id) }, node.name), node.running ? "" : html("div", { class: nodeClass(node) }, absence(node))),
         html("td", {}, [...new Set([node.host, node.address])].filter(Boolean).map((name, index) => html("div", { class: index > 0 && "dim" }, name))),
         html("td", {}, node.releases ?? html("span", { class: "dim" }, "any")),
-        html("td", { class: "number" }, held ? number(held.contacts) : "–"),
-        html("td", { class: "number" }, held ? number(held.dialogs) : "–"),
+        html("td", { class: "number" }, held ? atLeast(held) + number(held.contacts) : "–"),
+        html("td", { class: "number" }, held ? atLeast(held) + number(held.dialogs) : "–"),
         names.length ? html("td", {}, node.capabilities.map(capability => html("div", { class: capability.synced ? "" : "warn", title: capability.name },
           (capability.synced ? "✓ " : "… ") + (words[capability.name] ?? capability.name) + (capability.synced ? "" : ", not synced")))) : null);
     })));

@@ -87,7 +87,7 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
                 files.isEmpty
                     ? "no node announced a sharing tag: they may have announced theirs to this --id before, so use another "
                         + "--id, or run 'opensips-bin tag --local' on a server"
-                    : "no node announced a sharing tag")
+                    : "no node announced a sharing tag: nodes do so only when a tag moves or a link comes up")
         }
     }
 
@@ -124,6 +124,9 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
             var captured = CapturedTopology(cluster: membership.cluster ?? 1, release: membership.release)
             try CaptureSet.read(files, into: &captured)
             let topology = captured.topology
+            for link in topology.unobservedLinks.prefix(6) {
+                Terminal.complain(notChecked: "link \(link.from)–\(link.to), of which the capture has no packet")
+            }
             let tags = topology.nodes.flatMap { id, node in node.tags.map { (tag: $0, node: Int32?.some(id)) } }
             return (tags + topology.idleTags.map { ($0, nil) }).sorted { $0.tag < $1.tag }
         }

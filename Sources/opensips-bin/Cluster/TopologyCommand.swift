@@ -127,7 +127,9 @@ extension ClusterTopology {
             text += "node \(id)\(node.url.map { "  \($0.printable)" } ?? "")\n"
             let links = node.neighbours.sorted().map { isMutual(id, $0) ? "\($0)" : "\($0) (one way)" }
             append("release", [node.releases.map { "\($0)" }].compactMap { $0 })
-            append("linked to", links.isEmpty ? ["none"] : links)
+            let unobserved = unobservedLinks.compactMap { $0.from == id ? $0.to : $0.to == id ? $0.from : nil }
+            append("linked to", links.isEmpty && unobserved.isEmpty ? ["none"] : links)
+            append("links not observed to", unobserved.map { "\($0)" })
             append(
                 "capabilities",
                 node.capabilities.sorted { $0.key < $1.key }.map { $0.value ? $0.key : "\($0.key) (not synced)" })
@@ -155,6 +157,9 @@ extension ClusterTopology {
                 }
             }
         }
+        for link in unobservedLinks {
+            text += "  n\(link.from) -- n\(link.to) [style=dotted, color=grey, label=\"not observed\"];\n"
+        }
         return text + "}\n"
     }
 
@@ -173,6 +178,7 @@ extension ClusterTopology {
         return [
             "cluster": .of(cluster), "nodes": .array(list),
             "idleTags": .array(idleTags.sorted().map { .string($0) }),
+            "unobservedLinks": .array(unobservedLinks.map { [.of($0.from), .of($0.to)] }),
         ]
     }
 }

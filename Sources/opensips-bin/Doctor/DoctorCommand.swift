@@ -148,6 +148,9 @@ struct DoctorCommand: AsyncParsableCommand {
     }
 
     private func capturedCluster() throws -> ObservedCluster {
+        if membership.cluster != nil {
+            Terminal.complain("--cluster is ignored: all clusters of a capture are checked")
+        }
         var observer = ClusterObserver(release: membership.release)
         try CaptureSet.read(files, into: &observer)
         guard let cluster = observer.cluster() else {

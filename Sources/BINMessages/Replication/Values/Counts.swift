@@ -53,6 +53,18 @@ public enum PipeAlgorithm: Int32, Hashable, Codable, Sendable, CaseIterable {
     case network = 4
     /// SBT: limits the number of calls in the whole cluster in a sliding window.
     case slidingWindow = 5
+
+    /// The name in the script of a server.
+    package var scriptName: String? {
+        switch self {
+        case .none: nil
+        case .tailDrop: "TAILDROP"
+        case .red: "RED"
+        case .feedback: "FEEDBACK"
+        case .network: "NETWORK"
+        case .slidingWindow: "SBT"
+        }
+    }
 }
 
 /// The ways in which a pipe is replicated (Spec/ratelimit.md, flags and algorithm).
