@@ -79,7 +79,19 @@ private struct Frames {
             let doubts = cluster.doubts(about: CapabilityName.contacts, on: 3, at: cluster.end)
             #expect(doubts == ["the capture lacks link 2–3, so node 3 may have other records"])
             #expect(try CapturedCluster([file]).partlySeen == [2, 3])
+            var captured = CapturedTopology(cluster: 1)
+            try PacketAssembler.read(file, into: &captured)
+            #expect(captured.topology.unobservedLinks == [NodePair(2, 3)])
         }
+    }
+
+    @Test func `a direction that a filter may hide is a limit, not a finding`() throws {
+        // Two nodes on different ports, and a filter for one of them.
+        var frames = try Frames(situation("disabled-node"))
+        frames.all.removeAll { Set([$0.source, $0.destination]) != [1, 3] }
+        let cluster = try frames.read(observed)
+        #expect(cluster.findings() == [])
+        #expect(cluster.scope.hasSuffix("no packet in the direction 3 → 1 for 20 s or more."))
     }
 
     @Test func `a capture of one direction says that links were not checked`() throws {

@@ -128,7 +128,9 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         "2.4.2/join": ["no-seed"], "2.4/join": ["no-seed"], "3.0.5/join": ["no-seed"], "3.1/join": ["no-seed"],
         "2.4/status": ["no-seed"], "2.4/status_probing": ["no-seed"], "3.1/status": ["no-seed"],
         // A node is killed, is never started, or hangs after another one was removed.
-        "3.1/join_nodb": ["node-down"], "3.1/relay": ["calls-counted-twice", "node-down"],
+        "3.1/join_nodb": ["node-down"],
+        // Nodes 1 and 3 reach each other only through node 2.
+        "3.1/relay": ["missing-link", "calls-counted-twice", "node-down"],
         "3.4.18/clusterer-remove3": ["node-down"],
         // Both nodes count each call that has no tag.
         "3.0.5/dialog_ping": ["calls-counted-twice"], "3.2.0/dialog-socktag": ["calls-counted-twice"],

@@ -30,6 +30,14 @@ func observed(_ file: String) throws -> ObservedCluster {
         // The link 1–2 was cut while node 2 took the tag.
         ("tag-active-twice", ["tag-active-twice", "lost-updates"], "vip is active on nodes 1 and 2"),
         ("joining-drops-calls", ["foreign-dialog-socket", "sync-drops-calls", "not-synced"], "Node 1 dropped 8 calls"),
+        // Node 3 was disabled: it lacked 14 of 21 phones, and the others called its links up.
+        ("disabled-node", ["mute-node"], "Node 3 takes the packets of nodes 1 and 2"),
+        // A firewall rejects both directions, which both servers listed as not up.
+        ("rejected-link", ["missing-link"], "Nodes 1 and 3 run, but have no link"),
+        // Node 3 lacked 15 of 21 phones.
+        ("other-table", ["different-settings"], "aliases on node 3; location on nodes 1 and 2"),
+        // Node 3 reports every 15 s.
+        ("slow-pipe-reports", ["different-settings"], "more than 10 s on node 3"),
     ])
     func `a fault is named`(name: String, rules: [String], words: String) throws {
         let findings = try observed(situation(name)).findings()
@@ -40,6 +48,18 @@ func observed(_ file: String) throws -> ObservedCluster {
     @Test(arguments: ["pipe", "tagged-calls", "sql-restart", "two-addresses", "two-clusters"])
     func `a healthy cluster gets no warning`(name: String) throws {
         #expect(try observed(situation("healthy-\(name)")).findings().filter { $0.severity > .notice } == [])
+    }
+
+    @Test func `a profile of another kind is named beside the crash that it causes`() throws {
+        let summaries = try observed(situation("other-profile-kind")).findings().map(\.summary)
+        #expect(summaries.contains { $0.hasPrefix("The kind of the profile caller differs") }, "\(summaries)")
+    }
+
+    @Test func `the guide lists each rule under an invariant`() throws {
+        let root = (0..<3).reduce(FaultRecording.folder) { folder, _ in folder.deletingLastPathComponent() }
+        let guide = try String(contentsOf: root.appendingPathComponent("Guides/diagnosis.md"), encoding: .utf8)
+        let table = guide.split(separator: "\n").filter { $0.hasPrefix("|") }.joined()
+        #expect(DiagnosticRule.all.map(\.name).filter { !table.contains("`\($0)`") } == [])
     }
 
     @Test func `a start from a database is a doubt, not a loss`() throws {

@@ -15,13 +15,17 @@ extension ClusterObserver {
         var aor = Text()
         var contact = Text()
         switch kind {
-        case .aorInsert: aor = decode(AoRInsert.self, packet, context)?.aor ?? Text()
+        case .aorInsert:
+            guard let insert = decode(AoRInsert.self, packet, context) else { return }
+            aor = insert.aor
+            noteTable(insert.domain, packet, context)
         case .aorDelete: aor = decode(AoRDelete.self, packet, context)?.aor ?? Text()
         case .contactInsert:
             guard let record = decode(ContactInsert.self, packet, context)?.record else { return }
             (aor, contact) = (record.aor, record.contact)
         case .contactUpdate:
             guard let record = decode(ContactUpdate.self, packet, context)?.record else { return }
+            noteTable(record.domain, packet, context)
             (aor, contact) = (record.aor, record.contact)
         default:
             guard let key = decode(ContactDelete.self, packet, context) else { return }
@@ -44,6 +48,18 @@ extension ClusterObserver {
                 subject: subject ^ uri.hash &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
                 kind: kind.rawValue, cluster: context.cluster, sender: routing.source),
             to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
+    }
+
+    private mutating func noteTable(_ table: Text, _ packet: OpenedPacket, _ context: Context) {
+        guard let name = table.name(in: packet.bytes) else { return }
+        settings.note(name, of: .table(cluster: context.cluster), on: context.node, at: context.time)
+    }
+
+    private mutating func noteReport(of capability: String, hasCounts: Bool, _ packet: OpenedPacket, _ context: Context)
+    {
+        guard let routing = packet.routing, isDelivered(routing, context) else { return }
+        settings.noteReport(
+            of: capability, hasCounts: hasCounts, on: NodePair(context.node, routing.destination), at: context.time)
     }
 
     /// Notes that a node sends data of a capability which it has called not synced.
@@ -104,6 +120,7 @@ extension ClusterObserver {
 
     mutating func readPipes(_ packet: OpenedPacket, _ context: Context) {
         guard let message = decode(PipeCounters.self, packet, context) else { return }
+        noteReport(of: CapabilityName.pipes, hasCounts: message.pipes.contains { $0.counter > 0 }, packet, context)
         for pipe in message.pipes {
             guard let name = pipe.name.name(in: packet.bytes),
                 pipes[name] != nil || pipes.count < ClusterObserver.limit
@@ -114,16 +131,22 @@ extension ClusterObserver {
             if known.limit != pipe.limit { (known.limit, known.since) = (pipe.limit, context.time) }
             known.lastReport = context.time
             pipes[name, default: [:]][context.node] = known
+            let algorithm = PipeAlgorithm(rawValue: pipe.algorithm)?.scriptName ?? "none"
+            settings.note(algorithm, of: .pipe(name), on: context.node, at: context.time)
             pipeLoads.note(
                 pipe, named: name, NodePair(context.node, packet.routing?.destination ?? 0), at: context.time)
         }
     }
 
     mutating func readProfiles(_ packet: OpenedPacket, _ context: Context) {
-        for counter in decode(ProfileCounters.self, packet, context)?.profiles ?? [] {
+        guard let counters = decode(ProfileCounters.self, packet, context)?.profiles else { return }
+        noteReport(of: CapabilityName.profiles, hasCounts: counters.contains { $0.counter > 0 }, packet, context)
+        for counter in counters {
             guard let name = counter.profile.name(in: packet.bytes),
                 let value = try? counter.value.bytes(in: packet.bytes)
             else { continue }
+            let kind = counter.hasValue == 0 ? "without values" : "with values"
+            settings.note(kind, of: .profile(name), on: context.node, at: context.time)
             calls.note(counter.counter, of: name, value: value.hash, on: context.node, at: context.time)
         }
     }

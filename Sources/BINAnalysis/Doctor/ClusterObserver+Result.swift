@@ -34,6 +34,7 @@ extension ClusterObserver {
         cluster.coverage = coverage(directory)
         cluster.sharedIDs = claims.shared
         (cluster.calls, cluster.pipeLoads, cluster.gateways) = (calls, pipeLoads, gateways)
+        cluster.settings = settings
         return cluster
     }
 

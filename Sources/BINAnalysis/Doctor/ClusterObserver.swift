@@ -88,6 +88,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var calls = CallCounts()
     var pipeLoads = PipeLoads()
     var gateways = GatewayStates()
+    var settings = NodeSettings()
     var unconfirmedTags: [Route: [UnconfirmedTag]] = [:]
     /// The time of the latest bytes that the capture lacks, by their source, and the number of all such places.
     var lastHoles: [IPAddress: CaptureTime] = [:]

@@ -9,16 +9,23 @@ public struct DiagnosticRule: Sendable {
     public let name: String
     /// The explanation for `--explain`: cause, recognition, consequences and remedy.
     public let explanation: String
+    /// Whether the rule concludes from a missing packet. It then needs both directions, and one server for each id.
+    let needsAnswers: Bool
+    /// Whether the remedy is a restart of a node that has data.
+    let needsRestart: Bool
     /// The names of rules whose findings are consequences of this one. They are not reported at the same nodes.
     let consequences: Set<String>
     /// Returns the findings in a cluster, the most harmful first.
     let findings: @Sendable (ObservedCluster) -> [Finding]
 
     init(
-        _ name: String, consequences: Set<String> = [], explanation: String,
+        _ name: String, needsAnswers: Bool = false, needsRestart: Bool = false, consequences: Set<String> = [],
+        explanation: String,
         findings: @escaping @Sendable (ObservedCluster) -> [Finding]
     ) {
         self.name = name
+        self.needsAnswers = needsAnswers
+        self.needsRestart = needsRestart
         self.explanation = explanation
         self.consequences = consequences
         self.findings = findings
@@ -28,23 +35,13 @@ public struct DiagnosticRule: Sendable {
     public static let all: [DiagnosticRule] = [
         .duplicateNodeID, .wrongClusterID, .restartLoop, .flappingNode, .nodeDown, .silentServer, .wrongURL,
         .oneWayLink,
-        .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .missingLink, .capabilityDisabled, .noSeed,
-        .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat, .foreignDialogSocket,
+        .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .muteNode, .missingLink, .capabilityDisabled,
+        .noSeed,
+        .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat, .differentSettings,
+        .foreignDialogSocket,
         .syncDropsCalls, .prematureAoRRemoval, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
         .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .differentData,
     ]
-
-    /// The rules that conclude from a missing packet. They need both directions, and one server for each id.
-    static let needingAnswers = Set(
-        [
-            wrongClusterID, flappingNode, nodeDown, wrongURL, oneWayLink, brokenLink, stalledLink, halfConfiguredNode,
-            stuckLink, capabilityDisabled, noSeed, syncOverrun, lostUpdates, notSynced,
-        ].map(\.name))
-
-    /// The rules whose remedy is a restart of a node that has data.
-    static let needingRestart = Set(
-        [wrongClusterID, wrongURL, capabilityMissing, differentAoRFormat, foreignDialogSocket, differentPipeLimits].map(
-            \.name))
 
     /// Returns the rule with a name.
     public static func named(_ name: String) -> DiagnosticRule? { all.first { $0.name == name } }
@@ -57,7 +54,7 @@ extension ObservedCluster {
         let (bystanders, partlySeen) = (bystanders, isCaptured ? partlySeen : [])
         for rule in rules {
             for var finding in rule.findings(self) where finding.place.nodes.isDisjoint(with: bystanders) {
-                if DiagnosticRule.needingAnswers.contains(rule.name) {
+                if rule.needsAnswers {
                     guard sharedIDs.isEmpty, coverage.showsAnswers(at: finding.place) else { continue }
                     if !partlySeen.isDisjoint(with: finding.place.nodes) {
                         finding.addToRemedy(
@@ -65,7 +62,7 @@ extension ObservedCluster {
                         )
                     }
                 }
-                if DiagnosticRule.needingRestart.contains(rule.name) {
+                if rule.needsRestart {
                     finding.addToRemedy("A restart loses the phones and calls that no other node has.")
                 }
                 finding.evidence.sort { $0.time < $1.time }
@@ -74,7 +71,9 @@ extension ObservedCluster {
                     let (nodes, others) = (finding.place.nodes, cause.finding.place.nodes)
                     // A cause without a node concerns one capability on all nodes.
                     let isEverywhere = others.isEmpty && finding.place.capability == cause.finding.place.capability
-                    return cause.rule.consequences.contains(rule.name)
+                    let explains =
+                        !finding.namesCause && cause.finding.severity > .notice && cause.rule.name != rule.name
+                    return (explains || cause.rule.consequences.contains(rule.name))
                         && (nodes.isEmpty || isEverywhere || !nodes.isDisjoint(with: others))
                 }
                 if !isConsequence { found.append((rule, finding)) }

@@ -68,6 +68,8 @@ public struct Finding: Hashable, Sendable {
     public var commands: [String]
     /// Commands for the servers of ``place``. ``ObservedCluster/findings(by:)`` adds them in the words of their release.
     var calls: [ServerCommand]
+    /// False if the finding only states a broken invariant. Any earlier finding at the same nodes then replaces it.
+    var namesCause = true
 
     init(
         _ rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String, effect: String,
@@ -83,6 +85,13 @@ public struct Finding: Hashable, Sendable {
         self.remedy = remedy
         self.commands = commands
         self.calls = calls
+    }
+
+    /// The same finding, as a broken invariant whose cause is unknown.
+    var withoutCause: Finding {
+        var finding = self
+        finding.namesCause = false
+        return finding
     }
 
     mutating func addToRemedy(_ sentence: String) {

@@ -46,6 +46,9 @@ extension ObservedCluster {
         if !unseen.isEmpty, allLinks.contains(where: { !$0.link.outages.isEmpty }) {
             sentences.append("A link was interrupted, and changes of that time may be lost.")
         }
+        if let pair = silentDirections.first?.pair {
+            sentences.append("The capture has no packet in the direction \(pair) for 20 s or more.")
+        }
         if coverage.isOneSided {
             sentences.append("Only one direction was recorded, so links and syncs were not checked.")
         }
@@ -70,6 +73,9 @@ extension ObservedCluster {
         var spots: [String] = []
         if case let unseen = unrecordedLinks(among: running), !unseen.isEmpty {
             spots.append("\(Self.phrase(unseen)), of which the capture has no packet")
+        }
+        for (_, pair, _) in silentDirections.prefix(6) where running.contains(pair.from) && !coverage.isOneSided {
+            spots.append("the direction \(pair): its node is mute, or the filter of the capture leaves out its port")
         }
         if coverage.isOneSided || !coverage.halfSeen.isEmpty {
             spots.append(
@@ -118,7 +124,7 @@ extension ObservedCluster {
         return doubts
     }
 
-    private static func phrase(_ links: [NodePair]) -> String {
+    static func phrase(_ links: [NodePair]) -> String {
         let shown = links.prefix(6).map { "\($0.from)–\($0.to)" } + (links.count > 6 ? ["\(links.count - 6) more"] : [])
         return "\(links.count == 1 ? "link" : "links") \(shown.listed)"
     }

@@ -192,6 +192,7 @@ public struct ObservedCluster: Sendable {
     var calls = CallCounts()
     var pipeLoads = PipeLoads()
     var gateways = GatewayStates()
+    var settings = NodeSettings()
 
     public init(period: ClosedRange<CaptureTime>) { self.period = period }
 

@@ -36,8 +36,6 @@ struct PipeLoads: Sendable {
 
     private static let tailDrop: Int32 = 1
     private static let window: Int32 = 5
-    /// The default of `repl_timer_expire`, in seconds.
-    private static let expiry = 10.0
 
     /// The latest lasting overload of each pipe, by name.
     var overloads: [(name: String, overload: Overload)] {
@@ -50,7 +48,7 @@ struct PipeLoads: Sendable {
         else { return }
         var load = loads.removeValue(forKey: name) ?? Load()
         defer { loads[name] = load }
-        load.reports = load.reports.filter { time.seconds(since: $0.value.time) < Self.expiry }
+        load.reports = load.reports.filter { time.seconds(since: $0.value.time) < NodeSettings.counterExpiry }
         var report = load.reports[link.from] ?? Report(receiver: link.to, count: pipe.counter, time: time)
         guard report.receiver == link.to else { return }
         if report.count != pipe.counter {

@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let brokenLink = DiagnosticRule(
-        "broken-link",
+        "broken-link", needsAnswers: true,
         consequences: ["half-configured-node", "stuck-link", "stalled-link", "lost-updates", "not-synced"],
         explanation: """
             Two nodes run, but no packet gets from one to the other in either direction. The network between them is broken, \

@@ -3,7 +3,8 @@ import BINMessages
 
 extension DiagnosticRule {
     static let capabilityDisabled = DiagnosticRule(
-        "capability-disabled", consequences: ["not-synced", "no-seed", "lost-updates", "different-data"],
+        "capability-disabled", needsAnswers: true,
+        consequences: ["not-synced", "no-seed", "lost-updates", "different-data"],
         explanation: """
             A capability was disabled on a running node. The node announced that it is no longer synced. Since then, it has \
             neither asked for a sync nor sent data of that kind.

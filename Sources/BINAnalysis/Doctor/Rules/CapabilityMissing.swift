@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let capabilityMissing = DiagnosticRule(
-        "capability-missing",
+        "capability-missing", needsRestart: true,
         explanation: """
             A node does not replicate data that the others replicate. Every node announces its capabilities when a link comes \
             up. One is missing in the list of this node.

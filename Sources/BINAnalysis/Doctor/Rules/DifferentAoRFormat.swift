@@ -3,7 +3,7 @@ import BINMessages
 
 extension DiagnosticRule {
     static let differentAoRFormat = DiagnosticRule(
-        "different-aor-format",
+        "different-aor-format", needsRestart: true,
         explanation: """
             Some nodes store phones as "user", others as "user@domain". The parameter use_domain of usrloc differs.
 

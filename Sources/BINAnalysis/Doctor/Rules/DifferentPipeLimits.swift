@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let differentPipeLimits = DiagnosticRule(
-        "different-pipe-limits",
+        "different-pipe-limits", needsRestart: true,
         explanation: """
             Nodes have different limits for the same rate-limit pipe. They add up the calls of all nodes, but each compares \
             the sum with its own limit.

@@ -2,7 +2,7 @@ import BINCapture
 
 extension DiagnosticRule {
     static let flappingNode = DiagnosticRule(
-        "flapping-node",
+        "flapping-node", needsAnswers: true,
         consequences: [
             "node-down", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "lost-updates",
             "not-synced", "clocks-differ",

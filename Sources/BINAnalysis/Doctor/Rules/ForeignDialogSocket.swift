@@ -4,7 +4,7 @@ import BINReplica
 
 extension DiagnosticRule {
     static let foreignDialogSocket = DiagnosticRule(
-        "foreign-dialog-socket", consequences: ["different-data"],
+        "foreign-dialog-socket", needsRestart: true, consequences: ["different-data"],
         explanation: """
             Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless both of its \
             sockets are among its own.

@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let halfConfiguredNode = DiagnosticRule(
-        "half-configured-node",
+        "half-configured-node", needsAnswers: true,
         consequences: ["stuck-link", "missing-link", "not-synced", "lost-updates", "no-seed", "different-data"],
         explanation: """
             A node ignores another one, because it does not know it or has disabled it. This happens if each node has a \
@@ -68,7 +68,10 @@ extension DiagnosticRule {
             summary:
                 "\(cluster.name(node).capitalizedFirst) "
                 + (isForgotten ? "no longer knows" : "does not know")
-                + " \(cluster.name(link.from)), or has disabled it."
+                + " \(cluster.name(link.from)), "
+                // Attempts to reach a wrong address show only on the node itself.
+                + (cluster.partlySeen.contains(node)
+                    ? "has disabled it, or has a wrong URL for it." : "or has disabled it.")
                 + (cluster.nodes[node]?.isIDCertain == false ? " It may also have the same id." : ""),
             effect:
                 "Phones and calls of \(cluster.name(node)) are missing on "

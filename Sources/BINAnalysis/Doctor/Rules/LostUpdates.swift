@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let lostUpdates = DiagnosticRule(
-        "lost-updates",
+        "lost-updates", needsAnswers: true,
         explanation: """
             A node was cut off for a while and never got the changes of that time. Nodes send each change once, and only to \
             nodes that they reach. When a link returns, they do not sync again.

@@ -6,16 +6,55 @@ extension DiagnosticRule {
         "missing-link", consequences: ["not-synced", "lost-updates", "different-data", "no-seed"],
         explanation: """
             Two nodes run, but have no link to each other. A member of the cluster sees this in the links that each node \
-            reports, and the management interface shows the link as "Probe" or "Down".
+            reports, and the management interface shows the link as "Probe" or "Down". A capture shows refused \
+            connections, or packets that go through a third node.
 
             With three nodes or more, packets go through another node if it reaches both. Otherwise the two do not exchange \
             phones and calls. Changes from the time in which the link broke are lost.
 
             The cause is a firewall, a wrong URL, a wrong cluster id, or a node that the other one does not know. A member \
-            cannot tell them apart, because it does not see the packets between two other nodes. A capture does.
+            cannot tell them apart, because it does not see the packets between two other nodes. A capture on one of \
+            the two nodes mostly does.
             """
     ) { cluster in
-        brokenLinks(in: cluster) + nodesWithoutLinks(in: cluster)
+        brokenLinks(in: cluster) + nodesWithoutLinks(in: cluster) + avoidedLinks(in: cluster)
+    }
+
+    /// Returns findings for captured links that running nodes have not used for a while, whatever the reason is.
+    private static func avoidedLinks(in cluster: ObservedCluster) -> [Finding] {
+        func lasting(_ attempts: Attempts?, _ pair: NodePair) -> Attempts? {
+            guard let attempts, attempts.duration > patience, cluster.end.seconds(since: attempts.last) < patience,
+                cluster.isAlive(pair.to, after: attempts.first.adding(seconds: patience))
+            else { return nil }
+            // Each start of a link has a few detours.
+            let isUsed = [pair, pair.reversed].allSatisfy { cluster.lastPacket($0).map { $0 > attempts.last } ?? false }
+            return isUsed ? nil : attempts
+        }
+        guard cluster.isCaptured, cluster.sharedIDs.isEmpty else { return [] }
+        let signs = Set(cluster.detours.keys).union(cluster.connections.keys).sorted().flatMap { pair in
+            let detour = lasting(cluster.detours[pair] ?? nil, pair).map { ($0, "sent through another node") }
+            let isOwnPort = cluster.connections[pair]?.port == cluster.listeningPort(of: pair.to)
+            let refusals = lasting(isOwnPort ? cluster.refusals(pair) : nil, pair).map { ($0, "connection refused") }
+            return [refusals, detour].compactMap { $0 }.map {
+                Finding.Evidence($0.first, pair, "\($1), \($0.count.counted("time"))")
+            }
+        }
+        let byLink = Dictionary(grouping: signs) { $0.link.map { min($0, $0.reversed) } }
+        return byLink.keys.compactMap { $0 }.sorted().map { pair in
+            let hasDetour = cluster.hasDetour(pair)
+            return Finding(
+                "missing-link", hasDetour ? .warning : .critical, Finding.Place(link: pair),
+                since: byLink[pair]?.map(\.time).min(),
+                summary: "\(cluster.names([pair.from, pair.to]).capitalizedFirst) run, but have no link to each other.",
+                effect: hasDetour
+                    ? ObservedCluster.detourEffect : "The sides do not learn of each other's phones and calls.",
+                evidence: byLink[pair] ?? [],
+                remedy:
+                    "The packets do not show why. Look for a firewall rule, and compare the URLs that both nodes list. "
+                    + "Once the link is up, sync the phones on both.",
+                calls: [.listNodes]
+            ).withoutCause
+        }
     }
 
     /// Returns findings for nodes that accept connections, but have a link neither to the observer nor to another node.

@@ -3,7 +3,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let noSeed = DiagnosticRule(
-        "no-seed", consequences: ["not-synced", "different-data"],
+        "no-seed", needsAnswers: true, consequences: ["not-synced", "different-data"],
         explanation: """
             No node is a seed, so none has complete data. A node that starts asks a node with complete data for a sync. If \
             all nodes wait, none ever answers. Only a seed calls its own data complete after a few seconds.

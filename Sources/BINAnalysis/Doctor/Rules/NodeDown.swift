@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let nodeDown = DiagnosticRule(
-        "node-down",
+        "node-down", needsAnswers: true,
         consequences: [
             "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
             "not-synced",
@@ -160,6 +160,12 @@ extension DiagnosticRule {
                 : "Start \(name) again. It gets the data of the others by itself:",
             commands: [isConnected ? "systemctl status opensips" : "systemctl start opensips"],
             calls: isConnected ? [.listNodes] : [])
+        // Only the word of several peers excludes that one link is cut.
+        if case let peers = Set(evidence.compactMap(\.link?.from)), isConnected, peers.count == 1 {
+            finding.summary = "\(name.capitalizedFirst) does not answer \(cluster.names(peers)) any more."
+            finding.effect =
+                "If it hangs, phones cannot register there. If only its answers are lost, the link is missing."
+        }
         let isServer = node.map { cluster.roles[$0] == .server || cluster.nodes[$0]?.lastSign != nil } ?? false
         if isServer { return finding }
         finding.severity = .notice

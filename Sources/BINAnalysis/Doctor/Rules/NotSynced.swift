@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let notSynced = DiagnosticRule(
-        "not-synced", consequences: ["different-data"],
+        "not-synced", needsAnswers: true, consequences: ["different-data"],
         explanation: """
             A node has announced for a long time that its data are not complete, although another node could send them. Its \
             sync was never requested, never answered, or failed.
@@ -35,8 +35,10 @@ extension DiagnosticRule {
                     evidence: waiting.sorted { $0.key < $1.key }.map {
                         Finding.Evidence($0.value.since, nil, "\(cluster.name(id)) announces \($0.key) as not synced")
                     },
-                    remedy: "Request a sync on \(cluster.name(id)):",
-                    calls: [.sync(name)])
+                    remedy: name == CapabilityName.dialogs
+                        ? "Calls end by themselves, and that ends the gap. Sync only if the other node has all calls of this one:"
+                        : "Request a sync on \(cluster.name(id)):",
+                    calls: name == CapabilityName.dialogs ? [.listCalls, .syncCalls] : [.syncPhones])
             }
         }
     }

@@ -3,7 +3,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let oneWayLink = DiagnosticRule(
-        "one-way-link",
+        "one-way-link", needsAnswers: true,
         consequences: [
             "half-configured-node", "stuck-link", "stalled-link", "broken-link", "lost-updates", "not-synced",
             "no-seed",
@@ -69,7 +69,7 @@ extension DiagnosticRule {
             evidence: evidence,
             remedy:
                 "Let TCP from \(cluster.name(pair.from)) to the BIN port of \(cluster.name(pair.to)) "
-                + "pass. Look for a firewall rule on \(cluster.name(pair.to)):",
+                + "pass, and sync the phones once the link is up. Look for a firewall rule on \(cluster.name(pair.to)):",
             commands: ["iptables -I INPUT -p tcp -s \(source) --dport \(cluster.listeningPort(of: pair.to)) -j ACCEPT"])
     }
 }

@@ -3,7 +3,7 @@ import BINMessages
 
 extension DiagnosticRule {
     static let stalledLink = DiagnosticRule(
-        "stalled-link",
+        "stalled-link", needsAnswers: true,
         consequences: ["half-configured-node", "stuck-link", "lost-updates", "not-synced", "different-data"],
         explanation: """
             Two nodes call their link up, but no data get through. A server that has data to send leaves out its PINGs, so \

@@ -4,7 +4,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let stuckLink = DiagnosticRule(
-        "stuck-link", consequences: ["not-synced", "lost-updates", "no-seed", "different-data"],
+        "stuck-link", needsAnswers: true, consequences: ["not-synced", "lost-updates", "no-seed", "different-data"],
         explanation: """
             A node does not take a link into use, although the other node answers. It happens if the PONG arrives before \
             the server has noted its PING, mostly after a restart. The management interface shows the link as "Probe".
@@ -85,7 +85,9 @@ extension DiagnosticRule {
             effect:
                 "\(cluster.name(pair.from).capitalizedFirst) lacks phones and calls from before its "
                 + "start. Changes there do not reach \(cluster.name(pair.to)).",
-            evidence: evidence, remedy: "Let \(cluster.name(pair.from)) leave the cluster and return. Run there:",
+            evidence: evidence,
+            remedy:
+                "Let \(cluster.name(pair.from)) leave the cluster and return. Once its links are up, sync the phones on each node. Run there:",
             calls: [.setStatus(cluster: number, isEnabled: false), .setStatus(cluster: number, isEnabled: true)])
     }
 

@@ -54,7 +54,10 @@ extension DiagnosticRule {
             "tag-active-twice", .critical, Finding.Place(tag: tag(in: name)), since: since,
             summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
             effect: "These nodes perform the duties of the tag twice, such as pinging phones.", evidence: evidence,
-            remedy: "Activate the tag on the one node that shall own it:", calls: [.activate(tag: name)])
+            remedy:
+                "Activate the tag on the one node that shall own it. A server may not announce it a second time: if both keep "
+                + "it, take it from all with 'opensips-bin tag activate', end that, and repeat this:",
+            calls: [.activate(tag: name)])
     }
 
     /// Returns the tag of a name such as `vip/1`.

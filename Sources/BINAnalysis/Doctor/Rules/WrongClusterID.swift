@@ -3,7 +3,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let wrongClusterID = DiagnosticRule(
-        "wrong-cluster-id",
+        "wrong-cluster-id", needsAnswers: true, needsRestart: true,
         consequences: [
             "node-down", "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "no-seed",
             "not-synced",

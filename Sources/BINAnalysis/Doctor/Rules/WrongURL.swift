@@ -3,7 +3,7 @@ import BINWire
 
 extension DiagnosticRule {
     static let wrongURL = DiagnosticRule(
-        "wrong-url",
+        "wrong-url", needsAnswers: true, needsRestart: true,
         consequences: [
             "one-way-link", "broken-link", "half-configured-node", "stuck-link", "not-synced", "no-seed",
             "lost-updates", "missing-link", "different-data",

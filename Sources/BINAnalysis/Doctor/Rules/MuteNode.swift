@@ -1,0 +1,58 @@
+import BINCapture
+import BINMessages
+
+extension DiagnosticRule {
+    static let muteNode = DiagnosticRule(
+        "mute-node", needsAnswers: true, consequences: ["missing-link", "lost-updates", "not-synced", "no-seed"],
+        explanation: """
+            A node takes the packets of other nodes, but sends them nothing. Every node sends data or a PING on each link \
+            within its ping_interval. Busy peers send no PINGs themselves, so they go on calling the link up.
+
+            The node was disabled with clusterer_set_status or in its table, or the server hangs. A ping_interval above 20 \
+            seconds looks the same on a node without traffic.
+
+            The node drops the changes of the others, and they do not get its own. Enable it, and then sync the contacts.
+            """
+    ) { cluster in
+        let silences = cluster.silentDirections.filter { cluster.wouldShow($0.pair) }
+        return Dictionary(grouping: silences, by: \.pair.from).sorted { $0.key < $1.key }.map { node, silences in
+            let (name, peers) = (cluster.name(node), Set(silences.map(\.pair.to)))
+            return Finding(
+                "mute-node", .critical, Finding.Place(node: node), since: silences.map(\.since).min(),
+                summary:
+                    "\(name.capitalizedFirst) takes the packets of \(cluster.names(peers)), but sends nothing back.",
+                effect:
+                    "Its new phones and calls are missing there. If it is disabled, it also drops those of the others.",
+                evidence: silences.map {
+                    Finding.Evidence(
+                        $0.since, $0.pair, "no data and no PING for \(Int(cluster.end.seconds(since: $0.since))) s")
+                },
+                remedy:
+                    "The packets do not show why. If \(name) was disabled, enable it there. Otherwise look at its log. "
+                    + "Once its links are up, sync the phones on each node.",
+                calls: [.listNodes, .setStatus(cluster: silences[0].cluster, isEnabled: true)]
+            ).withoutCause
+        }
+    }
+}
+
+extension ObservedCluster {
+    /// The directions without a packet for 20 seconds, in which the opposite direction delivered data.
+    var silentDirections: [(cluster: Int32, pair: NodePair, since: CaptureTime)] {
+        allLinks.compactMap { number, pair, link in
+            let back = pair.reversed
+            guard let data = link.data, link.hasReturnFrames, connections[pair]?.lost == nil,
+                connections[pair]?.refused == nil
+            else { return nil }
+            let signs = [lastPacket(back), (detours[back] ?? nil)?.last, coverage.lastHoles[back.from]]
+            let since = signs.compactMap { $0 }.reduce(data.first, max)
+            return data.last.seconds(since: since) > 20 && end.seconds(since: data.last) < 10
+                ? (number, back, since) : nil
+        }
+    }
+
+    /// Returns whether the filter of the capture passes a direction. Nodes can listen on different ports.
+    fileprivate func wouldShow(_ pair: NodePair) -> Bool {
+        lastPacket(pair) != nil || allLinks.contains { $0.pair.to == pair.to && $0.link.data != nil }
+    }
+}
