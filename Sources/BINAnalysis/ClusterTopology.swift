@@ -128,11 +128,21 @@ public struct CapturedTopology: CollectingSink, Sendable {
             topology.nodes[id]?.tags.subtract(picture.idleTags)
             topology.nodes[id]?.neighbours = []
         }
+        for finding in picture.findings {
+            guard let tag = finding.place.tag, reported.nodes.values.contains(where: { $0.tags.contains(tag) }) else {
+                continue
+            }
+            for id in finding.owners { topology.nodes[id]?.tags.insert(tag) }
+        }
         for link in picture.links where link.state != .down {
             for pair in [link.pair, link.pair.reversed] where pair != link.broken && topology.nodes[pair.to] != nil {
                 topology.nodes[pair.from]?.neighbours.insert(pair.to)
             }
         }
+        guard cluster.coverage.isOneSided else { return topology }
+        // Without the answers, only a link with packets in both directions is known.
+        let open = picture.links.map(\.pair).filter { !topology.isMutual($0.from, $0.to) }
+        topology.unobservedLinks = Set(topology.unobservedLinks + open).sorted()
         return topology
     }
 

@@ -55,6 +55,17 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(summaries.contains { $0.hasPrefix("The kind of the profile caller differs") }, "\(summaries)")
     }
 
+    @Test func `a tag with two owners is listed on both`() throws {
+        var captured = CapturedTopology(cluster: 1)
+        try PacketAssembler.read(situation("tag-active-twice"), into: &captured)
+        #expect(captured.topology.nodes.filter { $0.value.tags == ["vip"] }.keys.sorted() == [1, 2])
+    }
+
+    @Test func `phones of another table are a doubt`() throws {
+        let cluster = try observed(situation("other-table"))
+        #expect(cluster.doubts(about: CapabilityName.contacts, on: 1, at: cluster.end).count == 1)
+    }
+
     @Test func `the guide lists each rule under an invariant`() throws {
         let root = (0..<3).reduce(FaultRecording.folder) { folder, _ in folder.deletingLastPathComponent() }
         let guide = try String(contentsOf: root.appendingPathComponent("Guides/diagnosis.md"), encoding: .utf8)

@@ -70,6 +70,8 @@ public struct Finding: Hashable, Sendable {
     var calls: [ServerCommand]
     /// False if the finding only states a broken invariant. Any earlier finding at the same nodes then replaces it.
     var namesCause = true
+    /// The nodes on which the sharing tag of ``place`` is active, if these are several.
+    var owners: [Int32] = []
 
     init(
         _ rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String, effect: String,

@@ -7,7 +7,7 @@ extension ObservedCluster {
     package func blindSpots(beside findings: [Finding]) -> [String] {
         let named = bystanders.union(findings.flatMap(\.place.nodes))
         let running = servers
-        guard live.isPassive else { return captureLimits(among: running.filter { !named.contains($0) }) }
+        guard live.isPassive else { return captureLimits(among: running.filter { !named.contains($0) }, beside: named) }
         var spots: [String] = []
         if live.servers.isEmpty { spots.append("the whole cluster, because no server answers") }
         let unasked = running.filter { live.servers[$0] == nil && live.silences[$0] == nil }
@@ -31,7 +31,8 @@ extension ObservedCluster {
         let seen = Set(links.values.flatMap(\.keys).map { min($0, $0.reversed) }).filter {
             tools.isDisjoint(with: [$0.from, $0.to])
         }
-        let found = "No fault found\(seen.isEmpty ? "" : " on \(Self.phrase(seen.sorted()))") in \(seconds) s."
+        let namesLinks = !seen.isEmpty && !coverage.isOneSided && !coverage.isRagged
+        let found = "No fault found\(!namesLinks ? "" : " on \(Self.phrase(seen.sorted()))") in \(seconds) s."
         return limitsOfScope.map { "\(found) \($0)" } ?? found
     }
 
@@ -43,7 +44,7 @@ extension ObservedCluster {
             sentences.append(
                 "\(Self.phrase(unseen).capitalizedFirst) \(unseen.count == 1 ? "was" : "were") not recorded.")
         }
-        if !unseen.isEmpty, allLinks.contains(where: { !$0.link.outages.isEmpty }) {
+        if !unseen.isEmpty, hasInterruption {
             sentences.append("A link was interrupted, and changes of that time may be lost.")
         }
         if let pair = silentDirections.first?.pair {
@@ -58,6 +59,8 @@ extension ObservedCluster {
         return sentences.isEmpty ? nil : sentences.joined(separator: " ")
     }
 
+    private var hasInterruption: Bool { allLinks.contains { !$0.link.outages.isEmpty } }
+
     /// Returns the links between nodes of one cluster id of which the capture has no packet, each in one direction.
     func unrecordedLinks(among nodes: [Int32]) -> [NodePair] {
         let pairs = links.values.flatMap { links in
@@ -69,12 +72,13 @@ extension ObservedCluster {
         return Set(pairs).sorted()
     }
 
-    private func captureLimits(among running: [Int32]) -> [String] {
+    private func captureLimits(among running: [Int32], beside named: Set<Int32>) -> [String] {
         var spots: [String] = []
         if case let unseen = unrecordedLinks(among: running), !unseen.isEmpty {
             spots.append("\(Self.phrase(unseen)), of which the capture has no packet")
+            if hasInterruption { spots.append("whether changes were lost while a link was interrupted") }
         }
-        for (_, pair, _) in silentDirections.prefix(6) where running.contains(pair.from) && !coverage.isOneSided {
+        for (_, pair, _) in silentDirections.prefix(6) where !named.contains(pair.from) && !coverage.isOneSided {
             spots.append("the direction \(pair): its node is mute, or the filter of the capture leaves out its port")
         }
         if coverage.isOneSided || !coverage.halfSeen.isEmpty {
@@ -117,6 +121,9 @@ extension ObservedCluster {
         if capability == CapabilityName.contacts, startedWithoutSync(id), nodes[id]?.hasStarted(after: time) == false {
             doubts.append("node \(id) started without a sync, and may have more contacts from a database")
         }
+        doubts += findings(by: [.differentSettings, .muteNode]).filter {
+            $0.place.capability == capability || ($0.place.capability == nil && $0.place.node == id)
+        }.map { "\($0.summary) Node \(id) may have dropped some of the data that are listed here" }
         let unseen = unrecordedDataLinks.filter { $0.from == id || $0.to == id }
         if !unseen.isEmpty {
             doubts.append("the capture lacks \(Self.phrase(unseen)), so node \(id) may have other records")

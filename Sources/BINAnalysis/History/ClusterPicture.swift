@@ -115,7 +115,8 @@ public struct ClusterPicture: Sendable {
             let idle = idleTags
             tags = cluster.tags.sorted { $0.key < $1.key }.map { name, announcements in
                 let isIdle = idle.contains { name.hasPrefix($0 + "/") }
-                return Tag(name: name, nodes: isIdle ? [] : announcements.last.map { [$0.link.from] } ?? [])
+                let owners = findings.first { !$0.owners.isEmpty && name.hasPrefix("\($0.place.tag ?? "")/") }?.owners
+                return Tag(name: name, nodes: isIdle ? [] : owners ?? announcements.last.map { [$0.link.from] } ?? [])
             }
         }
     }

@@ -63,14 +63,18 @@ extension DiagnosticRule {
         _ cluster: ObservedCluster
     ) -> Finding {
         let (node, link) = (place.from, place.reversed)
+        // A server refuses its whole table if one row has a placeholder.
+        let url =
+            cluster.live.url(of: link.from)?.description
+            ?? cluster.nodes[link.from]?.address.map { _ in cluster.url(of: link.from) }
         return Finding(
             "half-configured-node", .critical, Finding.Place(node: node, link: place), since: since,
             summary:
                 "\(cluster.name(node).capitalizedFirst) "
                 + (isForgotten ? "no longer knows" : "does not know")
                 + " \(cluster.name(link.from)), "
-                // Attempts to reach a wrong address show only on the node itself.
-                + (cluster.partlySeen.contains(node)
+                // Most filters leave out the attempts to reach a wrong address.
+                + (cluster.isCaptured
                     ? "has disabled it, or has a wrong URL for it." : "or has disabled it.")
                 + (cluster.nodes[node]?.isIDCertain == false ? " It may also have the same id." : ""),
             effect:
@@ -80,8 +84,8 @@ extension DiagnosticRule {
             remedy:
                 "Add \(cluster.name(link.from)) to the table clusterer that \(cluster.name(node)) "
                 + "reads, or correct its URL if it is there, and reload the table. Then sync the contacts on both nodes:",
-            commands: [
-                "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\(cluster.url(of: link.from))');"
-            ], calls: [.reloadNodes, .syncPhones])
+            commands: url.map {
+                ["INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(number), \(link.from), '\($0)');"]
+            } ?? [], calls: [.reloadNodes, .syncPhones])
     }
 }

@@ -14,7 +14,10 @@ extension DiagnosticRule {
             The node drops the changes of the others, and they do not get its own. Enable it, and then sync the contacts.
             """
     ) { cluster in
-        let silences = cluster.silentDirections.filter { cluster.wouldShow($0.pair) }
+        let all = cluster.silentDirections
+        let silences = all.filter { one in
+            cluster.wouldShow(one.pair) || all.contains { $0.pair.from == one.pair.from && $0.pair.to != one.pair.to }
+        }
         return Dictionary(grouping: silences, by: \.pair.from).sorted { $0.key < $1.key }.map { node, silences in
             let (name, peers) = (cluster.name(node), Set(silences.map(\.pair.to)))
             return Finding(

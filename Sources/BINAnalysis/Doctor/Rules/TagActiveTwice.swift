@@ -50,7 +50,7 @@ extension DiagnosticRule {
         _ name: String, activeOn owners: [Int32], since: CaptureTime?, _ evidence: [Finding.Evidence],
         _ cluster: ObservedCluster
     ) -> Finding {
-        Finding(
+        var finding = Finding(
             "tag-active-twice", .critical, Finding.Place(tag: tag(in: name)), since: since,
             summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
             effect: "These nodes perform the duties of the tag twice, such as pinging phones.", evidence: evidence,
@@ -58,6 +58,8 @@ extension DiagnosticRule {
                 "Activate the tag on the one node that shall own it. A server may not announce it a second time: if both keep "
                 + "it, take it from all with 'opensips-bin tag activate', end that, and repeat this:",
             calls: [.activate(tag: name)])
+        finding.owners = owners
+        return finding
     }
 
     /// Returns the tag of a name such as `vip/1`.
