@@ -42,7 +42,9 @@ package enum LeaseEffect: Hashable, Sendable {
 
 extension FlagState {
     /// When ``tick(at:generation:random:)`` must be called next, in nanoseconds.
-    package var nextTick: Int64 {
+    package var nextTick: Int64 { Swift.min(nextRequest, isReady ? electorate?.nextPoll ?? .max : .max) }
+
+    private var nextRequest: Int64 {
         let canAsk = isVoter && !isReady || heldFence != nil || (isCandidate && rank(node) != nil)
         return Swift.min(isLent && canAsk ? askAt : .max, heldUntil ?? .max)
     }
@@ -50,7 +52,8 @@ extension FlagState {
     /// Requests, renews or ends the lease, as far as this is due.
     package mutating func tick(at now: Instant, generation: Int32, random: inout SeededRandom) {
         expire(at: now, &random)
-        guard nextTick <= now.nanoseconds else { return }
+        poll(at: now)
+        guard nextRequest <= now.nanoseconds else { return }
         if isVoter, !isReady {
             learn(at: now)
         } else if let heldFence {
@@ -65,6 +68,14 @@ extension FlagState {
         } else {
             askAt = .max
         }
+    }
+
+    /// Asks the voters for their lists, as long as an earlier list is in force (GS-58).
+    private mutating func poll(at now: Instant) {
+        guard isReady, var voters = electorate, voters.nextPoll <= now.nanoseconds else { return }
+        if voters.nextPoll(of: node, timing, at: now.nanoseconds) { effects.append(.store) }
+        electorate = voters
+        effects.append(.ask(.ask, sequence: voters.poll, fence: 0))
     }
 
     /// Ends the ownership if its time is over. Must come before everything else that happens at a time, because a late
@@ -147,7 +158,7 @@ extension FlagState {
     }
 
     private mutating func takeSequence() -> Int32 {
-        sequence = sequence == .max ? 1 : sequence + 1
+        sequence = sequence == .max ? 1 : sequence == Electorate.firstPoll - 1 ? .min : sequence + 1
         return sequence
     }
 
@@ -223,23 +234,40 @@ extension FlagState {
 
     // MARK: Answers of voters
 
+    /// - Parameter quorums: the quorums that the voter names; nil if it does not know about changes of voters.
     package mutating func takeAnswer(
-        _ outcome: GossipMessage.LeaseOutcome, _ highestFence: UInt64, sequence: Int32, from voter: Int32,
+        _ outcome: GossipMessage.LeaseOutcome, _ highestFence: UInt64, quorums: [Quorum]? = nil, sequence: Int32,
+        from voter: Int32,
         at now: Instant, random: inout SeededRandom
     ) {
         expire(at: now, &random)
-        guard isLent, sequence == self.sequence, configuration.electors.contains(voter) else { return }
+        guard isLent, sequence == self.sequence || sequence == electorate?.poll, addressees.contains(voter) else {
+            return
+        }
         hear(highestFence, at: now)
+        if let quorums {
+            electorate?.address(quorums)
+        } else if let caution = electorate?.caution, caution.voters.contains(voter), electorate?.add([caution]) == true
+        {
+            effects.append(.store)
+        }
+        guard sequence == self.sequence else {
+            if let quorums { electorate?.takePollAnswer(quorums, isReady: outcome != .notReady, from: voter) }
+            return
+        }
         if isVoter, !isReady {
             learned.insert(voter)
-            guard learned.count + 1 >= configuration.majority else { return }
+            electorate?.add(quorums ?? [])
+            if quorums != nil, outcome != .notReady { hasLearnedQuorums = true }
+            guard hasLearnedEnough else { return }
             isReady = true
             effects.append(.store)
             askAt = now.nanoseconds.adding(turn(&random))
             return
         }
+        if outcome == .granted, request?.grants.contains(voter) == false { request?.quorums += quorums ?? [] }
         count(outcome, of: voter, at: now)
-        let possible = configuration.electors.count - (request?.refusals.count ?? 0)
+        let possible = configuration.electors.count { request?.refusals.contains($0) != true }
         guard heldFence == nil, let request else { return }
         if outcome == .refused, highestFence >= request.fence, !precedes(voter, node), failures % 4 < 3 {
             // The voter has heard of a higher number. The node asks again at once, with one that is higher still.
@@ -248,6 +276,18 @@ extension FlagState {
         } else if possible < configuration.majority {
             withdraw(at: now, &random)
         }
+    }
+
+    private var hasLearnedEnough: Bool {
+        guard let electorate else { return learned.count + 1 >= configuration.majority }
+        // Voters that have all just started cannot know what the silent ones rely on (GS-57).
+        return (hasLearnedQuorums ? electorate.own : electorate.caution).isMet(by: learned.union([node]))
+    }
+
+    private func isGranted(_ request: Request) -> Bool {
+        guard let electorate else { return request.grants.count >= configuration.majority }
+        func isMet(_ quorum: Quorum) -> Bool { quorum.isMet(by: request.grants) }
+        return isMet(electorate.own) && electorate.earlier.allSatisfy(isMet) && request.quorums.allSatisfy(isMet)
     }
 
     /// Whether a node can own the flag and is preferred to another one.
@@ -262,7 +302,7 @@ extension FlagState {
             return
         }
         request?.grants.insert(voter)
-        guard let request, request.grants.count >= configuration.majority else { return }
+        guard let request, isGranted(request) else { return }
         let until = request.sentAt.adding(timing.ownership)
         self.request = nil
         guard until > now.nanoseconds else { return }

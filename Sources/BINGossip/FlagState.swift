@@ -45,6 +45,10 @@ package struct FlagState: Sendable {
     var silentUntil: Int64
     /// The voters that answered questions about earlier grants.
     var learned: Set<Int32> = []
+    /// Whether one of these voters was ready, and so knows all quorums in force.
+    var hasLearnedQuorums = false
+    /// The quorums in force; nil if all nodes have the same voters.
+    package internal(set) var electorate: Electorate?
 
     /// The effects of the last calls. The caller performs them in this order, and removes them.
     package var effects: [LeaseEffect] = []
@@ -54,6 +58,8 @@ package struct FlagState: Sendable {
         var sentAt: Int64
         var grants: Set<Int32> = []
         var refusals: Set<Int32> = []
+        /// The quorums that the granting voters named.
+        var quorums: [Quorum] = []
     }
 
     struct Vote: Hashable, Sendable {
@@ -64,7 +70,7 @@ package struct FlagState: Sendable {
 
     package init(
         _ configuration: FlagConfiguration, node: Int32, timing: LeaseTiming,
-        memory: (flag: WireName, highestFence: UInt64, holder: Int32)?, startedAt: Int64,
+        memory: (flag: WireName, highestFence: UInt64, holder: Int32)?, quorums: [Quorum] = [], startedAt: Int64,
         random: inout SeededRandom
     ) {
         self.configuration = configuration
@@ -75,6 +81,14 @@ package struct FlagState: Sendable {
         askAt = startedAt
         sequence = Int32(random.below(1 << 30))
         isReady = memory != nil
+        if configuration.followsVoters, isLent {
+            electorate = Electorate(
+                configuration.electors, stored: memory.map { _ in quorums }, poll: Electorate.firstPoll + sequence / 2,
+                at: startedAt)
+            sequence = .min + sequence / 2
+            // Others end an earlier list once this node names the new one, so it must outlast a return to the earlier list.
+            if memory != nil, electorate?.all != quorums { effects.append(.store) }
+        }
         if let memory {
             highestFence = memory.highestFence
             if memory.holder > 0 { vote = Vote(holder: memory.holder, fence: memory.highestFence, until: over) }
@@ -89,6 +103,9 @@ package struct FlagState: Sendable {
     }
 
     var isVoter: Bool { isLent && configuration.electors.contains(node) }
+
+    /// The nodes to which requests go.
+    package var addressees: [Int32] { electorate?.addressees ?? Array(configuration.electors.prefix(32)) }
 
     /// Whether owning the flag requires a lease from a majority of voters.
     var isLent: Bool { configuration.policy == .quorum && !configuration.isExternal }
@@ -106,9 +123,10 @@ package struct FlagState: Sendable {
     /// 65,535. It contains the ID and the generation of the node, so that no other node or process run uses the same
     /// number.
     func nextFence(at now: Instant, generation: Int32) -> UInt64? {
-        let counter = Swift.max((highestFence >> 32) + 1, UInt64(clamping: now.unixSeconds))
-        guard counter < 1 << 32, node > 0, node < 1 << 16 else { return nil }
-        return counter << 32 | UInt64(UInt32(bitPattern: node)) << 16 | UInt64(UInt32(bitPattern: generation) & 0xFFFF)
+        // The counter has 256 steps per second, so that quick changes of the owner do not carry it ahead of the clock.
+        let counter = Swift.max((highestFence >> 24) + 1, Swift.min(UInt64(clamping: now.unixSeconds), 1 << 32) << 8)
+        guard counter < 1 << 40, node > 0, node < 1 << 16 else { return nil }
+        return counter << 24 | UInt64(UInt32(bitPattern: node)) << 8 | UInt64(UInt32(bitPattern: generation) & 0xFF)
     }
 
     /// Whether the counter of a fencing number is at most two years ahead of the clock (GS-7).
@@ -126,6 +144,7 @@ package struct FlagState: Sendable {
     mutating func forgetImplausibleFence(at now: Instant) {
         guard !FlagState.isPlausible(highestFence, at: now) else { return }
         (highestFence, vote, isReady, learned) = (0, nil, false, [])
+        hasLearnedQuorums = false
         silentUntil = timing.end(ofLeasesAt: now.nanoseconds)
     }
 }

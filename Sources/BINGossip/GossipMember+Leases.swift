@@ -14,7 +14,7 @@ extension GossipMember {
             switch effect {
             case .store: mustStore = true
             case .ask(let purpose, let sequence, let fence):
-                for voter in flags[index].configuration.electors.prefix(32) {
+                for voter in flags[index].addressees {
                     sendLeaseRequest(purpose, index, sequence, fence, to: voter)
                 }
             case .offer(let node, let fence): sendLeaseRequest(.offer, index, 0, fence, to: node)
@@ -50,8 +50,10 @@ extension GossipMember {
             $0.takeRequest(purpose, fence, sequence: sequence, from: origin.node, at: now, random: &$1)
         }
         guard let outcome else { return }
+        let quorums = sequence < 0 ? flags[index].electorate?.all : nil
         let message = GossipMessage.leaseAnswer(
-            sequence: sequence, outcome: outcome, flag: flag, highestFence: flags[index].highestFence)
+            sequence: sequence, outcome: outcome, flag: quorums.map(flag.followed) ?? flag,
+            highestFence: flags[index].highestFence)
         answer(message, to: origin)
     }
 
@@ -59,10 +61,14 @@ extension GossipMember {
         _ sequence: Int32, _ outcome: GossipMessage.LeaseOutcome, _ flag: WireName, _ highestFence: UInt64,
         _ origin: Origin
     ) {
-        guard let index = index(of: flag) else { return }
-        let now = now
+        guard
+            let index = flags.firstIndex(where: { $0.configuration.name == flag })
+                ?? flags.firstIndex(where: { flag.quorums(after: $0.configuration.name) != nil })
+        else { return }
+        let (now, quorums) = (now, flag.quorums(after: flags[index].configuration.name))
         withLease(index) {
-            $0.takeAnswer(outcome, highestFence, sequence: sequence, from: origin.node, at: now, random: &$1)
+            $0.takeAnswer(
+                outcome, highestFence, quorums: quorums, sequence: sequence, from: origin.node, at: now, random: &$1)
         }
     }
 
@@ -82,6 +88,21 @@ extension GossipMember {
     /// Whether this node takes the flag if no other node owns it.
     public func isCandidate(for flag: WireName) -> Bool { index(of: flag).map { flags[$0].isCandidate } ?? false }
 
+    /// Returns the quorums that a lease on a flag needs now, the configured one first.
+    package func quorums(of flag: WireName) -> [Quorum] {
+        guard let index = index(of: flag), flags[index].isLent else { return [] }
+        return flags[index].electorate?.all ?? [Quorum(majorityOf: flags[index].configuration.electors)]
+    }
+
+    /// Returns whether any node has asked for a flag, as far as this node knows.
+    package func wasRequested(_ flag: WireName) -> Bool { index(of: flag).map { flags[$0].highestFence > 0 } ?? false }
+
+    /// Returns how long this node still owns a flag without a renewal; nil if it has no lease.
+    package func remainingLease(on flag: WireName, at now: Instant) -> Duration? {
+        guard let until = index(of: flag).flatMap({ flags[$0].heldUntil }), until > now.nanoseconds else { return nil }
+        return .nanoseconds(until - now.nanoseconds)
+    }
+
     /// Gives up a flag with the policy `quorum`, or one whose owner is chosen outside the gossip.
     /// - Parameter successor: the node that should take the flag; nil for the most preferred candidate.
     public mutating func giveUp(_ flag: WireName, for successor: Int32? = nil, at now: Instant) {
@@ -89,5 +110,14 @@ extension GossipMember {
         guard !hasLeft, let index = index(of: flag) else { return }
         withLease(index) { $0.giveUp(.handedOver, for: successor, at: now, random: &$1) }
         finish()
+    }
+}
+
+// Answers and the memory have quorums after the name of a flag and a zero byte (GS-56).
+extension WireName {
+    func followed(by quorums: [Quorum]) -> WireName { WireName(bytes: bytes + [0] + Quorum.text(of: quorums)) }
+
+    func quorums(after flag: WireName) -> [Quorum]? {
+        bytes.starts(with: flag.bytes + [0]) ? Quorum.list(bytes.dropFirst(flag.bytes.count + 1)) : nil
     }
 }

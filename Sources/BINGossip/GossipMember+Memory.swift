@@ -1,4 +1,4 @@
-import BINMessages
+package import BINMessages
 import BINWire
 
 /// The data that a node stores on disk for its next start, as a packet that `opensips-bin inspect` can show.
@@ -8,6 +8,8 @@ struct Memory: Sendable {
     var generation: Int32
     var flags: [(flag: WireName, highestFence: UInt64, holder: Int32)] = []
     var members: [(node: Int32, url: [UInt8])] = []
+    /// The names of flags, each followed by its quorums (GS-56).
+    var quorums: [WireName] = []
 
     /// Decodes the content of a ``GossipAction/store(_:)`` action. Returns nil if it is invalid.
     init?(decoding stored: [UInt8]) {
@@ -21,6 +23,9 @@ struct Memory: Sendable {
         do throws(GossipRefusal) {
             for flag in message.flags {
                 flags.append((WireName(bytes: try copy(flag.flag, bytes)), flag.highestFence, flag.holder))
+            }
+            for entry in message.members where entry.node == 0 {
+                quorums.append(WireName(bytes: try copy(entry.url, bytes)))
             }
             for member in message.members where member.node > 0 {
                 members.append((member.node, try copy(member.url, bytes)))
@@ -36,6 +41,11 @@ extension GossipMember {
     /// - Parameter stored: the content of a ``GossipAction/store(_:)`` action.
     public static func owner(ofMemory stored: [UInt8]) -> (cluster: Int32, node: Int32)? {
         Memory(decoding: stored).map { ($0.cluster, $0.node) }
+    }
+
+    /// Returns whether stored data show that any node has asked for a flag.
+    package static func wasRequested(_ flag: WireName, inMemory stored: [UInt8]) -> Bool {
+        Memory(decoding: stored)?.flags.contains { $0.flag == flag && $0.highestFence > 0 } ?? true
     }
 
     /// Requests that the caller write the data of ``Memory`` to disk.
@@ -60,6 +70,11 @@ extension GossipMember {
         }
         // Until this node knows other members, it keeps those that it stored before the restart.
         if places.isEmpty { places = Array(rememberedPlaces.prefix(configuration.limits.storedMembers)) }
+        for state in flags where state.memory != nil {
+            if let quorums = state.electorate?.all {
+                places.append((0, state.configuration.name.followed(by: quorums).bytes))
+            }
+        }
         message.members = places.map { node, url in
             var place = MemberPlace()
             place.node = node

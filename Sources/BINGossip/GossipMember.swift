@@ -92,9 +92,11 @@ public struct GossipMember: MemberStateMachine {
         flags = []
         for flag in configuration.flags.prefix(GossipConfiguration.mostFlags) {
             let memory = past?.flags.first { $0.flag == flag.name }
+            let quorums = past?.quorums.lazy.compactMap { $0.quorums(after: flag.name) }.first
             flags.append(
                 FlagState(
-                    flag, node: configuration.node, timing: timing, memory: memory, startedAt: now.nanoseconds,
+                    flag, node: configuration.node, timing: timing, memory: memory, quorums: quorums ?? [],
+                    startedAt: now.nanoseconds,
                     random: &random))
         }
         for index in flags.indices { flags[index].forgetImplausibleFence(at: now) }

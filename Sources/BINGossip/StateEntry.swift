@@ -1,4 +1,4 @@
-import BINMessages
+package import BINMessages
 
 /// A key in the shared state of a node, with its value. The value is nil if the key was deleted.
 package struct StateEntry: Hashable, Sendable {
@@ -24,5 +24,5 @@ public enum GossipKey {
 
     static func own(_ flag: WireName) -> [UInt8] { ownPrefix + flag.bytes }
     /// The key by which a node announces that it does not take a flag. The value is empty.
-    static func unavailable(_ flag: WireName) -> [UInt8] { Array("off/".utf8) + flag.bytes }
+    package static func unavailable(_ flag: WireName) -> [UInt8] { Array("off/".utf8) + flag.bytes }
 }

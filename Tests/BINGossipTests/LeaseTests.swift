@@ -14,6 +14,13 @@ import Testing
         }
     }
 
+    /// In the last two, a node returns to its former list before it has voted under the new one.
+    @Test func `leases: while the voters change, there are never two owners`() {
+        for seed in Array(1...UInt64(150)) + [739_126, 941_325] {
+            #expect(LeaseScenario(seed: seed, changesVoters: true).run() == [], "seed \(seed)")
+        }
+    }
+
     /// A voter of the flag `vip`, whose clock is set by the test.
     private struct Voter {
         var state: FlagState

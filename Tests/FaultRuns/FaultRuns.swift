@@ -5,13 +5,15 @@ import LibC
 ///
 ///     fault-runs 2000            whole gossip clusters
 ///     fault-runs leases 1000000  only the leases of one flag
+///     fault-runs voters 1000000  the same, while the voters change
 ///
 /// `make test-long` builds this program with optimization, which would take many minutes for `bin-dev`. `bin-dev simulate
 /// faults` prints more and repeats single runs.
 @main enum FaultRuns {
     static func main() async {
         let arguments = CommandLine.arguments.dropFirst()
-        let runsLeases = arguments.first == "leases"
+        let changesVoters = arguments.first == "voters"
+        let runsLeases = arguments.first == "leases" || changesVoters
         let runs = arguments.last.flatMap { UInt64($0) } ?? 2000
         // Short runs are grouped, because a task costs more than one of them.
         let batch: UInt64 = runsLeases ? 500 : 1
@@ -23,7 +25,9 @@ import LibC
                 group.addTask {
                     (start...min(runs, start + batch - 1)).compactMap { seed in
                         let violations =
-                            runsLeases ? LeaseScenario(seed: seed).run() : GossipScenario(seed: seed).run().violations
+                            runsLeases
+                            ? LeaseScenario(seed: seed, changesVoters: changesVoters).run()
+                            : GossipScenario(seed: seed).run().violations
                         return violations.isEmpty ? nil : "seed \(seed): \(violations.joined(separator: "; "))"
                     }
                 }

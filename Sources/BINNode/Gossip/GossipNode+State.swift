@@ -108,6 +108,12 @@ extension GossipNode {
         act { member, now in member.giveUp(flag, for: successor, at: now) }
     }
 
+    /// Returns the quorums that a lease on a flag needs now, the configured one first.
+    package func quorums(of flag: WireName) -> [Quorum] { member.quorums(of: flag) }
+
+    /// Returns how long this node still owns a flag without a renewal; nil if it has no lease.
+    package func remainingLease(on flag: WireName) -> Duration? { member.remainingLease(on: flag, at: clock.now) }
+
     /// Whether this node votes on all flags for which it is a voter.
     public var votes: Bool { member.votesOnAll }
 
