@@ -74,6 +74,7 @@ test-long: export BIN_TESTS_LONG = 1
 test-long: test ## run all tests with all their inputs, and faults in thousands of simulated clusters; before a release
 	$(SWIFT) run $(FLAGS) -c release fault-runs 2000
 	$(SWIFT) run $(FLAGS) -c release fault-runs leases 50000
+	$(SWIFT) run $(FLAGS) -c release fault-runs voters 50000
 
 test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
 	@./Tests/LiveTests/live.py $(OPENSIPS)
@@ -81,6 +82,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/library.py $(OPENSIPS)
 	@./Tests/LiveTests/copies.py $(OPENSIPS)
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
+	@./Tests/LiveTests/failover.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

@@ -162,7 +162,7 @@ let package = Package(
         .target(
             name: "BINEtcd",
             dependencies: [
-                "BINCluster", "BINGossip", "BINNode", "BINText", "BINHTTPClient",
+                "BINWire", "BINCluster", "BINGossip", "BINNode", "BINText", "BINHTTPClient",
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -179,7 +179,7 @@ let package = Package(
         .target(
             name: "BINTagCommands",
             dependencies: [
-                "BINMessages", "BINNode", "BINProvisioning", "BINText", "BINEvents",
+                "BINMessages", "BINFailover", "BINNode", "BINProvisioning", "BINText", "BINEvents", "LibC",
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system"),

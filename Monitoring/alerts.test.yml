@@ -81,6 +81,32 @@ tests:
           - exp_labels: {severity: critical, cluster: 1, tag: twice}
             exp_annotations: {summary: "2 servers have the tag twice."}
 
+  - name: a failover node without a majority, a tag without a lease, and plans that differ
+    interval: 15s
+    input_series:
+      - {series: 'bin_failover_majority{instance="a", cluster="1"}', values: "0x60"}
+      - {series: 'bin_failover_majority{instance="b", cluster="1"}', values: "1x60"}
+      - {series: 'bin_failover_tag_owner{instance="a", cluster="1", tag="owned"}', values: "0x60"}
+      - {series: 'bin_failover_tag_owner{instance="b", cluster="1", tag="owned"}', values: "2x60"}
+      - {series: 'bin_failover_tag_owner{instance="b", cluster="1", tag="lost"}', values: "0x60"}
+      - {series: 'bin_failover_notes{instance="b", cluster="1"}', values: "1x60"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BINFailoverWithoutMajority
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: 1}
+            exp_annotations: {summary: "a sees no majority, so its server cannot have tags."}
+      - eval_time: 1m
+        alertname: BINTagWithoutOwner
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: 1, tag: lost}
+            exp_annotations: {summary: "No node has a lease on the tag lost."}
+      - eval_time: 11m
+        alertname: BINFailoverNeedsAttention
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: b, cluster: 1}
+            exp_annotations: {summary: "Plans differ, or a server fails its checks. See 'opensips-bin failover status' on b."}
+
   - name: a server that cannot take tags
     interval: 15s
     input_series:

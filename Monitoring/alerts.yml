@@ -49,6 +49,27 @@ groups:
         annotations:
           summary: "{{ $value }} servers have the tag {{ $labels.tag }}."
 
+      - alert: BINTagWithoutOwner
+        expr: max by (cluster, tag) (bin_failover_tag_owner) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No node has a lease on the tag {{ $labels.tag }}."
+
+      - alert: BINFailoverWithoutMajority
+        expr: bin_failover_majority == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees no majority, so its server cannot have tags."
+
+      - alert: BINFailoverNeedsAttention
+        expr: bin_failover_notes > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Plans differ, or a server fails its checks. See 'opensips-bin failover status' on {{ $labels.instance }}."
+
       - alert: BINServerNotReady
         expr: bin_failover_server_ready == 0
         for: 1m

@@ -1,5 +1,6 @@
 import BINHTTPClient
 import BINText
+import BINWire
 import NIOHTTP1
 
 /// The reason why a request to etcd failed.
@@ -26,7 +27,10 @@ struct EtcdClient {
 
     private var endpoints: [HTTPCall]
 
-    init(_ endpoints: [HTTPCall], timeout: Duration) {
+    private let login: (user: String, password: String)?
+
+    init(_ endpoints: [HTTPCall], login: (user: String, password: String)?, timeout: Duration) {
+        self.login = login
         self.endpoints = endpoints.map { endpoint in
             var endpoint = endpoint
             endpoint.timeout = timeout
@@ -86,13 +90,14 @@ struct EtcdClient {
         let bytes = Array(body.text.utf8)
         for _ in endpoints {
             do {
-                let (status, answer) = try await endpoints[0].ask(.POST, path, body: bytes)
-                guard let value = try? JSONParser.parse(answer) else { throw EtcdError.refused("no JSON") }
-                guard status == .ok, value["error"] == nil else {
-                    throw EtcdError.refused(
-                        value["error"]?.string ?? value["message"]?.string ?? "status \(status.code)")
+                if endpoints[0].authorization == nil { try await logIn() }
+                do {
+                    return try await Self.post(path, bytes, to: endpoints[0])
+                } catch EtcdError.refused(let reason) where login != nil && reason.contains("auth") {
+                    // Tokens expire, and end with a restart of their server.
+                    try await logIn()
+                    return try await Self.post(path, bytes, to: endpoints[0])
                 }
-                return value
             } catch let error as CancellationError {
                 throw error
             } catch {
@@ -102,6 +107,32 @@ struct EtcdClient {
             }
         }
         throw failure
+    }
+
+    private mutating func logIn() async throws {
+        guard let login else { return }
+        var call = endpoints[0]
+        // The server hashes the password, which is slow on purpose.
+        (call.authorization, call.timeout) = (nil, max(call.timeout, .seconds(1)))
+        let body = JSONValue.object([("name", .string(login.user)), ("password", .string(login.password))])
+        let answer = try await Self.post("/v3/auth/authenticate", Array(body.text.utf8), to: call)
+        guard let token = answer["token"]?.string, token.utf8.allSatisfy({ (0x21..<0x7F).contains($0) }) else {
+            throw EtcdError.refused("no token")
+        }
+        // A token is valid on all servers. A new login in the middle of an election would wait for the leader.
+        for index in endpoints.indices { endpoints[index].authorization = token }
+    }
+
+    private static func post(_ path: String, _ body: [UInt8], to server: HTTPCall) async throws -> JSONValue {
+        let (status, answer) = try await server.ask(.POST, path, body: body)
+        guard let value = try? JSONParser.parse(answer) else {
+            throw EtcdError.refused("no JSON, but '\(String(decoding: answer.prefix(120), as: UTF8.self).printable)'")
+        }
+        guard status == .ok, value["error"] == nil else {
+            let reason = value["error"]?.string ?? value["error"]?["message"]?.string ?? value["message"]?.string
+            throw EtcdError.refused(reason ?? "status \(status.code)")
+        }
+        return value
     }
 }
 

@@ -7,8 +7,8 @@ public import ServiceLifecycle
 
 /// Competes for flags whose owner is decided by etcd, for clusters that need strict ownership.
 ///
-/// The owner of a flag holds the key `opensips-bin/CLUSTER/FLAG` under a lease, which it renews three times per lease
-/// duration. The revision of the key is the fencing number. Other gossip members see the owner as usual.
+/// The owner of a flag holds the key `opensips-bin/CLUSTER/FLAG` under a lease, which it renews sixteen times per lease
+/// duration, so that most of the lease is left when etcd must elect a leader. The revision of the key is the fencing number. Other gossip members see the owner as usual.
 ///
 /// The owner relies on only nine tenths of each lease, so its ownership ends before etcd deletes the key.
 public struct EtcdOwnership: Service {
@@ -21,6 +21,8 @@ public struct EtcdOwnership: Service {
         public var flags: [FlagConfiguration]
         /// The duration of a lease, in seconds. The minimum that etcd grants is about two seconds.
         public var timeToLive = 10
+        /// The user of etcd, who needs the right to read and write keys below `opensips-bin/`.
+        public var login: (user: String, password: String)?
         public var logger = Logger(label: "bin.etcd")
 
         public init(endpoints: [HTTPCall], cluster: Int32, node: Int32, flags: [FlagConfiguration]) {
@@ -60,8 +62,8 @@ public struct EtcdOwnership: Service {
     private func keep(_ flag: FlagConfiguration, _ rank: Int) async {
         let key = "opensips-bin/\(configuration.cluster)/\(flag.name)"
         let third = Duration.seconds(configuration.timeToLive) / 3
-        let pause = min(third / 2, .seconds(1))
-        var client = EtcdClient(configuration.endpoints, timeout: third)
+        let pause = min(third / 8, .seconds(1))
+        var client = EtcdClient(configuration.endpoints, login: configuration.login, timeout: third / 2)
         var isComplaining = false
         while !Task.isCancelled {
             do {
@@ -99,13 +101,14 @@ public struct EtcdOwnership: Service {
             throw error
         }
         guard let fence else { return try await client.revoke(lease) }
+        let interval = third * 3 / 16
         var end = asked + counted(lease.seconds)
         await member.setExternal(flag.name, fence: fence, for: counted(lease.seconds), from: asked)
         while !Task.isCancelled, ContinuousClock.now < end {
             // Returns the lease soon after this node gives the flag up.
-            try? await Task.sleep(until: min(asked + third, end, .now + .milliseconds(50)))
+            try? await Task.sleep(until: min(asked + interval, end, .now + .milliseconds(50)))
             guard !Task.isCancelled, await member.owns(flag.name) == fence else { break }
-            guard ContinuousClock.now >= asked + third else { continue }
+            guard ContinuousClock.now >= asked + interval else { continue }
             asked = .now
             do {
                 guard let seconds = try await client.keepAlive(lease) else { break }
@@ -114,8 +117,8 @@ public struct EtcdOwnership: Service {
             } catch {
                 // Tries again after a pause, until the lease has expired.
                 configuration.logger.debug("a lease was not renewed", metadata: ["reason": "\(error)"])
-                try? await Task.sleep(for: min(.milliseconds(200), third))
-                asked = .now - third
+                try? await Task.sleep(for: min(.milliseconds(50), third))
+                asked = .now - interval
             }
         }
         let isGivenUp = !Task.isCancelled && ContinuousClock.now < end

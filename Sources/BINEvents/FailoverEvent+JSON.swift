@@ -29,7 +29,7 @@ extension EventReport {
                 [("tag", .string("\(tag)")), ("fence", .string("\(fence)"))])
         case .disobeyed(let tag):
             self.init(
-                "the server does not give up \(tag): check that its cluster lists this process as a member",
+                "the server does not give up \(tag): its TCP workers are stuck, or its cluster does not list this process as a member",
                 "disobeyed",
                 [("tag", .string("\(tag)"))])
         case .readinessChanged(let readiness):

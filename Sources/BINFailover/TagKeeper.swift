@@ -1,4 +1,5 @@
 public import BINMessages
+import BINWire
 
 /// Keeps the sharing tags of one OpenSIPS server in step with the leases of its node. A tag is active on the server only
 /// while the node has the lease. This is a state machine without sockets or clocks (Spec/extensions/failover.md).
@@ -8,18 +9,19 @@ public import BINMessages
 public struct TagKeeper: Sendable {
     /// The actions that the caller must perform and then remove.
     public var actions: [TagAction] = []
-    public private(set) var tags: [Tag]
+    public internal(set) var tags: [Tag]
     /// Whether the server can have tags now.
-    public private(set) var readiness = Readiness.unknown
+    public internal(set) var readiness = Readiness.unknown
     /// Whether an operator has withdrawn this server, for example for maintenance.
     public private(set) var isDrained = false
     /// Whether the keeper gives up its tags for good (``stop(at:)``).
     public private(set) var isStopping = false
 
     private let node: Int32
-    private let timing: Timing
+    let timing: Timing
     private var answeredAt: Instant?
     private var unsyncedSince: Instant?
+    var health = ServerHealth()
 
     public struct Timing: Hashable, Sendable {
         /// How long the server may leave questions unanswered before another server gets its tags.
@@ -35,12 +37,16 @@ public struct TagKeeper: Sendable {
         public var work = Duration.zero
         /// How long the other nodes do not compete for a tag after an order to move it to a certain node.
         public var reservation: Duration
+        /// How long a server leaves a tag to the others after the work of the tag has failed on it.
+        var penalty = Duration.seconds(300)
+        let lease: Duration
 
         /// - Parameter lease: the duration of a lease.
         public init(lease: Duration) {
             silence = lease
             handover = Swift.min(lease / 2, .seconds(1))
             reservation = lease
+            self.lease = lease
         }
     }
 
@@ -63,6 +69,19 @@ public struct TagKeeper: Sendable {
         var handover: Handover?
         /// Until when the tag is reserved for another node.
         var reservedUntil: Instant?
+        /// Whether the server answers, but has kept the tag against ten requests.
+        package internal(set) var isStuck = false
+        /// The tag of the server that this name resembles, if the server does not have this one.
+        package internal(set) var lookalike: String?
+        /// Until when the work of the tag counts as failed on this server.
+        var failedUntil: Instant?
+        var adoption: Adoption?
+        var peers = PeerView()
+        /// The value of the latest ``TagAction/setCandidate(_:_:)``.
+        var isOffered = false
+
+        /// Whether the tag is left as it is, because no node has had a lease on it yet.
+        package var isBeingAdopted: Bool { adoption != nil }
     }
 
     struct Handover: Hashable, Sendable {
@@ -122,6 +141,7 @@ public struct TagKeeper: Sendable {
     public mutating func acquired(_ tag: WireName, fence: UInt64, at now: Instant) {
         guard let index = index(of: tag) else { return }
         tags[index].lease = fence
+        tags[index].adoption = nil
         tags[index].handover = nil
         // The node may have asked for the lease before it stopped being a candidate.
         if !isCandidate(index) { handOver(index, to: nil, at: now) }
@@ -149,7 +169,8 @@ public struct TagKeeper: Sendable {
             // A server does not list a tag that it does not know yet.
             let isActive = report.tags[tags[index].name] ?? false
             tags[index].isActive = isActive
-            if !isActive { tags[index].fences = nil }
+            if !isActive { (tags[index].fences, tags[index].isStuck) = (nil, false) }
+            tags[index].lookalike = report.tags[tags[index].name] == nil ? lookalike(of: index, in: report) : nil
         }
         if report.unsynced.isEmpty {
             unsyncedSince = nil
@@ -161,11 +182,16 @@ public struct TagKeeper: Sendable {
         update(at: now)
     }
 
+    private func lookalike(of index: Int, in report: Report) -> String? {
+        "\(tags[index].name)".nearest(
+            in: report.tags.keys.filter { self.index(of: $0) == nil }.map { "\($0)" }.sorted())
+    }
+
     /// Call this when a question to the server fails.
     /// - Parameter isDown: whether the host refused the connection, so that no server can be running.
     public mutating func serverSilent(isDown: Bool, at now: Instant) {
         if isDown {
-            for index in tags.indices { tags[index].isActive = nil }
+            for index in tags.indices { (tags[index].isActive, tags[index].isStuck) = (nil, false) }
             unsyncedSince = nil
             setReadiness(.down, at: now)
         } else if answeredAt.map({ $0.advanced(by: timing.silence) <= now }) ?? true {
@@ -200,7 +226,8 @@ public struct TagKeeper: Sendable {
     public mutating func move(_ tag: WireName, to successor: Int32, at now: Instant) {
         guard let index = index(of: tag) else { return }
         tags[index].reservedUntil = successor == node ? nil : now.advanced(by: timing.reservation)
-        actions.append(.setCandidate(tag, isCandidate(index)))
+        if successor == node { tags[index].failedUntil = nil }
+        offer(index)
         if successor != node, tags[index].lease != nil { handOver(index, to: successor, at: now) }
         update(at: now)
     }
@@ -224,7 +251,7 @@ public struct TagKeeper: Sendable {
     /// Whether the server answers, but the state of a tag is unknown. The caller should then look at the server at once.
     public var isWaiting: Bool { answers && tags.contains { $0.isActive == nil } }
 
-    private var answers: Bool {
+    var answers: Bool {
         switch readiness {
         case .ready, .unsynced: true
         case .unknown, .silent, .down: false
@@ -235,141 +262,4 @@ public struct TagKeeper: Sendable {
 
     /// Repeats requests that the server has not confirmed. Call this about every 50 ms.
     public mutating func tick(at now: Instant) { update(at: now) }
-
-    // MARK: Rules
-
-    private func index(of tag: WireName) -> Int? { tags.firstIndex { $0.name == tag } }
-
-    /// Whether the tag must be active on the server.
-    private func isWanted(_ index: Int) -> Bool { tags[index].lease != nil && tags[index].handover == nil }
-
-    /// Whether the node may compete for leases.
-    private var canOwnTags: Bool { readiness == .ready && !isDrained && !isStopping }
-
-    private func isCandidate(_ index: Int) -> Bool { canOwnTags && tags[index].reservedUntil == nil }
-
-    private mutating func setReadiness(_ readiness: Readiness, at now: Instant) {
-        guard readiness != self.readiness else { return }
-        self.readiness = readiness
-        actions.append(.readinessChanged(readiness))
-        announceReadiness(at: now)
-    }
-
-    private mutating func announceReadiness(at now: Instant) {
-        for index in tags.indices { actions.append(.setCandidate(tags[index].name, isCandidate(index))) }
-        // A server whose data became incomplete keeps its tags, because its pings are still better than none.
-        if case .unsynced = readiness, !isDrained, !isStopping { return }
-        guard !canOwnTags else { return }
-        for index in tags.indices where isWanted(index) { handOver(index, to: nil, at: now) }
-    }
-
-    private mutating func handOver(_ index: Int, to successor: Int32?, at now: Instant) {
-        guard tags[index].handover == nil else { return }
-        let isWorking = tags[index].startedLease != nil && timing.work > .zero
-        tags[index].handover = Handover(
-            successor: successor, until: now.advanced(by: timing.handover),
-            workUntil: isWorking ? now.advanced(by: timing.work) : nil)
-        requireFence(index)
-        end(index)
-    }
-
-    private mutating func requireFence(_ index: Int) {
-        tags[index].isActive = nil
-        tags[index].fences = 0
-        tags[index].changedAt = nil
-        tags[index].fencedAt = nil
-    }
-
-    private mutating func end(_ index: Int) {
-        guard let fence = tags[index].startedLease else { return }
-        tags[index].startedLease = nil
-        actions.append(.ended(tags[index].name, fence: fence))
-    }
-
-    private mutating func update(at now: Instant) {
-        for index in tags.indices {
-            endReservation(index, at: now)
-            if isWanted(index) {
-                activate(index, at: now)
-            } else {
-                fence(index, at: now)
-                finishHandover(index, at: now)
-            }
-        }
-    }
-
-    private mutating func activate(_ index: Int, at now: Instant) {
-        guard let lease = tags[index].lease else { return }
-        if tags[index].isActive == true {
-            tags[index].fences = nil
-            tags[index].attempts = 0
-            guard tags[index].startedLease != lease else { return }
-            end(index)
-            tags[index].startedLease = lease
-            actions.append(.started(tags[index].name, fence: lease))
-        } else if tags[index].isActive == false, !tags[index].isActivating {
-            guard tags[index].attempts < 5 else {
-                // The server refuses the tag, so another one should have it.
-                tags[index].attempts = 0
-                handOver(index, to: nil, at: now)
-                return
-            }
-            tags[index].attempts += 1
-            tags[index].isActivating = true
-            tags[index].isActive = nil
-            tags[index].changedAt = now
-            actions.append(.activate(tags[index].name, fence: lease))
-        }
-    }
-
-    private mutating func fence(_ index: Int, at now: Instant) {
-        // An operator or a delayed request activated the tag.
-        if tags[index].isActive == true, tags[index].fences == nil { requireFence(index) }
-        guard let count = tags[index].fences else { return }
-        let pause = timing.fenceInterval * Swift.min(10, Swift.max(1, count / 5))
-        if let fencedAt = tags[index].fencedAt, now < fencedAt.advanced(by: pause) { return }
-        tags[index].fences = count + 1
-        if count == 10, answers { actions.append(.disobeyed(tags[index].name)) }
-        tags[index].fencedAt = now
-        tags[index].changedAt = tags[index].changedAt ?? now
-        actions.append(.fence(tags[index].name))
-    }
-
-    private mutating func endReservation(_ index: Int, at now: Instant) {
-        guard let end = tags[index].reservedUntil, end <= now else { return }
-        tags[index].reservedUntil = nil
-        if canOwnTags { actions.append(.setCandidate(tags[index].name, true)) }
-    }
-
-    private mutating func finishHandover(_ index: Int, at now: Instant) {
-        guard let handover = tags[index].handover, tags[index].lease != nil else { return }
-        let isConfirmed = tags[index].isActive == false && tags[index].fences == nil && !tags[index].isActivating
-        // A server that has failed must not delay the next one.
-        let isWorking = answers && handover.workUntil.map { now < $0 } ?? false
-        guard isConfirmed || !answers || handover.until <= now, !isWorking else { return }
-        tags[index].lease = nil
-        tags[index].handover = nil
-        actions.append(.giveUp(tags[index].name, for: handover.successor))
-    }
-}
-
-/// An action that the caller of a ``TagKeeper`` must perform.
-public enum TagAction: Hashable, Sendable {
-    /// Activate the tag through the management interface of the server, unless the lease has ended meanwhile. Call
-    /// ``TagKeeper/activationEnded(_:at:)`` afterwards in any case.
-    case activate(WireName, fence: UInt64)
-    /// Make the server give up the tag, through the cluster protocol. This also works while the management interface
-    /// does not answer.
-    case fence(WireName)
-    /// Set whether the node competes for the lease on the tag.
-    case setCandidate(WireName, Bool)
-    /// Give up the lease on the tag, preferably for another node.
-    case giveUp(WireName, for: Int32?)
-    /// The server answers, but has not given up the tag after ten requests. Tell the operator.
-    case disobeyed(WireName)
-    /// The tag is active on this server, and the node has its lease.
-    case started(WireName, fence: UInt64)
-    /// The server must no longer do the work of the tag.
-    case ended(WireName, fence: UInt64)
-    case readinessChanged(TagKeeper.Readiness)
 }

@@ -1,6 +1,5 @@
 import BINHTTPClient
 import BINTransport
-import LibC
 import ManagementProtocol
 import NIOHTTP1
 
@@ -8,7 +7,11 @@ import NIOHTTP1
 
 extension Exchange {
     func perform(over web: ManagementAddress.Web) async throws(ManagementError) {
-        let call = try await BlockingWork.run { (_) throws(ManagementError) in try self.call(to: web) }
+        let call = try await BlockingWork.run { (_) throws(ManagementError) in
+            var call = try web.call(timeout: timeout)
+            call.authorization = try web.login().map { "Basic " + Base64.encode("\($0.user):\($0.password)") }
+            return call
+        }
         let status: HTTPResponseStatus
         do {
             status = try await call.ask(.POST, web.path, body: request) { [answer] part in
@@ -31,35 +34,6 @@ extension Exchange {
             throw .refused("HTTP status 500: the answer probably exceeds buf_size of httpd; raise it, or use the FIFO")
         default: throw .refused("HTTP status \(status.code)")
         }
-    }
-
-    /// Prepares the call. Blocks, because it reads files.
-    private func call(to web: ManagementAddress.Web) throws(ManagementError) -> HTTPCall {
-        func contents(of path: String) throws(ManagementError) -> String {
-            do {
-                return String(decoding: try WholeFile(path).contents(upTo: 4 << 20), as: UTF8.self)
-            } catch {
-                throw .refused("cannot read \(path): \(error)")
-            }
-        }
-        var call = HTTPCall(web.server, timeout: timeout)
-        if let user = web.user {
-            let line = try web.passwordFile.map(contents)?.drop { $0 == "\u{FEFF}" }.prefix { !$0.isNewline }
-            call.authorization = "Basic " + Base64.encode("\(user):\(line.map(String.init) ?? web.password ?? "")")
-        }
-        guard web.isEncrypted else { return call }
-        #if TLS
-            let roots = try web.trust.map(contents).map(TLSOptions.PEM.text)
-            do {
-                let options = TLSOptions(trustRoots: roots, verification: .chainAndHost)
-                call.encryption = try options.clientHandlers(host: web.server.host)
-                return call
-            } catch {
-                throw .refused("\(web.trust ?? "the system") has no root certificate in PEM form")
-            }
-        #else
-            throw .refused("https: needs a build with the trait TLS")
-        #endif
     }
 
     private static func explanation(of error: any Error, isEncrypted: Bool) -> ManagementError {

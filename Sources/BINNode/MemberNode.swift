@@ -1,7 +1,7 @@
 import BINMessages
 import BINTransport
 import BINWire
-import NIOCore
+package import NIOCore
 import NIOPosix
 import ServiceLifecycle
 
@@ -114,7 +114,7 @@ extension PacketSource {
 
 extension BINEndpoint {
     /// Resolves the host and returns its address; nil if this fails.
-    func resolve() async -> SocketAddress? {
+    package func resolve() async -> SocketAddress? {
         let (host, port) = (host, port)
         return try? await NIOThreadPool.singleton.runIfActive {
             try SocketAddress.makeAddressResolvingHost(host, port: port)

@@ -1,66 +1,58 @@
-package import BINEvents
+import BINFailover
 package import BINMessages
 package import BINNode
-package import BINProvisioning
-import BINText
+import BINProvisioning
 import ServiceLifecycle
-import Subprocess
 
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
-
-/// Runs the commands of a tag: `started` while this server has the tag, then `ended`.
-package struct TagCommands: Service {
-    let plan: FailoverPlan
-    let node: Int32
-    let events: AsyncStream<FailoverEvent>
+/// The node for which ``TagCommands`` work.
+package protocol TagHolder: Sendable {
+    /// Returns the rest of the lease on a tag; nil without a lease.
+    func remainingLease(on tag: WireName) async -> Duration?
+    /// Returns whether the work of a tag began before this process, and goes on.
+    func hasAdoptedWork(of tag: WireName) async -> Bool
+    func setWork(of tag: WireName, hasFailed: Bool) async
     /// Called after the command `ended`. The next server waits for it.
-    let whenEnded: @Sendable (WireName) async -> Void
-    let printer: any EventOutput
+    func workEnded(_ tag: WireName) async
+}
 
-    package init(
-        plan: FailoverPlan, node: Int32, events: AsyncStream<FailoverEvent>,
-        whenEnded: @escaping @Sendable (WireName) async -> Void = { _ in }, printer: any EventOutput
-    ) {
-        self.plan = plan
-        self.node = node
-        self.events = events
-        self.whenEnded = whenEnded
-        self.printer = printer
+extension FailoverNode: TagHolder {
+    package func remainingLease(on tag: WireName) async -> Duration? { await gossip.remainingLease(on: tag) }
+}
+
+/// Runs the commands of each tag: `started` while this server has the tag, then `ended`.
+package struct TagCommands: Service {
+    private let commands: PlanCommands
+    private let events: AsyncStream<FailoverEvent>
+    private let holder: any TagHolder
+
+    package init(_ commands: PlanCommands, events: AsyncStream<FailoverEvent>, holder: any TagHolder) {
+        (self.commands, self.events, self.holder) = (commands, events, holder)
     }
 
-    /// The maximum duration of an `ended` command. Longer ones would delay the end of this process.
-    private static let longestEnd = Duration.seconds(3)
-    /// The maximum duration of the work of a tag after the server has lost the tag.
-    package static let longestWork = longestEnd + .seconds(1)
+    /// The number of failures of `started` in a row after which another server should have the tag.
+    private static let attempts = 3
 
     package func run() async {
         await withDiscardingTaskGroup { group in
             var steps: [WireName: AsyncStream<UInt64?>.Continuation] = [:]
-            for tag in plan.tags where tag.started != nil || tag.ended != nil {
+            for tag in commands.plan.tags where tag.started != nil || tag.ended != nil {
                 let (changes, change) = AsyncStream.makeStream(of: UInt64?.self)
                 steps[tag.name] = change
                 group.addTask { await self.follow(changes, tag) }
             }
+            var nextResort = ContinuousClock.now
             for await event in events {
                 switch event {
                 case .started(let tag, let fence): steps[tag]?.yield(fence)
-                case .ended(let tag, _):
-                    guard let step = steps[tag] else {
-                        await whenEnded(tag)
-                        continue
-                    }
-                    step.yield(nil)
+                case .ended(let tag, _): if steps[tag]?.yield(nil) == nil { await holder.workEnded(tag) }
+                case .disobeyed(let tag) where nextResort <= .now:
+                    // One run serves all tags.
+                    nextResort = .now + PlanCommands.longestEnd
+                    group.addTask { await commands.stopServer(for: tag) }
                 case .readinessChanged, .disobeyed: break
                 }
             }
-            for step in steps.values {
-                step.yield(nil)
-                step.finish()
-            }
+            for step in steps.values { step.finish() }
         }
         // The service group expects each service to run until its turn to stop.
         try? await gracefulShutdown()
@@ -71,62 +63,47 @@ package struct TagCommands: Service {
         // An earlier run may have crashed, and left its work behind. If another process has the ports of this one, it also
         // does the work, and this process ends within the pause.
         guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
-        await end(tag, fence: 0)
+        var fence = await holder.hasAdoptedWork(of: tag.name) ? TagKeeper.adoptedWork : nil
+        if fence == nil { await commands.end(tag, fence: 0) }
         var work: Task<Void, Never>?
-        var fence: UInt64?
         for await change in changes {
             work?.cancel()
             await work?.value
             work = nil
             if let change {
+                let isAdopted = fence == TagKeeper.adoptedWork
                 fence = change
-                if let command = tag.started { work = Task { await execute(command, tag, change) } }
+                work = Task { await start(tag, fence: change, isAdopted: isAdopted) }
             } else if let last = fence {
                 fence = nil
-                await end(tag, fence: last)
-                await whenEnded(tag.name)
+                await commands.end(tag, fence: last)
+                await holder.workEnded(tag.name)
             }
         }
         work?.cancel()
         await work?.value
+        if let fence, fence != TagKeeper.adoptedWork { await commands.end(tag, fence: fence) }
     }
 
-    /// Runs the command `ended` of a tag.
-    package func end(_ tag: FailoverPlan.Tag, fence: UInt64) async {
-        guard let command = tag.ended else { return }
-        let work = Task { await execute(command, tag, fence) }
-        let limit = Task {
-            try await Task.sleep(for: Self.longestEnd)
-            work.cancel()
-        }
-        await work.value
-        limit.cancel()
-    }
-
-    /// Runs a shell command. If the task is cancelled, the command gets SIGTERM, and SIGKILL after one second.
-    private func execute(_ command: String, _ tag: FailoverPlan.Tag, _ fence: UInt64) async {
-        var options = PlatformOptions()
-        // With its own process group, signals also reach the processes that the shell starts.
-        options.processGroupID = 0
-        options.teardownSequence = [
-            .gracefulShutDown(toProcessGroup: true, allowedDurationToNextStep: .seconds(1))
-        ]
-        do {
-            let result = try await Subprocess.run(
-                .path("/bin/sh"), arguments: ["-c", command],
-                environment: .inherit.updating([
-                    "TAG": "\(tag.name)", "FENCE": "\(fence)", "NODE": "\(node)", "CLUSTER": "\(plan.cluster)",
-                ]),
-                platformOptions: options, input: .none, output: .currentStandardError, error: .currentStandardError)
-            // The first `ended` often finds nothing to end.
-            guard !result.terminationStatus.isSuccess, !Task.isCancelled, fence > 0 else { return }
-            printer.show(
-                EventReport(
-                    "\(tag.name): the command '\(command)' failed: \(result.terminationStatus)", "command_failed",
-                    [("tag", .string("\(tag.name)")), ("command", .string(command))]))
-        } catch {
-            guard !Task.isCancelled else { return }
-            printer.complain("\(tag.name): cannot run '\(command)': \(error)")
+    /// Runs `started` until it succeeds.
+    private func start(_ tag: FailoverPlan.Tag, fence: UInt64, isAdopted: Bool) async {
+        guard let text = tag.started else { return }
+        var failures = 0
+        while !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil {
+            let begin = ContinuousClock.now
+            let failure = await commands.command(text, tag.name, fence).run {
+                await holder.remainingLease(on: tag.name)
+            }
+            guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
+            let hasLasted = ContinuousClock.now - begin > .seconds(60)
+            // Adopted work is in place, and commands such as 'ip addr add' fail then.
+            guard let failure, !isAdopted || hasLasted || failures > 0 else {
+                return await holder.setWork(of: tag.name, hasFailed: false)
+            }
+            commands.report(failure, of: text, tag.name)
+            failures = hasLasted ? 1 : failures + 1
+            if failures >= Self.attempts { await holder.setWork(of: tag.name, hasFailed: true) }
+            try? await Task.sleep(for: failures < Self.attempts ? .milliseconds(500) : .seconds(10))
         }
     }
 }

@@ -35,6 +35,9 @@ enum MetricHelp {
 
         "bin_failover_fences_unconfirmed": "Orders to give a tag up that the server has not confirmed.",
         "bin_failover_server_answer_seconds": "Time until the server answers its management interface.",
+        "bin_failover_majority": "1 if the node sees enough voters for a lease.",
+        "bin_failover_notes": "The number of states that need attention, such as plans that differ.",
+        "bin_failover_tag_owner": "The id of the node that has the lease on the tag; 0 for none.",
         "bin_failover_server_ready": "Whether the server can have tags (1) or not (0).",
         "bin_failover_tag_active": "Whether the tag is active on the server (1) or not (0).",
         "bin_failover_tag_owned": "Whether the majority gave the tag to this server (1) or not (0).",

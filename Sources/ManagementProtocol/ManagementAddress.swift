@@ -19,6 +19,9 @@ package enum ManagementAddress: Hashable, Sendable, CustomStringConvertible {
         package var passwordFile: String?
         /// A PEM file with the root certificates; nil for those of the system.
         package var trust: String?
+        /// PEM files with the certificate of the client, and with its key.
+        package var certificate: String?
+        package var key: String?
 
         package init(_ server: HostAndPort, path: String) {
             self.server = server
@@ -89,6 +92,9 @@ package enum ManagementAddress: Hashable, Sendable, CustomStringConvertible {
         var web = Web(try server(host, defaultPort: defaultPort), path: path.isEmpty ? "/mi" : String(path))
         web.passwordFile = query.take("password-file")
         web.trust = query.take("trust")
+        if let certificate = query.take("certificate") {
+            (web.certificate, web.key) = (certificate, query.take("key") ?? certificate)
+        }
         if !query.items.isEmpty { web.path += "?" + query.items.joined(separator: "&") }
         guard web.path.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else { throw .unknownForm }
         if let at {

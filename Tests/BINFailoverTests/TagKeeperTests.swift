@@ -215,3 +215,94 @@ private struct Bench {
         #expect(Order(key: Array(key.utf8), value: Array(value.utf8)) == nil)
     }
 }
+
+extension Bench {
+    fileprivate mutating func see(_ change: (inout PeerView) -> Void) -> [TagAction] {
+        var peers = PeerView()
+        change(&peers)
+        return act { $0.see(peers, of: "vip", at: $1) }
+    }
+
+    fileprivate static func adopting(isActive: Bool) -> Bench {
+        var bench = Bench()
+        bench.keeper.adopt("vip")
+        bench.isActive = isActive
+        return bench
+    }
+}
+
+@Suite struct ServerHealthTests {
+    private let leaving: [TagAction] = [.setCandidate("vip", false), .ended("vip", fence: 7), .fence("vip")]
+
+    @Test(arguments: ServerHealth.Check.allCases)
+    func `a failing server keeps its tag until another one is sound`(check: ServerHealth.Check) {
+        var bench = Bench.active()
+        _ = bench.act { $0.checked(check, passed: false, at: $1) }
+        #expect(bench.see { $0.hasAlternative = true } == [], "the others may not have noticed yet")
+        #expect(bench.keeper.report["vip"]?.isSound == false)
+        _ = bench.see { $0.hasAlternative = false }
+        #expect(bench.look(after: 5000) == [])
+        #expect(bench.see { $0.hasAlternative = true } == leaving)
+    }
+
+    @Test func `failed work moves the tag, and an order brings it back`() {
+        var bench = Bench.active()
+        _ = bench.see { $0.hasAlternative = true }
+        #expect(bench.act { $0.setWork(of: "vip", hasFailed: true, at: $1) } == leaving)
+        #expect(bench.act { $0.move("vip", to: 1, at: $1) } == [.setCandidate("vip", true)])
+    }
+
+    @Test func `a server that answers SIP keeps its tag while management is busy`() {
+        var bench = Bench.active()
+        _ = bench.act { $0.checked(.sip, passed: true, at: $1) }
+        bench.milliseconds += 3000
+        #expect(
+            bench.act { $0.serverSilent(isDown: false, at: $1) } == [
+                .readinessChanged(.silent), .setCandidate("vip", false),
+            ])
+        #expect(bench.act { $0.checked(.sip, passed: false, at: $1) }.contains(.giveUp("vip", for: nil)))
+    }
+
+    @Test func `a tag that the server keeps is reported until it is given up`() {
+        var bench = Bench.active()
+        _ = bench.act { $0.move("vip", to: 2, at: $1) }
+        #expect((0..<30).flatMap { _ in bench.look() }.count { $0 == .disobeyed("vip") } == 1)
+        #expect(TagReport(bench.keeper.report.value)["vip"]?.state == .stuck)
+        bench.isActive = false
+        _ = bench.look()
+        #expect(bench.keeper.report["vip"]?.state == .backup)
+    }
+
+    @Test func `a misspelt tag is not created`() {
+        var bench = Bench()
+        #expect(
+            !bench.act { $0.serverAnswered(.init(tags: ["vpi": false]), askedAt: $1, at: $1) }.contains(
+                .setCandidate("vip", true)))
+        #expect(bench.keeper.tags[0].lookalike == "vpi")
+    }
+}
+
+@Suite struct AdoptionTests {
+    @Test func `the server that has the tag keeps it, and its work goes on`() {
+        var bench = Bench.adopting(isActive: true)
+        #expect(bench.look().last == .setCandidate("vip", true))
+        #expect(bench.look(after: 60_000) == [])
+        #expect(bench.act { $0.acquired("vip", fence: 7, at: $1) } == [.started("vip", fence: 7)])
+    }
+
+    @Test func `without the lease, it stops before another server asks`() {
+        var (holder, other) = (Bench.adopting(isActive: true), Bench.adopting(isActive: false))
+        _ = holder.look()
+        #expect(!(other.look() + other.look(after: 60_000)).contains(.setCandidate("vip", true)))
+        _ = holder.see { $0.wasRequested = true } + other.see { $0.wasRequested = true }
+        #expect(holder.look(after: 1700) == [.ended("vip", fence: 0), .fence("vip")])
+        #expect(other.look(after: 2400) == [])
+        #expect(other.look() == [.setCandidate("vip", true)])
+    }
+
+    @Test func `a tag that no server has goes to any`() {
+        var bench = Bench.adopting(isActive: false)
+        _ = bench.look()
+        #expect(bench.see { $0.isIdle = true } == [.setCandidate("vip", true)])
+    }
+}

@@ -1,7 +1,10 @@
 import BINGossip
+import BINMessages
 import BINProvisioning
 import BINWire
 import Testing
+
+@testable import ManagementProtocol
 
 @Suite struct FailoverPlanTests {
     private static let nodes = """
@@ -35,6 +38,29 @@ import Testing
         #expect(gossip.timing.lease == .milliseconds(500) && gossip.neighbours.count == 2)
     }
 
+    @Test func `a tag may be written as on a server`() throws {
+        #expect(try plan("tags: [{name: vip/7, preference: [1]}]\ncluster: 7\n" + Self.nodes).tags[0].name == "vip")
+    }
+
+    @Test func `a draft fits the server once it lists the members`() throws {
+        func peer(_ host: Int, _ port: Int) -> ClusterListing.Peer {
+            .init(url: BINEndpoint(host: "10.0.0.\(host)", port: port), link: "Up", isEnabled: true, isReachable: true)
+        }
+        var listing = ClusterListing(node: 2, peers: [1: peer(1, 5555), 11: peer(7, 5555)], tags: ["it's": true])
+        var draft = FailoverPlan.Draft(cluster: 1, listing)
+        draft.servers = [1: try #require(peer(1, 5555).url), 2: try #require(peer(2, 5555).url)]
+        (draft.tags, draft.management) = (["it's"], "fifo:/tmp/opensips_fifo")
+        let plan = try plan(draft.text)
+        #expect(
+            plan.tags[0].preference == [2, 1] && plan.nodes.map(\.server?.member) == [12, 13]
+                && plan.weaknesses.count == 1)
+        #expect(plan.differences(from: [1: listing], on: 2, isSame: ==).count == 2)
+        (listing.peers[12], listing.peers[13]) = (peer(1, 5556), peer(2, 5556))
+        #expect(plan.differences(from: [1: listing], on: 2, isSame: ==) == [])
+        listing.tags = ["its": false]
+        #expect(plan.differences(from: [1: listing], on: 2, isSame: ==) == ["the server has no tag it's, but its"])
+    }
+
     @Test(arguments: [
         ("tags: [{name: vip, preference: [1]}]", "the file needs nodes and tags"),
         ("tags: [{name: vip, preference: [3]}]\n" + nodes, "the tag vip names node 3, which is not a listed server"),
@@ -44,7 +70,11 @@ import Testing
         ),
         ("lease: 0.1\n" + nodes, "line 1: a number of seconds from 0.3 to 60.0 is expected"),
         ("tags: [{name: vip, preference: [1]}, {name: vip, preference: [2]}]\n" + nodes, "the tag vip is listed twice"),
-        ("tagz: 1", "line 1: unknown key 'tagz'"),
+        ("tagz: 1", "line 1: unknown key 'tagz': did you mean 'tags'?"),
+        ("nodes: [{id: 3, ip: 10.0.0.3/8}]", "line 1: ip needs an address or a host name, not '10.0.0.3/8'"),
+        ("nodes: [{id: 3, ip: }]", "line 1: ip needs an address or a host name"),
+        ("tags: [{name: a}]\nnodes: [{id: 2, ip: a}, {id: 3, ip: a}]", "nodes 2 and 3 have the same ip and port"),
+        ("tags: [{name: vip/2}]", "line 1: the tag vip/2 is not in cluster 1, which the file names"),
         (
             #"nodes: [{id: 1, bin: "bin:10.0.0.1:5555", ip: 10.0.0.1}]"#,
             "line 1: node 1 needs bin, mi and member; a witness has none of them"

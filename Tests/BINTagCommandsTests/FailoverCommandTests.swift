@@ -1,3 +1,4 @@
+import ArgumentParser
 import BINMessages
 import BINNode
 import BINProvisioning
@@ -10,7 +11,71 @@ import Testing
 
 @testable import opensips_bin
 
+private actor Holder: TagHolder {
+    var lease: Duration? = .seconds(600)
+    var ends: [WireName] = []
+    var failures: [Bool] = []
+
+    func remainingLease(on tag: WireName) -> Duration? { lease }
+    func hasAdoptedWork(of tag: WireName) -> Bool { false }
+    func setWork(of tag: WireName, hasFailed: Bool) { failures.append(hasFailed) }
+    func workEnded(_ tag: WireName) { ends.append(tag) }
+    func expire() { lease = nil }
+}
+
 @Suite struct FailoverCommandTests {
+    /// Gives a tag to a server, and runs `body` with a function that reads the file `$LOG`.
+    private func start(_ command: String, _ body: (Holder, () -> String) async -> Void) async throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        defer { try? FileManager.default.removeItem(at: file) }
+        let text = """
+            tags: [{name: vip, preference: [1], started: "LOG=\(file.path); \(command)"}]
+            nodes: [{id: 1, bin: "bin:10.0.0.1:5555", mi: "http://a/mi", ip: 10.0.0.2, member: 11}]
+            """
+        let (events, event) = AsyncStream.makeStream(of: FailoverEvent.self)
+        let commands = PlanCommands(
+            plan: try FailoverPlan(yaml: Array(text.utf8)), node: 1, printer: EventPrinter(isJSON: true))
+        let holder = Holder()
+        let running = Task { await TagCommands(commands, events: events, holder: holder).run() }
+        event.yield(.started("vip", fence: 7))
+        await body(holder) { (try? String(contentsOf: file, encoding: .utf8)) ?? "" }
+        event.finish()
+        running.cancel()
+        await running.value
+    }
+
+    @Test func `a failed start is repeated before the tag may move`() async throws {
+        try await start("echo >>$LOG; false") { holder, log in
+            #expect(await happens { await holder.failures.first == true })
+            #expect(log().count >= 3)
+        }
+    }
+
+    @Test func `a command that ignores SIGTERM ends with its lease`() async throws {
+        try await start("trap '' TERM; echo $$ >$LOG; exec sleep 1000") { holder, log in
+            #expect(await happens { log().hasSuffix("\n") })
+            func runs() -> Bool {
+                (try? String(contentsOfFile: "/proc/\(log().dropLast())/stat", encoding: .utf8))?.contains(") Z")
+                    == false
+            }
+            #expect(runs())
+            await holder.expire()
+            #expect(await happens { !runs() })
+        }
+    }
+
+    @Test func `fence ends the work although it cannot reach the server`() async throws {
+        let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        defer { try? FileManager.default.removeItem(at: file) }
+        try """
+        tags: [{name: vip, preference: [1], ended: "echo $TAG >\(file.path)"}]
+        nodes: [{id: 1, bin: "bins:127.0.0.1:1", mi: "fifo:/none", ip: 127.0.0.2, member: 11}]
+        """.write(to: file, atomically: true, encoding: .utf8)
+        let fence = try FailoverFenceCommand.parse(["--plan", file.path, "--id", "1", "--http", "8080"])
+        await #expect(throws: CommandFailure.self) { try await fence.run() }
+        #expect(try String(contentsOf: file, encoding: .utf8) == "vip\n")
+    }
+
     @Test func `the commands of a tag run when the server gets and loses it, and a long one is ended`() async throws {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: file) }
@@ -28,10 +93,9 @@ import Testing
                 nodes: [{id: 1, bin: "bin:10.0.0.1:5555", mi: "http://a/mi", ip: 10.0.0.2, member: 11}]
                 """.utf8))
         let (events, event) = AsyncStream.makeStream(of: FailoverEvent.self)
-        let ends = Mutex<[WireName]>([])
+        let holder = Holder()
         let commands = TagCommands(
-            plan: plan, node: 1, events: events, whenEnded: { tag in ends.withLock { $0.append(tag) } },
-            printer: EventPrinter(isJSON: true))
+            PlanCommands(plan: plan, node: 1, printer: EventPrinter(isJSON: true)), events: events, holder: holder)
         let running = Task { await commands.run() }
         #expect(
             await happens { lines() == ["ended vip 0"] }, "an earlier run may have left its work behind: \(lines())")
@@ -41,7 +105,7 @@ import Testing
         event.yield(.ended("vip", fence: 7))
         #expect(await happens { lines().last == "ended vip 7" })
         #expect(ContinuousClock.now - ended < .seconds(60), "the command would have run for 1000 seconds")
-        #expect(await happens { ends.withLock { $0 } == ["vip"] }, "the next server may begin")
+        #expect(await happens { await holder.ends == ["vip"] }, "the next server may begin")
         event.yield(.started("vip", fence: 9))
         #expect(await happens { lines().last == "started vip 9 1" })
         event.finish()

@@ -167,6 +167,24 @@ private struct Running {
         for server in servers.dropFirst() { await server.running.kill() }
     }
 
+    @Test func `a lone node reports what it lacks, and takes orders only with the token`() async throws {
+        var site = FailoverSite([.init(1, try Site().failover(1).gossip)], metrics: PrometheusRegistry())
+        site.access = ConsoleAccess(token: "0123456789abcdef")
+        func text(_ path: String) async throws -> String {
+            let response = await site.respond(try #require(HTTPRequest(.GET, target: path, body: [])))
+            guard case .bytes(let bytes) = response.body else { return "" }
+            return String(decoding: bytes, as: UTF8.self)
+        }
+        #expect(
+            try await text("/failover").contains(
+                #"["this node does not see a majority of the nodes","the tag vip has no owner"]"#))
+        #expect(try await text("/metrics").contains(#"bin_failover_majority{cluster="1"} 0"#))
+        var request = try #require(HTTPRequest(.PUT, target: "/drained/1", body: []))
+        #expect(await site.respond(request).status == .unauthorized)
+        request.headers["authorization"] = "Bearer 0123456789abcdef"
+        #expect(await site.respond(request).status == .ok)
+    }
+
     @Test func `a server gives up its tags after its failover node has died`() async throws {
         let site = Site()
         let (server, listener) = try await site.server(1)

@@ -152,7 +152,8 @@ def a_missing_row_is_added(cluster):
         for name in ("standard", "clusterer"):
             server.sql(Path(f"{server.checkout}/scripts/sqlite/{name}-create.sql").read_text())
         for node, flags in ((1, "seed"), (2, "")):
-            server.sql(f"INSERT INTO clusterer (cluster_id, node_id, url, flags) VALUES (1, {node}, '{url(node)}', '{flags}')")
+            row = f"(1, {node}, '{url(node)}', '{flags}')"
+            server.sql(f"INSERT INTO clusterer (cluster_id, node_id, url, flags) VALUES {row}")
     cluster.begin('loadmodule "db_sqlite.so"')
     cluster.servers[0].sql("DELETE FROM clusterer WHERE node_id = 2")
     cluster.servers[0].ask("clusterer_reload")

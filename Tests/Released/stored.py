@@ -5,6 +5,7 @@ import contextlib
 import json
 import lzma
 import select
+import shutil
 import socket
 import sqlite3
 import struct
@@ -112,6 +113,19 @@ class Specimens(OnBench):
         found = self.memory(name, [self.stand_in(f"127.0.34.{id}", 25560) for id in (11, 12)],
                             f"failover --plan failover.yaml --id 3 --witness --memory . --http {port}")
         self.expect(name, found | {"plan": json.load(self.bench.request(port, "/failover"))["tags"]})
+
+    def test_failover_voters_and_orders(self):
+        # The memory is of a node that also had the voters 4 and 5.
+        shutil.copy(self.folder / "failover-with-quorums", self.folder / "failover-1-1-25560")
+        shutil.copy(self.folder / "failover.orders", self.folder / "failover-1-1-25560.orders")
+        port = free_port()
+        self.bench.start(f"failover --plan failover.yaml --id 1 --memory . --http {port}")
+
+        def status():
+            return json.load(self.bench.request(port, "/failover"))
+
+        self.bench.until("drained server", lambda: [node["drained"] for node in status()["nodes"]][:2] == [True, False])
+        self.assertIn("a change is not complete: a lease also needs 3 of the nodes 1, 2, 3, 4, 5", status()["notes"])
 
     def test_configuration(self):
         nodes, port = [self.stand_in(f"127.0.77.{id}", 25555) for id in (1, 2)], free_port()

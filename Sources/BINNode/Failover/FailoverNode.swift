@@ -2,6 +2,7 @@ import BINCluster
 public import BINFailover
 import BINGossip
 public import BINMessages
+package import BINWire
 public import Logging
 public import ServiceLifecycle
 
@@ -27,6 +28,16 @@ public actor FailoverNode: Service {
         /// (``FailoverNode/workEnded(_:)``). A server that fails cannot keep the next one waiting.
         public var workLimit = Duration.zero
         public var logger = Logger(label: "bin.failover")
+        /// The address at which the server takes SIP over UDP, and whether it is more than a guess.
+        package var sip: (address: HostAndPort, isCertain: Bool)?
+        /// Returns whether the server works, within the duration of a lease.
+        package var check: (@Sendable () async -> Bool)?
+        /// How long a hand-over waits after ``FailoverEvent/disobeyed(_:)``.
+        package var lastResortLimit = Duration.zero
+        /// Whether tags stay as they are until their first lease (FO-12).
+        package var adopts = false
+        /// The file that keeps drained servers over a restart of all nodes.
+        package var orderFile: String?
 
         public init(cluster: Int32, server: Int32, tags: [WireName], lease: Duration) {
             self.cluster = cluster
@@ -41,20 +52,25 @@ public actor FailoverNode: Service {
     /// The member of the OpenSIPS cluster that makes the server give up a tag. Servers obey only other members.
     public nonisolated let cluster: ClusterNode
 
-    private let configuration: Configuration
+    let configuration: Configuration
     private let server: any ServerManagement
-    private let clock = NodeClock()
+    let clock = NodeClock()
     private let hub = NodeEvents<FailoverEvent>()
     private let gossipEvents: AsyncStream<GossipNodeEvent>
-    private let orders: AsyncStream<GossipStateChange>
+    let orders: AsyncStream<GossipStateChange>
     private let actions: AsyncStream<TagAction>
     private let queue: AsyncStream<TagAction>.Continuation
-    private let startedAt: Instant
+    let startedAt: Instant
     private let metrics: FailoverMetrics
-    private var keeper: TagKeeper
+    var keeper: TagKeeper
     private var unsynced: [String] = []
     /// The time of the latest order to move each tag.
-    private var moves: [WireName: UInt64] = [:]
+    var moves: [WireName: UInt64] = [:]
+    /// The orders in ``Configuration/orderFile``.
+    var storedOrders: Set<Order> = []
+    /// The problems that were logged, as long as they last.
+    var loggedProblems: Set<String> = []
+    private var hasBegun = false
     private var syncAskedAt: Instant?
     private var lastFailure: ManagementError?
     /// For each tag of this server, the more preferred server that could have it, and since when.
@@ -77,6 +93,7 @@ public actor FailoverNode: Service {
         startedAt = clock.now
         var timing = TagKeeper.Timing(lease: configuration.lease)
         timing.work = configuration.workLimit
+        timing.handover += configuration.lastResortLimit
         keeper = TagKeeper(configuration.server, tags: configuration.tags, timing)
         metrics = FailoverMetrics(configuration.cluster, configuration.tags)
     }
@@ -91,11 +108,35 @@ public actor FailoverNode: Service {
     /// Call this when the work that depended on a tag has ended after ``FailoverEvent/ended(_:fence:)``.
     public func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
 
+    /// Call this when the work of a tag has failed repeatedly, and when it then succeeds.
+    package func setWork(of tag: WireName, hasFailed: Bool) {
+        act { $0.setWork(of: tag, hasFailed: hasFailed, at: $1) }
+    }
+
+    /// Returns whether the work of a tag was adopted. Waits until the server has said whether it has the tag.
+    package func hasAdoptedWork(of name: WireName) async -> Bool {
+        while configuration.adopts, !Task.isCancelled {
+            if hasBegun, let tag = keeper.tags.first(where: { $0.name == name }) {
+                guard tag.isBeingAdopted, keeper.readiness != .down else {
+                    return tag.lease != nil && tag.isActive == true
+                }
+                if let isActive = tag.isActive { return isActive }
+            }
+            try? await Task.sleep(for: .milliseconds(20))
+        }
+        return false
+    }
+
     /// The key with which a node announces the ``readiness`` of its server in the gossip.
     package static let serverKey = Array("failover/server".utf8)
 
     /// Runs until the task is cancelled or a graceful shutdown begins. A graceful shutdown hands the tags over first.
     public func run() async {
+        await restoreOrders()
+        for tag in configuration.tags where configuration.adopts {
+            if await !gossip.wasRequested(tag) { keeper.adopt(tag) }
+        }
+        hasBegun = true
         await withDiscardingTaskGroup { group in
             group.addTask { await self.perform() }
             act { _, _ in }
@@ -103,6 +144,8 @@ public actor FailoverNode: Service {
             group.addTask { await self.followOrders() }
             group.addTask { await self.watchServer() }
             group.addTask { await self.keepTime() }
+            group.addTask { await self.probeSIP() }
+            group.addTask { await self.runChecks() }
             try? await gracefulShutdown()
             // After a cancellation, no task could carry out the actions.
             if !Task.isCancelled { await handOverAll() }
@@ -120,7 +163,7 @@ public actor FailoverNode: Service {
         try? await Task.sleep(for: .milliseconds(20))
     }
 
-    private func act(_ body: (inout TagKeeper, Instant) -> Void) {
+    func act(_ body: (inout TagKeeper, Instant) -> Void) {
         body(&keeper, clock.now)
         for action in keeper.actions { queue.yield(action) }
         keeper.actions.removeAll(keepingCapacity: true)
@@ -144,6 +187,7 @@ public actor FailoverNode: Service {
         while !Task.isCancelled {
             act { $0.tick(at: $1) }
             await checkLeases()
+            await exchangeReports()
             await handBack()
             try? await Task.sleep(for: .milliseconds(50))
         }
@@ -162,7 +206,9 @@ public actor FailoverNode: Service {
 
     private func handBack() async {
         for (tag, patience) in configuration.handBack {
-            guard await gossip.owns(tag) != nil, let node = await gossip.betterCandidate(for: tag) else {
+            guard await gossip.owns(tag) != nil, let node = await gossip.betterCandidate(for: tag),
+                await gossip.tagReport(of: node)?[tag]?.isSound != false
+            else {
                 better[tag] = nil
                 continue
             }
@@ -179,6 +225,7 @@ public actor FailoverNode: Service {
             let askedAt = clock.now
             do throws(ManagementError) {
                 let report = try await look()
+                if keeper.readiness == .unknown { noteTagsWithoutLease(in: report) }
                 metrics.noteAnswer(after: clock.now.nanoseconds - askedAt.nanoseconds)
                 act { $0.serverAnswered(report, askedAt: askedAt, at: $1) }
                 if case .refused = lastFailure {} else { lastFailure = nil }
@@ -190,6 +237,15 @@ public actor FailoverNode: Service {
             let pause = keeper.isWaiting ? Self.shortestLook : lookInterval
             let next = askedAt.advanced(by: pause)
             try? await Task.sleep(for: .nanoseconds(max(next.nanoseconds - clock.now.nanoseconds, 1_000_000)))
+        }
+    }
+
+    private func noteTagsWithoutLease(in report: TagKeeper.Report) {
+        for tag in keeper.tags where report.tags[tag.name] == true && tag.lease == nil {
+            configuration.logger.notice(
+                tag.isBeingAdopted
+                    ? "\(tag.name) stays on this server until the nodes give it the first lease"
+                    : "the server has \(tag.name) without a lease, and loses it; to introduce failover, use --adopt")
         }
     }
 
@@ -253,40 +309,4 @@ public actor FailoverNode: Service {
         act { $0.activationEnded(tag, at: $1) }
     }
 
-    // MARK: Orders of operators
-
-    private func followOrders() async {
-        for await change in orders {
-            guard let value = change.value, let order = Order(key: change.key, value: value) else { continue }
-            switch order.content {
-            case .drain: await obeyDrains()
-            case .move(let tag, let node):
-                // A node that starts also receives orders that were carried out long ago.
-                let isOld = clock.now < startedAt.advanced(by: configuration.lease) || order.time <= moves[tag] ?? 0
-                moves[tag] = max(order.time, moves[tag] ?? 0)
-                guard !isOld else { continue }
-                act { $0.move(tag, to: node, at: $1) }
-            }
-        }
-    }
-
-    private func obeyDrains() async {
-        for (node, order) in await gossip.drains {
-            // Each node repeats the latest order, so that it survives a restart of the node that was asked.
-            if await gossip.value(order.key, of: configuration.server) != order.value {
-                try? await gossip.set(order.key, to: order.value)
-            }
-            if node == configuration.server { act { $0.setDrained(order.content == .drain(node, true), at: $1) } }
-        }
-    }
-}
-
-public enum FailoverEvent: Hashable, Sendable {
-    /// The tag is active on the server. The fencing number identifies this ownership.
-    case started(WireName, fence: UInt64)
-    /// The server must no longer do the work of the tag.
-    case ended(WireName, fence: UInt64)
-    case readinessChanged(TagKeeper.Readiness)
-    /// The server answers, but does not give up the tag.
-    case disobeyed(WireName)
 }

@@ -1,4 +1,3 @@
-import BINEvents
 import BINFailover
 import BINGossip
 import BINMessages
@@ -10,11 +9,11 @@ import NIOHTTP1
 ///
 /// | request | response |
 /// |---|---|
-/// | `GET /failover` | an object with the tags and their owners, and with the nodes and their servers |
+/// | `GET /failover` | an object with the tags and their owners, the nodes and their servers, `problems` and `notes` |
 /// | `PUT /tags/TAG` | moves a tag to the node whose ID is the request body |
 /// | `PUT /drained/NODE` | withdraws a server from all tags; `DELETE /drained/NODE` ends that |
 /// | `GET /metrics` | the metrics in the text format of Prometheus |
-/// | `GET /healthz` | status 200 if this node votes and sees a majority, and its server can have tags; otherwise 503 |
+/// | `GET /healthz` | status 200 if this node votes, its server can have tags, and there are no problems; otherwise 503 |
 ///
 /// A witness can vote for several clusters. Then `TAG/CLUSTER` and `NODE/CLUSTER` say which one is meant.
 public struct FailoverSite: Sendable {
@@ -34,6 +33,8 @@ public struct FailoverSite: Sendable {
 
     private let clusters: [Cluster]
     private let metrics: PrometheusRegistry
+    /// Who may move tags and drain servers.
+    package var access = ConsoleAccess()
 
     public init(_ clusters: [Cluster], metrics: PrometheusRegistry) {
         self.clusters = clusters
@@ -43,20 +44,22 @@ public struct FailoverSite: Sendable {
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
         // Browsers do not let pages of other sites send PUT and DELETE requests, so such pages cannot move tags.
+        if request.method != .GET, let refusal = access.refusal(of: request) { return refusal }
         switch (request.method, request.path) {
         case (.GET, "/failover"):
-            var (tags, nodes): ([JSONValue], [JSONValue]) = ([], [])
-            for cluster in clusters {
-                tags += await cluster.tags()
-                nodes += await cluster.nodes()
-            }
-            return .json(JSONValue.object([("tags", .array(tags)), ("nodes", .array(nodes))]).text)
-        case (.GET, "/metrics"): return .metrics(metrics)
+            let all = await statuses()
+            let lists: [(String, [JSONValue])] = [
+                ("tags", all.flatMap(\.tagObjects)), ("nodes", all.flatMap(\.nodeObjects)),
+                ("problems", all.flatMap(\.problems).map { .string($0) }),
+                ("notes", all.flatMap(\.notes).map { .string($0) }),
+            ]
+            return .json(JSONValue.object(lists.map { ($0, .array($1)) }).text)
+        case (.GET, "/metrics"):
+            for status in await statuses() { status.record(in: metrics) }
+            return .metrics(metrics)
         case (.GET, "/healthz"):
-            for cluster in clusters {
-                if let problem = await cluster.problem() { return .text(.serviceUnavailable, problem) }
-            }
-            return .text(.ok, "ok")
+            let problem = await statuses().lazy.flatMap { $0.ownProblems + $0.problems }.first
+            return problem.map { .text(.serviceUnavailable, $0) } ?? .text(.ok, "ok")
         case (.PUT, _) where request.path.hasPrefix("/tags/"):
             let (name, cluster) = subject(of: request.path.dropFirst("/tags/".count))
             let tag = WireName(name)
@@ -78,6 +81,15 @@ public struct FailoverSite: Sendable {
                 .notFound, "unknown path; this server has /failover, /tags, /drained, /metrics and /healthz")
         }
     }
+
+    private func statuses() async -> [FailoverStatus] {
+        var statuses: [FailoverStatus] = []
+        for cluster in clusters { statuses.append(await FailoverStatus(cluster)) }
+        return statuses
+    }
+
+    /// The key with which a node announces its voters and the duration of its leases.
+    package static let planKey = Array("failover/plan".utf8)
 
     /// Returns if all parts of the node work, and hangs if one of them hangs.
     package func check() async {
@@ -119,48 +131,6 @@ public struct FailoverSite: Sendable {
             return .text(.ok, "ok")
         } catch {
             return .text(.serviceUnavailable, "the node cannot pass on the order: \(error)")
-        }
-    }
-}
-
-extension FailoverSite.Cluster {
-    /// Returns why this node cannot do its part; nil if it can.
-    func problem() async -> String? {
-        guard await gossip.votes else { return "this node has just started and does not vote yet" }
-        let members = await gossip.members.filter { $0.status == .alive }.map(\.node)
-        if let flag = await gossip.owners.first?.flag,
-            flag.electors.count(where: { members.contains($0) }) < flag.majority, !flag.isExternal
-        {
-            return "this node does not see a majority of the nodes"
-        }
-        guard let node else { return nil }
-        let readiness = await node.readiness
-        return readiness == .ready ? nil : readiness.sentence
-    }
-
-    func tags() async -> [JSONValue] {
-        await gossip.owners.map { flag, owner in
-            .object([
-                ("cluster", .of(id)), ("tag", .string("\(flag.name)")),
-                ("owner", owner.map { .of($0.node) } ?? .null),
-                ("fence", owner.map { .string("\($0.fence)") } ?? .null),
-                ("preference", .array(flag.preferred.map { .of($0) })),
-            ])
-        }
-    }
-
-    func nodes() async -> [JSONValue] {
-        let members = await gossip.members
-        let drains = await gossip.drains
-        let voters = Set(await gossip.owners.flatMap { $0.flag.electors }).sorted()
-        return voters.map { voter in
-            let member = members.first { $0.node == voter }
-            return .object([
-                ("cluster", .of(id)), ("node", .of(voter)),
-                ("status", .string(member.map { "\($0.status)" } ?? "never seen")),
-                ("server", member?.value(FailoverNode.serverKey).map { .of(bytes: $0) } ?? .null),
-                ("drained", .bool(drains[voter]?.content == .drain(voter, true))),
-            ])
         }
     }
 }

@@ -80,9 +80,7 @@ struct ConsoleCommand: AsyncParsableCommand {
             throw ValidationError("--memory-limit is a number from 1 to 1048576")
         }
         if let store { _ = try StoreReader(argument: store) }
-        if let http, tokenFile == nil, !certificates.restrictsClients, http.host != "localhost",
-            IPAddress(http.host)?.isLoopback != true
-        {
+        if let http, tokenFile == nil, !certificates.restrictsClients, !http.isLoopback {
             throw ValidationError("other machines can reach \(http): protect it with --token-file or --http-trust")
         }
     }
@@ -90,7 +88,7 @@ struct ConsoleCommand: AsyncParsableCommand {
     private var isLive: Bool { files.isEmpty && store == nil }
 
     func run() async throws {
-        let access = try ConsoleAccess(token: tokenFile.map(ConsoleCommand.token(in:)))
+        let access = try ConsoleAccess(token: tokenFile.map(token(in:)))
         if isLive {
             let observers = try await servers.observers(membership, waits: false)
             for other in observers.dropFirst() {
@@ -142,18 +140,4 @@ struct ConsoleCommand: AsyncParsableCommand {
         } catch is Interrupted {}
     }
 
-    /// Returns the first line of a file, without the spaces around it, which HTTP removes from headers.
-    private static func token(in path: String) throws -> String {
-        let bytes: [UInt8]
-        do {
-            bytes = try WholeFile(path).contents(upTo: 4096)
-        } catch {
-            throw CommandFailure("cannot read the token in \(path): \(error)")
-        }
-        guard let text = String(savedText: bytes) else { throw CommandFailure("the token in \(path) is not UTF-8") }
-        var line = text.drop(while: \.isWhitespace).prefix { !$0.isNewline && $0 != "\0" }
-        while line.last?.isWhitespace == true { line.removeLast() }
-        guard line.utf8.count >= 16 else { throw CommandFailure("the token in \(path) has fewer than 16 characters") }
-        return String(line)
-    }
 }

@@ -29,6 +29,14 @@ struct FailoverArguments: ParsableArguments {
 
     @OptionGroup var log: LogArguments
 
+    /// Reads the only plan.
+    func plan() throws -> FailoverPlan {
+        guard plans.count == 1 else {
+            throw ValidationError("one --plan is needed: the file with the servers and tags")
+        }
+        return try FailoverPlan(path: plans[0])
+    }
+
     /// Returns the configuration of the member that the servers obey.
     func member(_ plan: FailoverPlan, _ server: FailoverPlan.Server) throws -> ClusterNode.Configuration {
         var member = MemberConfiguration(
@@ -60,5 +68,14 @@ struct RunningFailoverArguments: ParsableArguments {
     @Option(name: .customLong("http"), help: "The HTTP address of any running node: the value of its option --http.")
     var address = HostAndPort("127.0.0.1", 8080)
 
-    var client: GossipClient { GossipClient(HTTPCall(address)) }
+    @Option(help: "A file with the token that the node has as --token-file.")
+    var tokenFile: String?
+
+    var client: GossipClient {
+        get throws {
+            var call = HTTPCall(address)
+            call.authorization = try tokenFile.map { "Bearer " + (try token(in: $0)) }
+            return GossipClient(call)
+        }
+    }
 }

@@ -10,7 +10,7 @@ struct FailoverCommand: AsyncParsableCommand {
             """,
         subcommands: [
             FailoverRunCommand.self, FailoverStatusCommand.self, FailoverMoveCommand.self, FailoverDrainCommand.self,
-            FailoverResumeCommand.self, FailoverFenceCommand.self,
+            FailoverResumeCommand.self, FailoverFenceCommand.self, FailoverInitCommand.self, FailoverCheckCommand.self,
         ],
         defaultSubcommand: FailoverRunCommand.self)
 }

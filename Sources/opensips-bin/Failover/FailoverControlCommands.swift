@@ -1,7 +1,4 @@
 import ArgumentParser
-import BINNode
-import BINProvisioning
-import BINTagCommands
 import BINText
 import BINWeb
 import BINWire
@@ -13,10 +10,10 @@ struct FailoverStatusCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover status
 
-            With --json each line is an object: first the tags, with cluster, tag, owner, fence and preference, and then the \
+            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference and activeOn, and then the \
             nodes, with cluster, node, status, server and drained.
 
-            Exit status: 0 each tag has an owner, 1 the node does not answer, 2 wrong usage, 3 a tag has no owner.
+            Exit status: 0 each tag has an owner, 1 the node does not answer, 2 wrong usage, 3 a tag has no owner or several, or the node sees no majority.
             """)
 
     @OptionGroup var running: RunningFailoverArguments
@@ -45,7 +42,9 @@ struct FailoverStatusCommand: AsyncParsableCommand {
                 return [name(node, "node"), node.plain("status"), node["drained"] == .bool(true) ? "drained" : server]
             }
         }
-        if tags.contains(where: { $0["owner"] == .null }) { throw ExitCode(3) }
+        let problems = status["problems"]?.array ?? []
+        for line in problems + (status["notes"]?.array ?? []) { Terminal.complain(line.string ?? "") }
+        if !problems.isEmpty || tags.contains(where: { $0["owner"] == .null }) { throw ExitCode(3) }
     }
 }
 
@@ -105,63 +104,4 @@ struct FailoverResumeCommand: AsyncParsableCommand {
     @OptionGroup var running: RunningFailoverArguments
 
     func run() async throws { try await running.client.change("/drained/\(RequestTarget.encode(node))", to: nil) }
-}
-
-struct FailoverFenceCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "fence",
-        abstract: "Make a server give up all tags after its failover process has died.",
-        discussion: """
-            opensips-bin failover fence --plan failover.yaml --id 1
-
-            Use it as the stop command of the service, for example as ExecStopPost= of a systemd unit. It also runs the command \
-            'ended' of each tag.
-
-            Exit status: 0 no tag is active on the server, or the server is not running; 1 the server did not confirm it; 2 wrong \
-            usage.
-            """)
-
-    @OptionGroup var node: FailoverArguments
-
-    @Option(help: "The maximum time, in seconds.")
-    var timeout = 5
-
-    func validate() throws {
-        guard timeout > 0 else { throw ValidationError("--timeout must be above 0") }
-        try validating { _ = try server() }
-    }
-
-    private func server() throws -> (FailoverPlan, FailoverPlan.Server?) {
-        guard node.plans.count == 1 else {
-            throw ValidationError("one --plan is needed: the file with the servers and tags")
-        }
-        let plan = try FailoverPlan(path: node.plans[0])
-        return (plan, try plan.node(node.id).server)
-    }
-
-    func run() async throws {
-        let (plan, found) = try server()
-        // A witness has nothing to give up.
-        guard let server = found else { return }
-        let member = try ClusterNode(try node.member(plan, server))
-        let isDone = try await withThrowingTaskGroup(of: Bool?.self) { group in
-            group.addTask {
-                try await member.run()
-                return nil
-            }
-            group.addTask {
-                // The member accepts calls as soon as it has opened its port.
-                try await Task.sleep(for: .milliseconds(50))
-                return try await FailoverNode.fence(
-                    plan.tags.map(\.name), on: node.id, of: plan.cluster, through: member, server.client,
-                    within: .seconds(timeout))
-            }
-            defer { group.cancelAll() }
-            return try await group.next() ?? nil
-        }
-        let commands = TagCommands(
-            plan: plan, node: node.id, events: AsyncStream { $0.finish() }, printer: EventPrinter(isJSON: false))
-        for tag in plan.tags { await commands.end(tag, fence: 0) }
-        guard isDone == true else { throw CommandFailure("the server did not confirm that it gave up its tags") }
-    }
 }

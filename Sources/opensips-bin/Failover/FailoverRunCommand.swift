@@ -9,7 +9,6 @@ import BINText
 import BINTransport
 import BINWeb
 import BINWire
-import LibC
 import Metrics
 import ServiceLifecycle
 import UnixSignals
@@ -21,7 +20,7 @@ struct FailoverRunCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover --plan failover.yaml --id 1
 
-            The file lists the servers and the tags, and is the same on all nodes:
+            The file lists the servers and the tags, and is the same on all nodes. 'failover init' writes a first one:
 
               cluster: 1
               tags:
@@ -42,6 +41,10 @@ struct FailoverRunCommand: AsyncParsableCommand {
             number that rises with each new owner. 'started' gets SIGTERM when the server loses the tag, and 'ended' may take \
             three seconds. The next server begins after that, unless this server or its machine has failed.
 
+            A server loses its tags to a better one if it does not answer OPTIONS requests, if the command 'check' fails, or \
+            if 'started' fails three times. 'sip' of a node names the address for OPTIONS; the default is the host of 'bin', \
+            port 5060. The command 'last-resort' runs when the server keeps a tag against orders.
+
             On SIGINT and SIGTERM the server gives up its tags before other servers take them. Nodes that talk over other than \
             loopback addresses need --key-file, or --insecure.
 
@@ -50,42 +53,22 @@ struct FailoverRunCommand: AsyncParsableCommand {
 
     @OptionGroup var node: FailoverArguments
 
-    @Flag(help: "Vote without a server, for each --plan.")
-    var witness = false
-
-    @Option(
-        help: """
-            The directory in which this node remembers its votes over restarts. Without it, a restarted node does not vote for \
-            the duration of a lease. Default: $STATE_DIRECTORY, which systemd sets.
-            """)
-    var memory: String?
-
-    @Option(
-        help:
-            "An etcd server that decides who has the tags, such as 127.0.0.1:2379, instead of the nodes; may be repeated."
-    )
-    var etcd: [HostAndPort] = []
-
-    @Option(help: "Serve /failover, /metrics and /healthz at this address, such as 127.0.0.1:8080 or 8080.")
-    var http: HostAndPort?
-
-    @OptionGroup var keys: GossipKeyArguments
-
-    @Flag(help: "Print one JSON object per line.")
-    var json = false
+    @OptionGroup var options: FailoverOptions
 
     func validate() throws {
         guard !node.plans.isEmpty else { throw ValidationError("--plan is needed: the file with the servers and tags") }
-        guard node.plans.count == 1 || witness else { throw ValidationError("several --plan need --witness") }
+        guard node.plans.count == 1 || options.witness else { throw ValidationError("several --plan need --witness") }
+        _ = try options.etcdServers()
+        if options.adopt, !options.etcd.isEmpty { throw ValidationError("--adopt cannot be combined with --etcd") }
         try validating {
             for path in node.plans {
                 let plan = try FailoverPlan(path: path)
                 let own = try plan.node(node.id)
-                guard witness || own.server != nil else {
+                guard options.witness || own.server != nil else {
                     throw ProvisioningError("\(path): node \(node.id) has no server: start it with --witness")
                 }
                 _ = try gossip(plan, own)
-                if !witness, let server = own.server { _ = try node.member(plan, server) }
+                if !options.witness, let server = own.server { _ = try node.member(plan, server) }
             }
         }
     }
@@ -93,27 +76,37 @@ struct FailoverRunCommand: AsyncParsableCommand {
     func run() async throws {
         let metrics = PrometheusRegistry()
         // Metrics that are created before this call are lost.
-        if http != nil { MetricsSystem.bootstrap(metrics) }
-        let printer = EventPrinter(isJSON: json)
+        if options.http != nil { MetricsSystem.bootstrap(metrics) }
+        let printer = EventPrinter(isJSON: options.json)
         var services: [any Service] = []
         var clusters: [FailoverSite.Cluster] = []
         for path in node.plans {
             let plan = try FailoverPlan(path: path)
             let own = try plan.node(node.id)
             let member = try GossipNode(gossip(plan, own))
+            let voters = plan.nodes.map(\.id).sorted().map(String.init).joined(separator: " ")
+            try await member.set(FailoverSite.planKey, to: Array("voters \(voters) and lease \(plan.lease)".utf8))
+            if options.etcd.isEmpty { for weakness in plan.weaknesses { Terminal.complain("warning: \(weakness)") } }
             services.append(member)
-            services.append(KeyFile(keys: keys, node: member))
-            guard !witness, let server = own.server else {
+            services.append(KeyFile(keys: options.keys, node: member))
+            guard !options.witness, let server = own.server else {
                 clusters.append(.init(plan.cluster, member))
                 continue
             }
-            let (failover, more) = try failover(plan, server, member, printer)
+            let (failover, more) = try failover(plan, at: path, server, member, printer)
             clusters.append(.init(plan.cluster, member, failover))
             services += more
         }
-        let site = FailoverSite(clusters, metrics: metrics)
+        if options.adopt, options.memoryFolder == nil {
+            Terminal.complain("warning: without --memory, leave out --adopt at the next start")
+        }
+        var site = FailoverSite(clusters, metrics: metrics)
+        site.access = try ConsoleAccess(token: options.tokenFile.map(token(in:)))
         services.insert(ServiceManager(isAlive: site.check), at: 0)
-        if let http {
+        if let http = options.http {
+            if !http.isLoopback, options.tokenFile == nil {
+                Terminal.complain("warning: anyone who reaches \(http) can move tags: protect it with --token-file")
+            }
             services.insert(try await http.listen("tags and metrics", node.log, site.respond), at: 0)
         }
         try await run(services)
@@ -121,7 +114,8 @@ struct FailoverRunCommand: AsyncParsableCommand {
 
     /// Returns a failover node, and the services that it needs in the order in which they must start.
     private func failover(
-        _ plan: FailoverPlan, _ server: FailoverPlan.Server, _ gossip: GossipNode, _ printer: EventPrinter
+        _ plan: FailoverPlan, at path: String, _ server: FailoverPlan.Server, _ gossip: GossipNode,
+        _ printer: EventPrinter
     ) throws -> (FailoverNode, [any Service]) {
         var services: [any Service] = []
         let cluster = try ClusterNode(try node.member(plan, server))
@@ -130,19 +124,26 @@ struct FailoverRunCommand: AsyncParsableCommand {
             cluster: plan.cluster, server: node.id, tags: plan.tags.map(\.name), lease: plan.lease)
         configuration.otherServers = plan.nodes.filter { $0.server != nil && $0.id != node.id }.map(\.id)
         for tag in plan.tags { configuration.handBack[tag.name] = tag.handBack }
-        configuration.workLimit = TagCommands.longestWork
+        let commands = PlanCommands(plan: plan, node: node.id, printer: printer)
+        configuration.workLimit = PlanCommands.longestWork
         configuration.logger = node.log.logger
+        configuration.sip = server.sip
+        if plan.check != nil { configuration.check = { await commands.check() } }
+        if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
+        configuration.adopts = options.adopt
+        configuration.orderFile = options.orderFile(plan, at: path, try plan.node(node.id))
         let failover = FailoverNode(configuration, gossip: gossip, cluster: cluster, server: server.client)
-        services.append(
-            TagCommands(
-                plan: plan, node: node.id, events: failover.events(), whenEnded: { await failover.workEnded($0) },
-                printer: printer))
+        services.append(TagCommands(commands, events: failover.events(), holder: failover))
+        services.append(PlanComparison(plan: plan, node: node.id, client: server.client))
         services.append(FailoverReports(events: failover.events(), printer: printer))
-        if !etcd.isEmpty {
+        if !options.etcd.isEmpty {
+            let servers = try options.etcdServers()
             var configuration = EtcdOwnership.Configuration(
-                endpoints: etcd.map { HTTPCall($0) }, cluster: plan.cluster, node: node.id,
+                endpoints: servers.calls, cluster: plan.cluster, node: node.id,
                 flags: self.member(plan, try plan.node(node.id)).flags)
-            configuration.timeToLive = max(2, Int(plan.lease.components.seconds))
+            configuration.login = servers.login
+            // By default, etcd needs up to two seconds to elect a leader, and renews no lease meanwhile.
+            configuration.timeToLive = max(4, Int(plan.lease.components.seconds))
             configuration.logger = node.log.logger
             services.append(EtcdOwnership(gossip, configuration))
         }
@@ -153,16 +154,15 @@ struct FailoverRunCommand: AsyncParsableCommand {
 
     private func member(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> GossipConfiguration {
         var member = plan.gossip(of: own)
-        for index in member.flags.indices { member.flags[index].isExternal = !etcd.isEmpty }
+        for index in member.flags.indices { member.flags[index].isExternal = !options.etcd.isEmpty }
         return member
     }
 
     private func gossip(_ plan: FailoverPlan, _ own: FailoverPlan.Node) throws -> GossipNode.Configuration {
         var configuration = GossipNode.Configuration(member: member(plan, own))
-        let directory = memory ?? environmentVariable("STATE_DIRECTORY")
-        configuration.memory = directory.map { "\($0)/failover-\(plan.cluster)-\(own.id)-\(own.gossip.port)" }
+        configuration.memory = options.memoryFile(plan, own)
         configuration.logger = node.log.quietLogger
-        try keys.apply(to: &configuration, insecure: node.certificates.insecure)
+        try options.keys.apply(to: &configuration, insecure: node.certificates.insecure)
         return configuration
     }
 

@@ -1,4 +1,5 @@
 import BINFailover
+import BINGossip
 import BINMessages
 import BINWire
 
@@ -7,12 +8,19 @@ extension FuzzProperty {
     /// server answers again, the tag is soon active if the node has the lease, and inactive otherwise.
     static let failover = FuzzProperty(
         "failover", largestInput: 400,
-        inputs: PlainInputs(examples: [Array(0...40), [0, 1, 0, 2, 0, 3, 0, 9, 0], Array("1 \(UInt64.max)".utf8)])
+        inputs: PlainInputs(examples: [
+            Array(0...40), [0, 1, 0, 2, 0, 3, 0, 9, 0], Array("1 \(UInt64.max)".utf8), Array("2:1,2,3;1:4".utf8),
+            Array("active sound vip\n".utf8),
+        ])
     ) { input throws(Violation) in
-        var bench = FailoverBench()
+        var bench = FailoverBench(adopts: input.array.first.map { $0 >= 128 } ?? false)
         for byte in input.array { try bench.step(byte) }
         try bench.settle()
         let bytes = input.array
+        try require(TagReport(TagReport(bytes).value) == TagReport(bytes), "a report changed when it was repeated")
+        if let quorums = Quorum.list(bytes) {
+            try require(Quorum.list(Quorum.text(of: quorums)) == quorums, "quorums changed when they were repeated")
+        }
         if let order = Order(key: Array("failover/drain/7".utf8), value: bytes) {
             try require(Order(key: order.key, value: order.value) == order, "an order changed when it was repeated")
             try require(order.time < .max / 2, "no later order can replace this one")
@@ -30,6 +38,8 @@ private struct FailoverBench {
     /// The lease of the node, by its fencing number.
     private var lease: UInt64?
     private var fence: UInt64 = 0
+
+    init(adopts: Bool) { if adopts { keeper.adopt("vip") } }
 
     private var now: Instant { Instant(nanoseconds: milliseconds * 1_000_000, unixSeconds: 1_790_000_000) }
 
@@ -57,12 +67,21 @@ private struct FailoverBench {
         case 11: try act { $0.move("vip", to: byte < 128 ? 2 : 1, at: $1) }
         case 12: try act { $0.setDrained(true, at: $1) }
         case 13: try act { $0.setDrained(false, at: $1) }
+        case 14:
+            var peers = PeerView()
+            (peers.hasAlternative, peers.isIdle) = (byte & 16 != 0, byte & 32 != 0)
+            try act { $0.see(peers, of: "vip", at: $1) }
+            try act { $0.checked(byte & 32 == 0 ? .sip : .command, passed: byte & 64 != 0, at: $1) }
+            try act { $0.setWork(of: "vip", hasFailed: byte & 128 != 0, at: $1) }
         default: try act { $0.tick(at: $1) }
         }
     }
 
     /// Lets the server answer for some seconds, and checks the result.
     mutating func settle() throws(Violation) {
+        var peers = PeerView()
+        peers.wasRequested = true
+        try act { $0.see(peers, of: "vip", at: $1) }
         for _ in 0..<100 {
             milliseconds += 50
             while activations > 0 { try answerActivation() }

@@ -1,0 +1,66 @@
+import BINFailover
+import BINGossip
+import BINMessages
+import BINWire
+import Logging
+
+// Checks the server, and compares it with the others (FO-10, FO-11).
+
+extension FailoverNode {
+    /// The reasons why the server should not have tags, apart from its ``readiness``, as sentences.
+    package var problems: [String] {
+        let checks = keeper.failedChecks.map {
+            $0 == .sip ? "the server does not answer SIP requests" : "the check fails"
+        }
+        return checks + planProblems
+    }
+
+    /// The tags that the plan probably misspells, as sentences.
+    package var planProblems: [String] {
+        keeper.tags.compactMap { tag in
+            tag.lookalike.map {
+                "the server has no tag \(tag.name), but \($0.printable): correct the plan, or configure the tag on the server"
+            }
+        }
+    }
+
+    func probeSIP() async {
+        guard let sip = configuration.sip else { return }
+        var (counts, failures) = (sip.isCertain, 0)
+        while !Task.isCancelled {
+            let next = ContinuousClock.now + configuration.lease / 4
+            let passed = await SIPProbe(server: sip.address).isAnswered(within: configuration.lease / 2)
+            counts = counts || passed
+            if counts {
+                act { $0.checked(.sip, passed: passed, at: $1) }
+            } else if keeper.readiness == .ready {
+                failures += 1
+                if failures == 3 {
+                    configuration.logger.warning(
+                        "no SIP answer from \(sip.address), so stuck SIP workers go unnoticed: set 'sip' in the plan")
+                }
+            }
+            try? await Task.sleep(until: failures < 3 || counts ? next : next + .seconds(10))
+        }
+    }
+
+    func runChecks() async {
+        while let check = configuration.check, !Task.isCancelled {
+            let next = ContinuousClock.now + configuration.lease / 4
+            let passed = await check()
+            act { $0.checked(.command, passed: passed, at: $1) }
+            try? await Task.sleep(until: next)
+        }
+    }
+
+    func exchangeReports() async {
+        try? await gossip.set(TagReport.key, to: keeper.report.value)
+        for (tag, peers) in await gossip.peerViews() { act { $0.see(peers, of: tag, at: $1) } }
+        let current = problems
+        for problem in current where !loggedProblems.contains(problem) { configuration.logger.warning("\(problem)") }
+        if current.isEmpty, !loggedProblems.isEmpty {
+            configuration.logger.notice("the server passes all checks again")
+        }
+        loggedProblems = Set(current)
+    }
+}

@@ -1,0 +1,23 @@
+import BINText
+import BINWire
+import LibC
+
+/// Returns the first line of a file, without the spaces around it, which HTTP removes from headers.
+func token(in path: String) throws -> String {
+    let bytes: [UInt8]
+    do {
+        bytes = try WholeFile(path).contents(upTo: 4096)
+    } catch {
+        throw CommandFailure("cannot read the token in \(path): \(error)")
+    }
+    guard let text = String(savedText: bytes) else { throw CommandFailure("the token in \(path) is not UTF-8") }
+    var line = text.drop(while: \.isWhitespace).prefix { !$0.isNewline && $0 != "\0" }
+    while line.last?.isWhitespace == true { line.removeLast() }
+    guard line.utf8.count >= 16 else { throw CommandFailure("the token in \(path) has fewer than 16 characters") }
+    return String(line)
+}
+
+extension HostAndPort {
+    /// Whether only this machine can reach the address.
+    var isLoopback: Bool { host == "localhost" || IPAddress(host)?.isLoopback == true }
+}

@@ -1,0 +1,80 @@
+import ArgumentParser
+import BINManagement
+import BINProvisioning
+import BINText
+import BINWire
+import ManagementProtocol
+
+struct FailoverInitCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "init",
+        abstract: "Print a plan for the cluster of the server on this machine. This changes nothing.",
+        discussion: """
+            sudo opensips-bin failover init --tag vip > failover.yaml
+
+            The plan has this server, and the nodes to which it has a route. Each gets the management address of this one. A \
+            comment at the end has the rows that the table clusterer still needs.
+
+            Exit status: 0 printed, 1 the server does not answer, or has no tags or links, 2 wrong usage.
+            """)
+
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
+
+    @Option(help: "A tag that shall move; may be repeated. Default: all tags of the server.")
+    var tag: [String] = []
+
+    @Option(help: "The id of the cluster, if the server has tags in several.")
+    var cluster: Int32?
+
+    @Option(help: "The address of a machine without a server that shall vote. Two servers need one.")
+    var witness: String?
+
+    func validate() throws {
+        guard servers.mi.count <= 1 else { throw ValidationError("one --mi is enough: the server lists the others") }
+    }
+
+    func run() async throws {
+        let group = try await servers.connect(nil)
+        try group.requireAll()
+        guard let server = group.servers.first, let id = server.id else {
+            throw CommandFailure(Server.withoutClusterer)
+        }
+        let numbers = try group.clusters(only: cluster).filter { server.clusters[$0]?.tags.isEmpty == false }
+        guard let number = numbers.first, let listing = server.clusters[number] else {
+            throw CommandFailure("the server has no sharing tag: configure one, such as vip/1=backup")
+        }
+        guard numbers.count == 1 else {
+            throw CommandFailure("the server has tags in several clusters: name one with --cluster")
+        }
+        var draft = FailoverPlan.Draft(cluster: number, listing)
+        draft.tags = tag.isEmpty ? listing.tags.keys.sorted() : tag.map { $0.replacing(/\/\d+$/, with: "") }
+        if let unknown = draft.tags.first(where: { listing.tags[$0] == nil }) {
+            throw CommandFailure("the server has no tag \(unknown), but \(listing.tags.keys.sorted().listed)")
+        }
+        draft.servers = listing.peers.filter(\.value.isReachable).compactMapValues(\.url)
+        draft.servers[id] = try await ownURL(of: server, like: draft.servers.min { $0.key < $1.key }?.value)
+        (draft.management, draft.witness) = (server.client.description, witness)
+        let plan = try validating { try FailoverPlan(yaml: Array(draft.text.utf8)) }
+        Terminal.write(draft.text)
+        for (other, peer) in listing.peers.sorted(by: { $0.key < $1.key })
+        where !peer.isReachable && !plan.nodes.contains(where: { $0.server?.member == other }) {
+            Terminal.complain("node \(other) is left out, because the server does not reach it")
+        }
+        if let host = server.client.address.host, !HostAndPort(host, 0).isLoopback {
+            Terminal.complain("each node has the management address \(server.client): correct it for the other servers")
+        }
+        if tag.isEmpty, draft.tags.count > 1 { Terminal.complain("remove the tags that shall stay with one server") }
+        for weakness in plan.weaknesses { Terminal.complain("\(weakness); --witness adds one") }
+    }
+
+    /// Returns the BIN address of a server. Only its connections show it, and those that it opens have other ports.
+    private func ownURL(of server: Server, like peer: BINEndpoint?) async throws -> BINEndpoint {
+        let ends = try await server.ask { try await $0.ownEndpoints(within: .seconds(10)) }
+        guard let peer,
+            let url = ends.min(by: {
+                ($0.port == peer.port ? 0 : $0.port, $0.host) < ($1.port == peer.port ? 0 : $1.port, $1.host)
+            })
+        else { throw CommandFailure("the server has no link to another node: start all servers first") }
+        return url
+    }
+}
