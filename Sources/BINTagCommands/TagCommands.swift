@@ -96,11 +96,10 @@ package struct TagCommands: Service {
             }
             guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
             let hasLasted = ContinuousClock.now - begin > .seconds(60)
-            // Adopted work is in place, and commands such as 'ip addr add' fail then.
-            guard let failure, !isAdopted || hasLasted || failures > 0 else {
-                return await holder.setWork(of: tag.name, hasFailed: false)
-            }
+            guard let failure else { return await holder.setWork(of: tag.name, hasFailed: false) }
             commands.report(failure, of: text, tag.name)
+            // Adopted work is in place, and commands such as 'ip addr add' fail then.
+            if isAdopted, !hasLasted, failures == 0 { return }
             failures = hasLasted ? 1 : failures + 1
             if failures >= Self.attempts { await holder.setWork(of: tag.name, hasFailed: true) }
             try? await Task.sleep(for: failures < Self.attempts ? .milliseconds(500) : .seconds(10))

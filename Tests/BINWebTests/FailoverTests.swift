@@ -139,7 +139,7 @@ private struct Running {
         /// Moves the tag. On a busy machine a server may not be ready when it gets the order, which then ends without effect.
         func move(to id: Int32, alive: Set<Int32> = [1, 2, 3]) async throws -> Bool {
             for _ in 1...10 {
-                try await put("/tags/vip", "\(id)")
+                _ = await site2.respond(try #require(HTTPRequest(.PUT, target: "/tags/vip", body: Array("\(id)".utf8))))
                 if await tagMoves(to: [id], alive: alive, within: .seconds(9)) { return true }
             }
             return false
@@ -183,6 +183,8 @@ private struct Running {
         #expect(await site.respond(request).status == .unauthorized)
         request.headers["authorization"] = "Bearer 0123456789abcdef"
         #expect(await site.respond(request).status == .ok)
+        (request.path, request.body) = ("/tags/vip", Array("1".utf8))
+        #expect(await site.respond(request).status == .conflict, "the server is drained")
     }
 
     @Test func `a server gives up its tags after its failover node has died`() async throws {

@@ -145,8 +145,16 @@ def adoption_costs_no_outage(cluster):
     (cluster.folder / "work2").mkdir()
     cluster.plan(tag={"started": f"mkdir {cluster.folder}/work$NODE", "ended": f"rmdir {cluster.folder}/work$NODE"})
     assert cluster.say("check", "--plan", cluster.file, "--id", 2) == (0, "The plan fits the server.\n")
+    right = cluster.file.read_text()
+    for wrong in (f"{address(2)}:8888", f"{address(2)}:5555"):
+        cluster.file.write_text(right.replace(wrong, f"{address(2)}:9"))
+        assert cluster.say("check", "--plan", cluster.file, "--id", 2)[0] != 0
+        cluster.up([2], "--adopt", "--memory", cluster.folder / "new")
+        cluster.stays(3, lambda: cluster.owners() == cluster.workers() == [2])
+    cluster.file.write_text(right)
+    cluster.nodes.pop(2).stop()
     for node in (1, 3, 2):
-        cluster.up([node], "--adopt", "--memory", cluster.folder)
+        cluster.up([node], "--adopt", "--memory", cluster.folder / "new")
         cluster.stays(6, lambda: cluster.owners() == cluster.workers() == [2])
     assert cluster.say("status", "--http", 8081)[0] == 0
     cluster.move(1)

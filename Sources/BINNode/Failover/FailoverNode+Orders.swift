@@ -33,6 +33,11 @@ extension FailoverNode {
         await storeOrders()
     }
 
+    /// Creates the missing folders of a file. Writing the file reports a failure.
+    package static func createFolders(of path: String) {
+        for slash in path.indices.dropFirst() where path[slash] == "/" { mkdir(String(path[..<slash]), 0o700) }
+    }
+
     private static let fileHeader = "opensips-bin failover orders 1"
 
     /// Announces the orders of the last run again, and obeys them.
@@ -72,7 +77,7 @@ extension FailoverNode {
         let bytes = Array(([Self.fileHeader] + lines + [""]).joined(separator: "\n").utf8)
         do {
             try await NIOThreadPool.singleton.runIfActive {
-                for slash in path.indices.dropFirst() where path[slash] == "/" { mkdir(String(path[..<slash]), 0o700) }
+                FailoverNode.createFolders(of: path)
                 try WholeFile(path).replace(with: bytes, mode: 0o600)
             }
         } catch {

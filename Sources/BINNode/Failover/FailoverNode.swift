@@ -117,10 +117,12 @@ public actor FailoverNode: Service {
     package func hasAdoptedWork(of name: WireName) async -> Bool {
         while configuration.adopts, !Task.isCancelled {
             if hasBegun, let tag = keeper.tags.first(where: { $0.name == name }) {
-                guard tag.isBeingAdopted, keeper.readiness != .down else {
+                guard tag.isBeingAdopted else {
                     return tag.lease != nil && tag.isActive == true
                 }
                 if let isActive = tag.isActive { return isActive }
+                // A server that seems to be down may only have another management address.
+                if keeper.isStopping { return true }
             }
             try? await Task.sleep(for: .milliseconds(20))
         }

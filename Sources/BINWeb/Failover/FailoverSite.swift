@@ -68,6 +68,9 @@ public struct FailoverSite: Sendable {
             guard let target = Int32(String(decoding: request.body, as: UTF8.self)),
                 found.contains(where: { $0.flag.preferred.contains(target) })
             else { return .text(.badRequest, "the tag \(tag) can be on the nodes \(flag.preferred)") }
+            if found.count == 1, let reason = await FailoverStatus(found[0].cluster).obstacle(for: target) {
+                return .text(.conflict, "server \(target) cannot take the tag, because \(reason)")
+            }
             return await order(.move(tag, to: target), in: found.map(\.cluster))
         case (.PUT, _) where request.path.hasPrefix("/drained/"),
             (.DELETE, _) where request.path.hasPrefix("/drained/"):

@@ -52,6 +52,15 @@ struct FailoverStatus: Sendable {
         return quorums.allSatisfy { $0.isMet(by: alive) }
     }
 
+    /// Returns why a server certainly cannot have tags; nil if it may.
+    func obstacle(for node: Int32) -> String? {
+        if drains[node]?.content == .drain(node, true) { return "it is drained" }
+        guard let member = members.first(where: { $0.node == node }) else { return nil }
+        if member.status == .down || member.status == .left { return "its failover process is down" }
+        return member.value(FailoverNode.serverKey) == Array(TagKeeper.Readiness.down.word.utf8)
+            ? "it does not run" : nil
+    }
+
     /// The reasons why a tag may not have exactly one owner, as sentences.
     var problems: [String] {
         let ofTags = tags.compactMap { tag -> String? in
@@ -60,7 +69,13 @@ struct FailoverStatus: Sendable {
                 return "server \(stuck) does not give up \(name): stop or restart that server"
             }
             if tag.activeOn.count > 1 { return "\(name) is active on the servers \(Self.list(tag.activeOn))" }
-            guard let owner = tag.owner?.node else { return "\(name) has no owner" }
+            guard let owner = tag.owner?.node else {
+                let unknown = tag.flag.preferred.filter { tag.states[$0]?.state ?? .unknown == .unknown }
+                let cause =
+                    hasMajority && !unknown.isEmpty
+                    ? "; with --adopt, it waits for the servers \(Self.list(unknown))" : ""
+                return "\(name) has no owner\(cause)"
+            }
             return tag.states[owner]?.state == .backup ? "\(name) is not active on its owner, server \(owner)" : nil
         }
         return (hasMajority ? [] : ["this node does not see a majority of the nodes"]) + planProblems + ofTags
@@ -79,7 +94,9 @@ struct FailoverStatus: Sendable {
             let parts = known.map { "\($0.text) on \(Self.list($0.nodes))" }.sorted()
             notes.append("the plans differ: \(parts.joined(separator: "; "))")
         }
-        let unsound = Set(tags.flatMap { $0.states.filter { !$0.value.isSound }.keys }).sorted()
+        let unsound = Set(tags.flatMap { $0.states.filter { !$0.value.isSound }.keys }).filter {
+            obstacle(for: $0) == nil
+        }.sorted()
         return notes + unsound.map { "server \($0) fails its SIP probe, its check or the command 'started'" }
     }
 

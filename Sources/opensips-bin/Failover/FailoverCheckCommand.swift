@@ -58,20 +58,35 @@ struct PlanComparison: Service {
         for url in Set(listed + plan.nodes.compactMap(\.server).flatMap { [$0.url, $0.memberURL] }) {
             addresses[url] = await url.resolve()
         }
-        return plan.differences(from: clusters, on: node) {
-            $0 == $1 || ($0.transport == $1.transport && addresses[$0] != nil && addresses[$0] == addresses[$1])
+        var own: [String] = []
+        // A linked node has a connection to the port at which the server listens.
+        if let url = try? plan.node(node).server?.url, let listing = clusters[plan.cluster], listing.node == node,
+            listing.peers.values.contains(where: { $0.link == "Up" }),
+            let ends = try? await client.ownEndpoints(within: .seconds(5)),
+            !ends.isEmpty, !ends.contains(where: { $0.port == url.port })
+        {
+            own = ["the server has no connection at \(url): check 'bin' of node \(node)"]
         }
+        return own
+            + plan.differences(from: clusters, on: node) {
+                $0 == $1 || ($0.transport == $1.transport && addresses[$0] != nil && addresses[$0] == addresses[$1])
+            }
     }
 
     func run() async {
         await cancelWhenGracefulShutdown {
+            var hasFailed = false
             while !Task.isCancelled {
-                guard let differences = try? await differences() else {
+                do throws(ManagementError) {
+                    for line in try await differences() { Terminal.complain("warning: \(line)") }
+                    return
+                } catch {
+                    if !hasFailed, !Task.isCancelled {
+                        Terminal.complain("warning: cannot compare the plan with \(client): \(error)")
+                    }
+                    hasFailed = true
                     try? await Task.sleep(for: .seconds(1))
-                    continue
                 }
-                for line in differences { Terminal.complain("warning: \(line)") }
-                return
             }
         }
         try? await gracefulShutdown()

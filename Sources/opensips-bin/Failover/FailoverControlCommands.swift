@@ -38,7 +38,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
             }
             Terminal.write("\n")
             printTable(status["nodes"]?.array ?? [], ["node", "status", "server"], json: false) { node in
-                let server = node["server"] == .null ? "" : node.plain("server")
+                let server = node["server"] == .null || node["status"] != "alive" ? "" : node.plain("server")
                 return [name(node, "node"), node.plain("status"), node["drained"] == .bool(true) ? "drained" : server]
             }
         }
@@ -54,7 +54,7 @@ struct FailoverMoveCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover move vip 2
 
-            The present owner gives the tag up first. If the other server cannot take it, the best one that can takes it.
+            The present owner gives the tag up first. A server that is known to be down or drained is refused.
 
             Exit status: 0 the order was passed on, 1 the node does not answer or refuses the order, 2 wrong usage.
             """)
@@ -86,7 +86,15 @@ struct FailoverDrainCommand: AsyncParsableCommand {
 
     @OptionGroup var running: RunningFailoverArguments
 
-    func run() async throws { try await running.client.change("/drained/\(RequestTarget.encode(node))", to: "") }
+    func run() async throws {
+        try await running.client.change("/drained/\(RequestTarget.encode(node))", to: "")
+        let nodes = try await running.client.object("/failover")["nodes"]?.array ?? []
+        if !nodes.contains(where: {
+            $0["status"] == "alive" && $0["server"] == "ready" && $0["drained"] == .bool(false)
+        }) {
+            Terminal.complain("warning: no other server can take the tags; 'failover resume \(node)' undoes this")
+        }
+    }
 }
 
 struct FailoverResumeCommand: AsyncParsableCommand {

@@ -9,6 +9,7 @@ import BINText
 import BINTransport
 import BINWeb
 import BINWire
+import LibC
 import Metrics
 import ServiceLifecycle
 import UnixSignals
@@ -78,6 +79,11 @@ struct FailoverRunCommand: AsyncParsableCommand {
         // Metrics that are created before this call are lost.
         if options.http != nil { MetricsSystem.bootstrap(metrics) }
         let printer = EventPrinter(isJSON: options.json)
+        if let folder = options.memoryFolder {
+            // A node that cannot store its votes gives none.
+            FailoverNode.createFolders(of: folder + "/")
+            guard access(folder, W_OK) == 0 else { throw CommandFailure("cannot write to the memory folder \(folder)") }
+        }
         var services: [any Service] = []
         var clusters: [FailoverSite.Cluster] = []
         for path in node.plans {
