@@ -10,6 +10,7 @@ FLAGS := --traits TLS,SQLite,Redis,Sodium $(DEBUGGING)
 export SWIFT_DETERMINISTIC_HASHING := 1
 CAPTURE := Tests/Corpus/captures/4.0.1/usrloc.pcap
 SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Examples/Package.swift Examples/Sources Examples/Demo \
+    Bindings/Sources \
     Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
@@ -21,7 +22,7 @@ CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceR
 SECONDS := 10
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build release dist deb docs demo examples test test-released test-long test-live sanitize spec screenshots format format-check coverage \
+.PHONY: help setup build release dist deb library wheel docs demo examples test test-released test-bindings test-long test-live sanitize spec screenshots format format-check coverage \
     fuzz fuzz-corpus benchmark clean
 
 help: ## this list
@@ -43,6 +44,12 @@ dist: setup ## pack the command line for machines without Swift: dist/*.tar.xz
 
 deb: $(if $(BINARY),,dist) ## pack the command line for Debian and Ubuntu: dist/*.deb; BINARY= names a built one
 	./Packaging/deb $(or $(BINARY),$$(ls -t dist/*/opensips-bin | head -1))
+
+library: setup ## build the library for C, with its header and pkg-config file, below PREFIX=dist/library
+	./Bindings/build $(or $(PREFIX),dist/library)
+
+wheel: setup ## pack the Python package for machines without Swift: dist/*.whl
+	OPENSIPS_BIN_BUILD=portable python3 -m pip wheel --no-deps --wheel-dir dist .
 
 setup: ## install the libraries that a build needs (Debian and Ubuntu)
 	@./.ci/setup zlib1g-dev libyaml-dev libsqlite3-dev libhiredis-dev libsodium-dev
@@ -70,6 +77,9 @@ endif
 test-released: ## after 'make test': check that released programs, scripts and files still work
 	set -e; for check in api examples commands former outputs stored; do ./Tests/Released/$$check.py; done
 
+test-bindings: ## after 'make test': test the library for C and the Python package
+	./Tests/Bindings/run
+
 test-long: export BIN_TESTS_LONG = 1
 test-long: test ## run all tests with all their inputs, and faults in thousands of simulated clusters; before a release
 	$(SWIFT) run $(FLAGS) -c release fault-runs 2000
@@ -83,6 +93,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/copies.py $(OPENSIPS)
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 	@./Tests/LiveTests/failover.py $(OPENSIPS)
+	@./Tests/LiveTests/bindings.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

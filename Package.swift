@@ -33,6 +33,8 @@ let package = Package(
         // The former name of BINWeb.
         .library(name: "BINHTTP", targets: ["BINHTTP"]),
         .executable(name: "opensips-bin", targets: ["opensips-bin"]),
+        // Bindings/build makes the library for C and Python of this archive. It has no interface for Swift.
+        .library(name: "_Bindings", type: .static, targets: ["Bindings"]),
         // For the package in Fuzz/ alone; nothing in it is stable.
         .library(name: "_FuzzProperties", targets: ["FuzzProperties"]),
     ],
@@ -247,6 +249,13 @@ let package = Package(
             resources: [.embedInCode("Redis/put.lua"), .embedInCode("Redis/delete.lua")],
             swiftSettings: commonSettings
         ),
+        .target(
+            name: "Bindings",
+            dependencies: [
+                "OpenSIPSBIN", "BINWire", "BINMessages", "BINReplica", "BINCapture", "BINText", "BINStore",
+                "BINManagement", "BINTransport", "LibC",
+            ],
+            path: "Bindings/Sources", swiftSettings: commonSettings),
         .executableTarget(
             name: "fault-runs", dependencies: ["BINSimulation", "LibC"], path: "Tests/FaultRuns",
             swiftSettings: commonSettings),

@@ -18,6 +18,17 @@ package struct PacketJSON {
         _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, from origin: PacketOrigin
     ) {
         beginning(origin, framing: header.framing, length: header.length)
+        rest(bytes, header, description)
+    }
+
+    /// Writes a packet whose time and addresses are unknown.
+    /// - Parameter offset: the position of the packet in its stream.
+    package func packet(_ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, at offset: UInt64) {
+        output.append("{\"offset\":\(offset),\"framing\":\"\(header.framing)\",\"length\":\(header.length)")
+        rest(bytes, header, description)
+    }
+
+    private func rest(_ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription) {
         output.append(",\"version\":" as StaticString)
         content(bytes, header, description)
         if !description.packets.isEmpty {

@@ -3,6 +3,7 @@ import BINLive
 import BINManagement
 import BINMessages
 import BINReplica
+import BINStore
 import BINText
 
 struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {

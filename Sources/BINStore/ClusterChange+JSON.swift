@@ -1,13 +1,13 @@
 import BINMessages
-import BINReplica
-import BINStore
-import BINText
+package import BINReplica
+package import BINText
 import BINWire
 
-typealias JSONMembers = [(name: String, value: JSONValue)]
+package typealias JSONMembers = [(name: String, value: JSONValue)]
 
 extension ClusterChange {
-    var members: JSONMembers {
+    /// The change as `watch --json` prints it.
+    package var members: JSONMembers {
         var members: JSONMembers = [("change", .string(name.rawValue))]
         if case .stale(let gap) = self {
             members += [("reason", .string(gap.reason)), ("node", gap.node.map { .of($0) } ?? .null)]
@@ -19,7 +19,7 @@ extension ClusterChange {
 }
 
 extension ClusterRecord {
-    fileprivate var object: JSONValue {
+    package var object: JSONValue {
         switch self {
         case .contact(let contact): ListedRecord(contact, node: nil).object
         case .dialog(let dialog): ListedRecord(dialog, node: nil).object
@@ -32,14 +32,14 @@ extension ClusterRecord {
     }
 
     /// Returns the members `count` and `nodes` of a counter.
-    static func counts(_ total: Int?, _ counts: [Int32: Int], names: [Int32: String] = [:]) -> JSONMembers {
+    package static func counts(_ total: Int?, _ counts: [Int32: Int], names: [Int32: String] = [:]) -> JSONMembers {
         let nodes = counts.sorted { $0.key < $1.key }.map { (names[$0.key] ?? "\($0.key)", JSONValue.of($0.value)) }
         return [("count", total.map { .of($0) } ?? .null), ("nodes", .object(nodes))]
     }
 }
 
 extension PipeRecord {
-    var columns: JSONMembers {
+    package var columns: JSONMembers {
         let word = Meaning.algorithm.name(of: Int64(algorithm.rawValue))
         return [
             ("pipe", .wire(name)), ("algorithm", word.map { .string($0) } ?? .of(algorithm.rawValue)),

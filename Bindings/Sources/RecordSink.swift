@@ -1,0 +1,86 @@
+import BINCapture
+import BINMessages
+import BINText
+import BINWire
+
+/// Writes captured packets as records, or only some of their fields.
+struct RecordSink: PacketSink {
+    let output = OutputBuffer(descriptor: -1, flushThreshold: 4096)
+    private(set) var count = 0
+    private(set) var interpreter: Interpreter
+    private var description = PacketDescription()
+    private let selection: [[UInt8]]?
+    /// For each selected name, its latest field and the depth of the record that has it.
+    private var found: [(node: FieldNode, depth: Int)?]
+
+    init(_ interpreter: Interpreter, selection: [String]?) {
+        self.interpreter = interpreter
+        self.selection = selection?.map { Array($0.utf8) }
+        found = Array(repeating: nil, count: selection?.count ?? 0)
+    }
+
+    mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
+        guard let selection else {
+            PacketJSON(output).packet(bytes, header, description, from: origin)
+            return count += 1
+        }
+        if description.hasFailure {
+            return note("\(origin.source) → \(origin.destination): \(description.failure?.description ?? "")")
+        }
+        select(selection, from: description.nodes, bytes)
+        for packet in description.packets { select(selection, from: packet.description.nodes, packet.bytes.span.bytes) }
+    }
+
+    mutating func refuse(
+        _ bytes: RawSpan, _ framing: Framing?, _ error: WireError, streamOffset: UInt64, from origin: PacketOrigin
+    ) {
+        guard selection == nil else { return note("\(origin.source) → \(origin.destination): \(error)") }
+        PacketJSON(output).refused(bytes, framing, error, from: origin)
+        count += 1
+    }
+
+    mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+        note("\(origin.source) → \(origin.destination): \(notice)")
+    }
+
+    mutating func note(_ sentence: String) {
+        output.append(line: .object([("notice", .string(sentence))]))
+        count += 1
+    }
+
+    private mutating func select(_ names: [[UInt8]], from nodes: [FieldNode], _ bytes: RawSpan) {
+        var depth = 0
+        for node in nodes {
+            if node.isField {
+                for index in names.indices where node.name.equals(names[index]) { found[index] = (node, depth) }
+            } else if node.kind == .beginRecord {
+                depth += 1
+            } else if node.kind == .endRecord {
+                endRecord(at: depth, bytes)
+                depth -= 1
+            }
+        }
+        endRecord(at: 0, bytes)
+    }
+
+    /// Writes a row if the record that ends completes one. Fields of the records around it count, too.
+    private mutating func endRecord(at depth: Int, _ bytes: RawSpan) {
+        if found.allSatisfy({ $0 != nil }), found.contains(where: { $0?.depth == depth }) {
+            let values = FieldJSON(output)
+            for index in found.indices {
+                output.append(UInt8(ascii: index == 0 ? "[" : ","))
+                if let node = found[index]?.node { values.value(node, bytes) }
+            }
+            output.append("]\n" as StaticString)
+            count += 1
+        }
+        for index in found.indices where found[index]?.depth == depth { found[index] = nil }
+    }
+}
+
+extension StaticString {
+    fileprivate func equals(_ bytes: [UInt8]) -> Bool {
+        utf8CodeUnitCount == bytes.count && withUTF8Buffer { $0.elementsEqual(bytes) }
+    }
+}

@@ -1,0 +1,138 @@
+"""The functions of opensips-bin.h, and its tasks as Python objects. ctypes releases the GIL during each call."""
+
+from __future__ import annotations
+
+import ctypes
+import json
+import os
+from collections.abc import AsyncIterator, Iterator
+from ctypes import POINTER, c_char_p, c_int, c_int32, c_int64, c_size_t, c_uint, c_void_p
+from pathlib import Path
+from typing import Any
+
+from .errors import BY_CODE, Error, InvalidError
+
+_AGAIN = -1
+# The types of the result and of the arguments.
+_FUNCTIONS: dict[str, list[Any]] = {
+    "next": [c_int, c_void_p, c_int],
+    "fd": [c_int, c_void_p],
+    "free": [None, c_void_p],
+    "lines": [c_char_p, c_void_p, c_void_p],
+    "decoder_new": [c_void_p, c_char_p],
+    "decoder_free": [None, c_void_p],
+    "decode": [c_void_p, c_void_p, c_char_p, c_size_t],
+    "feed": [c_void_p, c_void_p, c_char_p, c_size_t],
+    "encode": [c_void_p, c_char_p],
+    "read": [c_void_p, POINTER(c_char_p), c_size_t, c_char_p],
+    "read_changes": [c_void_p, POINTER(c_char_p), c_size_t, c_uint, c_char_p],
+    "join": [c_void_p, c_char_p, c_int32, c_char_p, c_char_p],
+    "observe": [c_void_p, c_char_p, c_char_p],
+    "test_servers": [c_void_p, c_int, c_char_p],
+    "opened": [c_void_p, c_void_p],
+    "close": [None, c_void_p],
+    "changes": [c_void_p, c_void_p, c_uint],
+    "records": [c_void_p, c_void_p, c_uint],
+    "contacts": [c_void_p, c_void_p, c_char_p, c_char_p],
+    "profile_size": [c_void_p, c_void_p, c_char_p, c_char_p],
+    "pipe_count": [c_void_p, c_void_p, c_char_p],
+    "publish": [c_void_p, c_void_p, c_char_p],
+    "remove": [c_void_p, c_void_p, c_char_p],
+    "check": [c_void_p, c_void_p, c_char_p],
+    "set_profile": [c_void_p, c_void_p, c_char_p, c_char_p, c_int64],
+    "set_pipe": [c_void_p, c_void_p, c_char_p, c_int64, c_int64, c_char_p],
+    "begin_call": [c_void_p, c_void_p, c_char_p, c_char_p],
+    "end_call": [c_void_p, c_void_p, c_char_p],
+    "set_reachable": [c_void_p, c_void_p, c_int32, c_int],
+}
+
+library = ctypes.CDLL(str(Path(__file__).with_name("libopensips-bin.so.1")))
+for _name, _types in _FUNCTIONS.items():
+    _function = getattr(library, f"osbin_{_name}")
+    _function.restype, _function.argtypes = _types[0], _types[1:]
+
+
+def call(name: str, *arguments: Any) -> Any:
+    """Calls a function. Refuses the texts and numbers that ctypes would cut without a word."""
+    converted = []
+    for kind, argument in zip(_FUNCTIONS[name][1:], arguments):
+        if isinstance(argument, str):
+            if "\0" in argument:
+                raise InvalidError(f"{argument!r} has a zero byte")
+            argument = argument.encode(errors="surrogateescape")
+        elif kind in (c_int, c_int32, c_int64) and kind(argument).value != argument:
+            raise InvalidError(f"{argument} is out of range")
+        converted.append(argument)
+    return getattr(library, f"osbin_{name}")(*converted)
+
+
+def as_json(value: Any) -> str:
+    """Returns JSON in which bytes and paths have the form that the library reads."""
+
+    def plain(other: Any) -> Any:
+        return {"hex": other.hex()} if isinstance(other, (bytes, bytearray)) else os.fspath(other)
+
+    return json.dumps(value, default=plain)
+
+
+class Task:
+    """An operation of the library. Its records come in batches, as lines of JSON."""
+
+    _handle: int | None = None
+
+    def __init__(self, name: str, *arguments: Any) -> None:
+        self._free = library.osbin_free
+        self._handle = call(name, *arguments)
+
+    def __del__(self) -> None:
+        self.close()
+
+    def close(self) -> None:
+        handle, self._handle = self._handle, None
+        if handle:
+            self._free(handle)
+
+    def _next(self, milliseconds: int) -> bytes | None:
+        """Returns the next batch, which is empty if none came in time; None at the end."""
+        code = library.osbin_next(self._handle, milliseconds)
+        if code in (0, _AGAIN):
+            return b"" if code else None
+        lines: bytes = library.osbin_lines(self._handle, None)
+        if code < 0:
+            raise BY_CODE.get(code, Error)(**json.loads(lines))
+        return lines
+
+    def batches(self) -> Iterator[bytes]:
+        try:
+            # Python runs its signal handlers only between calls, and a signal may go to another thread.
+            while (lines := self._next(100)) is not None:
+                if lines:
+                    yield lines
+        finally:
+            self.close()
+
+    def __iter__(self) -> Iterator[Any]:
+        for lines in self.batches():
+            yield from parse(lines)
+
+    async def __aiter__(self) -> AsyncIterator[Any]:
+        import asyncio  # Importing it takes longer than loading the library.
+
+        loop, descriptor, readable = asyncio.get_running_loop(), library.osbin_fd(self._handle), asyncio.Event()
+        try:
+            while (lines := self._next(0)) is not None:
+                for record in parse(lines):
+                    yield record
+                readable.clear()
+                loop.add_reader(descriptor, readable.set)
+                try:
+                    await readable.wait()
+                finally:
+                    loop.remove_reader(descriptor)
+        finally:
+            self.close()
+
+
+def parse(lines: bytes) -> list[Any]:
+    records: list[Any] = json.loads(b"[%b]" % lines[:-1].replace(b"\n", b","))
+    return records

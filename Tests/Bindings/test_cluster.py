@@ -1,0 +1,137 @@
+import asyncio
+import os
+import signal
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+import opensips_bin
+import pytest
+from opensips_bin import Contact, TestServers
+
+ROOT = Path(__file__).parents[2]
+EXAMPLES = ROOT / "Bindings/examples"
+BOB = Contact("bob", "sip:bob@192.0.2.2", expires_in=3600)
+
+
+@pytest.fixture
+def servers():
+    with TestServers() as servers:
+        yield servers
+
+
+def until(changes, test):
+    return next(change for change in changes if test(change))
+
+
+def test_a_contact_keeps_all_its_fields(servers):
+    sent = Contact(
+        "caf\udce9", "sip:b@192.0.2.2", expires=2**31, call_id="1", cseq=7, user_agent="Téléphone", q=500,
+        received="sip:192.0.2.9:5060", branch_flags=["NAT"], methods=["INVITE"], key_values={"a": 1},
+        last_modified=5, id=9,
+    )  # fmt: skip
+    servers.publish(sent)
+    with servers.join() as cluster:
+        assert cluster.contacts("caf\udce9") == cluster.records("contact") == [sent]
+        cluster.remove(sent)
+        assert cluster.records("contact") == []
+
+
+def test_changes_of_all_kinds(servers):
+    with servers.join() as cluster:
+        changes, copy = iter(cluster.changes()), {}
+        until(changes, lambda change: change.change == "current")
+        servers.publish(BOB)
+        call = servers.begin_call("sip:a@test", "sip:b@test")
+        servers.set_profile("tenant", value="acme", count=2)
+        servers.set_pipe("calls", count=3, limit=10)
+        while len(copy) < 4:
+            next(changes).apply(copy)
+        assert opensips_bin.ProfileCount("tenant", "acme", 2, {1: 2}) in copy.values()
+        assert opensips_bin.Pipe("calls", "TAILDROP", 10, 3, {1: 3}) in copy.values()
+        cluster.set_profile("tenant", value="acme", count=12)
+        assert (cluster.profile_size("tenant"), cluster.pipe_count("calls")) == (14, 3)
+        servers.end_call(call)
+        assert until(changes, lambda change: change.change == "removed").record.call_id == call.call_id
+        servers.set_reachable(False)
+        assert until(changes, lambda change: change.change == "stale").reason
+
+
+def test_async_for_leaves_the_loop_free(servers):
+    async def follow(cluster):
+        async for change in cluster.changes("contact"):
+            if change.change == "current":
+                asyncio.get_running_loop().call_later(0.1, servers.publish, BOB)
+            if change.record:
+                return change.record.aor
+
+    with servers.join() as cluster:
+        assert asyncio.run(asyncio.wait_for(follow(cluster), 120)) == "bob"
+
+
+def test_leaving_ends_a_waiting_loop_and_frees_the_port(servers):
+    for _ in range(2):
+        cluster = servers.join()
+        changes = iter(cluster.changes("contact"))
+        until(changes, lambda change: change.change == "current")
+        # This thread runs only if waiting releases the GIL.
+        closing = threading.Timer(0.1, cluster.close)
+        closing.start()
+        assert not any(change.record for change in changes)
+        closing.join()
+    with pytest.raises(opensips_bin.EndedError):
+        cluster.records()
+
+
+def test_mistakes_are_exceptions(servers):
+    with pytest.raises(opensips_bin.InvalidError, match="not a server with its id"):
+        opensips_bin.join("sip1", id=9, listen=servers.address)
+    with pytest.raises(opensips_bin.InvalidError, match="out of range"):
+        opensips_bin.join(servers.servers, id=2**32 + 9, listen=servers.address)
+    with servers.join() as cluster:
+        with pytest.raises(opensips_bin.RefusedError, match="not a URI"):
+            cluster.publish([BOB, Contact("eve", "nonsense", expires_in=60)])
+        with pytest.raises(opensips_bin.InvalidError, match="expires"):
+            cluster.publish(Contact("eve", "sip:eve@test"))
+        with pytest.raises(opensips_bin.InvalidError, match="zero byte"):
+            cluster.contacts("a\0b")
+        for count in (-1, 2**62):
+            for target in (cluster, servers):
+                with pytest.raises(opensips_bin.Error):
+                    target.set_pipe("calls", count=count, limit=count)
+        assert servers.records("contact") == []
+
+
+def test_a_forked_child_gets_an_error_instead_of_hanging(servers):
+    script = """if 1:
+        import os, opensips_bin
+        servers = opensips_bin.TestServers()
+        if os.fork() == 0:
+            try:
+                servers.records()
+            except opensips_bin.ForkedError:
+                servers.close()
+                os._exit(7)
+        print(os.waitstatus_to_exitcode(os.wait()[1]))
+        """
+    assert subprocess.run([sys.executable, "-c", script], capture_output=True, timeout=120).stdout == b"7\n"
+
+
+def test_the_examples_work_without_swift_and_end_with_ctrl_c(servers):
+    def start(name, **options):
+        command = [sys.executable, EXAMPLES / name, servers.servers, "9", servers.address]
+        return subprocess.Popen(command, env={"PATH": os.devnull}, text=True, **options)
+
+    assert start("producer.py").wait(120) == 0
+    with start("consumer.py", stdout=subprocess.PIPE, stderr=subprocess.PIPE, restore_signals=True,
+               preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as consumer:  # fmt: skip
+        assert [consumer.stdout.readline() for _ in range(2)] == ["added alice sip:alice@192.0.2.1\n", "current\n"]
+        consumer.send_signal(signal.SIGINT)
+        assert "KeyboardInterrupt" in consumer.communicate(timeout=120)[1]
+
+
+def test_the_guide_has_the_examples_as_they_run():
+    guide = (ROOT / "Guides/python-and-c.md").read_text()
+    for example in EXAMPLES.glob("*.*"):
+        assert example.read_text() in guide, example
