@@ -11,6 +11,7 @@ final class CapturedPackets: Sendable {
         var files: CaptureFiles?
         var interpreter: Interpreter
         var isAtEnd = false
+        var seen: UInt64 = 0
         var failure: Failure?
     }
 
@@ -61,6 +62,10 @@ final class CapturedPackets: Sendable {
                 state.failure = Failure(.unavailable, "\(error)")
             }
             for sentence in warnings.sentences.withLock({ exchange(&$0, with: []) }) { sink.note(sentence) }
+            state.seen |= sink.seen
+            for (index, name) in (selection ?? []).enumerated() where state.isAtEnd && state.seen >> index & 1 == 0 {
+                sink.note("no packet of the capture has a field '\(name)'")
+            }
             state.interpreter = sink.interpreter
             state.files = consume files
             return Batch(sink.output, count: sink.count)

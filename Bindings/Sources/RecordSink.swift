@@ -13,6 +13,9 @@ struct RecordSink: PacketSink {
     /// For each selected name, its latest field and the depth of the record that has it.
     private var found: [(node: FieldNode, depth: Int)?]
 
+    /// The positions of the selected names that a packet has had, as bits.
+    private(set) var seen: UInt64 = 0
+
     init(_ interpreter: Interpreter, selection: [String]?) {
         self.interpreter = interpreter
         self.selection = selection?.map { Array($0.utf8) }
@@ -53,7 +56,8 @@ struct RecordSink: PacketSink {
         var depth = 0
         for node in nodes {
             if node.isField {
-                for index in names.indices where node.name.equals(names[index]) { found[index] = (node, depth) }
+                for index in names.indices where node.name.equals(names[index]) { found[index] = (node, depth)
+ seen |= 1 << index }
             } else if node.kind == .beginRecord {
                 depth += 1
             } else if node.kind == .endRecord {

@@ -5,14 +5,16 @@ from __future__ import annotations
 import ctypes
 import json
 import os
-from collections.abc import AsyncIterator, Iterator
+from collections import deque
+from collections.abc import Iterator
 from ctypes import POINTER, c_char_p, c_int, c_int32, c_int64, c_size_t, c_uint, c_void_p
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from .errors import BY_CODE, Error, InvalidError
 
 _AGAIN = -1
+_TEXTS = (str, bytes, type(None))
 # The types of the result and of the arguments.
 _FUNCTIONS: dict[str, list[Any]] = {
     "next": [c_int, c_void_p, c_int],
@@ -56,11 +58,14 @@ def call(name: str, *arguments: Any) -> Any:
     """Calls a function. Refuses the texts and numbers that ctypes would cut without a word."""
     converted = []
     for kind, argument in zip(_FUNCTIONS[name][1:], arguments):
+        is_number = kind in (c_int, c_int32, c_int64)
+        if not isinstance(argument, int) if is_number else kind is c_char_p and not isinstance(argument, _TEXTS):
+            raise TypeError(f"{'an integer' if is_number else 'a text'} is expected, not {argument!r}")
         if isinstance(argument, str):
             if "\0" in argument:
                 raise InvalidError(f"{argument!r} has a zero byte")
             argument = argument.encode(errors="surrogateescape")
-        elif kind in (c_int, c_int32, c_int64) and kind(argument).value != argument:
+        elif is_number and kind(argument).value != argument:
             raise InvalidError(f"{argument} is out of range")
         converted.append(argument)
     return getattr(library, f"osbin_{name}")(*converted)
@@ -72,16 +77,24 @@ def as_json(value: Any) -> str:
     def plain(other: Any) -> Any:
         return {"hex": other.hex()} if isinstance(other, (bytes, bytearray)) else os.fspath(other)
 
-    return json.dumps(value, default=plain)
+    return json.dumps(value, default=plain, allow_nan=False)
 
 
-class Task:
-    """An operation of the library. Its records come in batches, as lines of JSON."""
+class Owner:
+    """An object that frees a handle of the library. A copy would free it twice."""
 
     _handle: int | None = None
 
+    def __reduce__(self) -> NoReturn:
+        raise TypeError(f"a {type(self).__name__} cannot be copied or pickled")
+
+
+class Task(Owner):
+    """An operation of the library. Its records come in batches, as lines of JSON."""
+
     def __init__(self, name: str, *arguments: Any) -> None:
         self._free = library.osbin_free
+        self._waiting: deque[Any] = deque()
         self._handle = call(name, *arguments)
 
     def __del__(self) -> None:
@@ -115,22 +128,26 @@ class Task:
         for lines in self.batches():
             yield from parse(lines)
 
-    async def __aiter__(self) -> AsyncIterator[Any]:
+    async def next_record(self) -> Any:
+        """Returns the next record. A cancellation loses nothing."""
         import asyncio  # Importing it takes longer than loading the library.
 
-        loop, descriptor, readable = asyncio.get_running_loop(), library.osbin_fd(self._handle), asyncio.Event()
-        try:
-            while (lines := self._next(0)) is not None:
-                for record in parse(lines):
-                    yield record
-                readable.clear()
-                loop.add_reader(descriptor, readable.set)
-                try:
-                    await readable.wait()
-                finally:
-                    loop.remove_reader(descriptor)
-        finally:
-            self.close()
+        while not self._waiting:
+            lines = self._next(0)
+            if lines is None:
+                raise StopAsyncIteration
+            self._waiting.extend(parse(lines))
+            # Also after a batch, so that other coroutines run while the library is fast.
+            loop, descriptor, readable = asyncio.get_running_loop(), library.osbin_fd(self._handle), asyncio.Event()
+            if lines:
+                await asyncio.sleep(0)
+                continue
+            loop.add_reader(descriptor, readable.set)
+            try:
+                await readable.wait()
+            finally:
+                loop.remove_reader(descriptor)
+        return self._waiting.popleft()
 
 
 def parse(lines: bytes) -> list[Any]:

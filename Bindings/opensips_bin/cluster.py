@@ -6,7 +6,7 @@ import threading
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Sequence
 from typing import Any, TypeVar, cast, get_args
 
-from ._library import Task, as_json, call, library
+from ._library import Owner, Task, as_json, call, library
 from .errors import EndedError, InvalidError
 from .packets import Path, Paths, _files
 from .values import Change, Contact, Dialog, Kind, Record
@@ -21,8 +21,11 @@ def _bits(kinds: Iterable[Kind]) -> int:
     return sum(1 << known.index(kind) for kind in set(kinds))
 
 
-def _list(contacts: Contact | Iterable[Contact]) -> str:
-    return as_json([contact._record() for contact in ([contacts] if isinstance(contacts, Contact) else contacts)])
+def _list(contacts: Contact | Iterable[Contact], **replaced: Any) -> str:
+    listed = [contacts] if isinstance(contacts, Contact) else list(contacts)
+    if not all(isinstance(contact, Contact) for contact in listed):
+        raise TypeError("a Contact is expected, or several")
+    return as_json([{**contact._record(), **replaced} for contact in listed])
 
 
 class Changes:
@@ -34,15 +37,22 @@ class Changes:
     def __iter__(self) -> Iterator[Change]:
         return map(Change._read, self._start())
 
-    async def __aiter__(self) -> AsyncIterator[Change]:
-        async for line in self._start():
-            yield Change._read(line)
+    def __aiter__(self) -> AsyncIterator[Change]:
+        return _AsyncChanges(self._start())
 
 
-class _Session:
+class _AsyncChanges(AsyncIterator[Change]):
+    """Unlike a generator, this goes on after a step was cancelled, as by `asyncio.wait_for`."""
+
+    def __init__(self, task: Task) -> None:
+        self._task = task
+
+    async def __anext__(self) -> Change:
+        return Change._read(await self._task.next_record())
+
+
+class _Session(Owner):
     """The calls that a cluster and test servers share. They wait for their result, and any thread may make them."""
-
-    _handle: int | None = None
 
     def __init__(self, name: str, *arguments: Any) -> None:
         self._lock, self._close = threading.RLock(), library.osbin_close
@@ -103,8 +113,7 @@ class _Session:
 
     def remove(self, contacts: Contact | Iterable[Contact]) -> None:
         """Removes the contacts with these AoRs and URIs from all servers."""
-        listed = [contacts] if isinstance(contacts, Contact) else contacts
-        self._run("remove", as_json([{**contact._record(), "expires": contact.expires or 0} for contact in listed]))
+        self._run("remove", _list(contacts, expires=0))
 
     def set_profile(self, name: str, *, value: str | None = None, count: int) -> None:
         """Sets the calls of this node in a dialog profile. The library repeats the count until it is 0."""
@@ -118,6 +127,9 @@ class _Session:
 class Cluster(_Session):
     """The contacts, calls and counters that servers share. `join` and `observe` return one."""
 
+    # Keeps test servers running while the cluster is in use.
+    _servers: TestServers | None = None
+
     def changes(self, *kinds: Kind) -> Changes:
         """Returns the present records as "added", then "current", and then each change."""
         bits = _bits(kinds)
@@ -129,7 +141,10 @@ class Cluster(_Session):
 
 
 class TestServers(_Session):
-    """Stand-ins for OpenSIPS servers on loopback addresses. Publishing and questions act on these servers."""
+    """Stand-ins for OpenSIPS servers on loopback addresses. Publishing and questions act on these servers.
+
+    Programs may count in a profile without values only after `set_profile` has made it known here.
+    """
 
     __test__ = False  # Keeps pytest from collecting this class.
 
@@ -142,7 +157,9 @@ class TestServers(_Session):
 
     def join(self, **options: Any) -> Cluster:
         """Joins these servers as node 9."""
-        return join(self.servers, id=9, listen=self.address, **{"release": self._release, **options})
+        cluster = join(self.servers, id=9, listen=self.address, **{"release": self._release, **options})
+        cluster._servers = self
+        return cluster
 
     def begin_call(self, caller: str, callee: str) -> Dialog:
         return cast(Dialog, self._records("begin_call", caller, callee)[0])

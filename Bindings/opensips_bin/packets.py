@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any, Union
 
-from ._library import Task, as_json, call, library, parse
+from ._library import Owner, Task, as_json, call, library, parse
 from .errors import CaptureWarning, DecodeError, InvalidError
 
 Path = Union[str, "os.PathLike[str]"]
@@ -52,10 +52,8 @@ class Packet:
 _NAMES = {item.name for item in fields(Packet)}
 
 
-class Decoder:
+class Decoder(Owner):
     """Decodes packets, and learns the release of each sender unless `release` names it."""
-
-    _handle: int | None = None
 
     def __init__(self, *, release: str | None = None, framing: str | None = None) -> None:
         self._free = library.osbin_decoder_free
@@ -98,7 +96,7 @@ def encode(packet: Packet | Mapping[str, Any]) -> bytes:
 
 
 def _files(paths: Paths) -> tuple[Any, int]:
-    names = [os.fsencode(path) for path in ([paths] if isinstance(paths, (str, os.PathLike)) else paths)]
+    names = [os.fsencode(path) for path in ([paths] if isinstance(paths, (str, bytes, os.PathLike)) else paths)]
     if any(b"\0" in name for name in names):
         raise InvalidError("a path has a zero byte")
     return (ctypes.c_char_p * len(names))(*names), len(names)
@@ -114,7 +112,10 @@ def read(paths: Paths, *, release: str | None = None) -> Iterator[Packet]:
 
 
 def select(paths: Paths, *names: str, release: str | None = None) -> Iterator[list[Any]]:
-    """Yields the values of some fields, for each packet or synced record that has them all. Much faster than `read`."""
+    """Yields the values of some fields, for each packet or synced record that has them all. Much faster than `read`.
+
+    The names are keys of `Packet.fields`. One that the capture never has gives a CaptureWarning.
+    """
     for lines in Task("read", *_files(paths), as_json({"release": release, "select": names})).batches():
         if b'{"notice":' not in lines:
             yield from parse(lines)

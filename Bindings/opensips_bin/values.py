@@ -37,14 +37,15 @@ _CONTACT_NAMES = {
 
 @dataclass
 class Contact:
-    """A registration. Give it `expires_in` seconds, or the Unix time `expires`, where 0 means never.
+    """A registration. `q` is its priority in thousandths, or -1.
 
-    Fields that are None get their defaults when the contact is published. The Call-ID then follows from AoR and URI.
+    It lasts `expires_in` seconds from each time that it is published. Without that, it ends at the Unix time `expires`,
+    where 0 means never. Other fields that are None get defaults, and the Call-ID then follows from AoR and URI.
     """
 
     aor: str
     uri: str
-    expires_in: dataclasses.InitVar[float | None] = None
+    expires_in: float | None = None
     expires: int | None = None
     table: str = "location"
     call_id: str | None = None
@@ -55,7 +56,6 @@ class Contact:
     socket: str = ""
     instance: str = ""
     attributes: str = ""
-    #: The priority in thousandths; -1 for none.
     q: int = -1
     flags: list[str] = field(default_factory=list)
     #: Names from OpenSIPS 3.6 on, otherwise bits.
@@ -65,19 +65,20 @@ class Contact:
     last_modified: int | None = None
     id: int | None = None
 
-    def __post_init__(self, expires_in: float | None) -> None:
-        if expires_in is not None:
-            self.expires = int(time.time() + expires_in)
-
     @classmethod
     def _read(cls, record: dict[str, Any]) -> Contact:
         return cls(**{name: _text(record[key]) for name, key in _CONTACT_KEYS if key in record})
 
     def _record(self) -> dict[str, Any]:
-        return {key: _wire(getattr(self, name)) for name, key in _CONTACT_KEYS}
+        record = {key: _wire(getattr(self, name)) for name, key in _CONTACT_KEYS}
+        return record if self.expires_in is None else {**record, "expires": int(time.time() + self.expires_in)}
 
 
-_CONTACT_KEYS = [(item.name, _CONTACT_NAMES.get(item.name, item.name)) for item in dataclasses.fields(Contact)]
+_CONTACT_KEYS = [
+    (item.name, _CONTACT_NAMES.get(item.name, item.name))
+    for item in dataclasses.fields(Contact)
+    if item.name != "expires_in"
+]
 
 
 @dataclass

@@ -1,4 +1,5 @@
 import asyncio
+import copy
 import os
 import signal
 import subprocess
@@ -40,16 +41,16 @@ def test_a_contact_keeps_all_its_fields(servers):
 
 def test_changes_of_all_kinds(servers):
     with servers.join() as cluster:
-        changes, copy = iter(cluster.changes()), {}
+        changes, held = iter(cluster.changes()), {}
         until(changes, lambda change: change.change == "current")
         servers.publish(BOB)
         call = servers.begin_call("sip:a@test", "sip:b@test")
         servers.set_profile("tenant", value="acme", count=2)
         servers.set_pipe("calls", count=3, limit=10)
-        while len(copy) < 4:
-            next(changes).apply(copy)
-        assert opensips_bin.ProfileCount("tenant", "acme", 2, {1: 2}) in copy.values()
-        assert opensips_bin.Pipe("calls", "TAILDROP", 10, 3, {1: 3}) in copy.values()
+        while len(held) < 4:
+            next(changes).apply(held)
+        assert opensips_bin.ProfileCount("tenant", "acme", 2, {1: 2}) in held.values()
+        assert opensips_bin.Pipe("calls", "TAILDROP", 10, 3, {1: 3}) in held.values()
         cluster.set_profile("tenant", value="acme", count=12)
         assert (cluster.profile_size("tenant"), cluster.pipe_count("calls")) == (14, 3)
         servers.end_call(call)
@@ -68,6 +69,31 @@ def test_async_for_leaves_the_loop_free(servers):
 
     with servers.join() as cluster:
         assert asyncio.run(asyncio.wait_for(follow(cluster), 120)) == "bob"
+
+
+def test_a_timeout_does_not_end_an_async_stream(servers):
+    async def follow(cluster):
+        changes = aiter(cluster.changes("contact"))
+        assert (await anext(changes)).change == "current"
+        with pytest.raises(asyncio.TimeoutError):
+            await asyncio.wait_for(anext(changes), 0.01)
+        servers.publish(BOB)
+        while not (change := await anext(changes)).record:
+            pass
+        return change.record.aor
+
+    with servers.join() as cluster:
+        assert asyncio.run(follow(cluster)) == "bob"
+
+
+def test_a_lifetime_counts_from_publishing_and_a_cluster_keeps_its_servers():
+    contact = Contact("eve", "sip:eve@test", expires_in=-5)
+    contact.expires_in = 3600
+    with TestServers().join() as cluster:
+        cluster.publish(contact)
+        assert len(cluster.contacts("eve")) == 1
+        with pytest.raises(TypeError):
+            copy.copy(cluster)
 
 
 def test_leaving_ends_a_waiting_loop_and_frees_the_port(servers):

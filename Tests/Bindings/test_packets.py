@@ -91,6 +91,11 @@ def test_select_gives_the_fields_of_packets_and_of_synced_records():
         assert rows == [[r["aor"], r["contact"]] for r in records if "aor" in r and "contact" in r], path
 
 
+def test_select_warns_of_a_name_that_no_packet_has():
+    with pytest.warns(CaptureWarning, match="'uri'"):
+        assert list(opensips_bin.select(CAPTURES / "4.0.1/usrloc.pcap", "aor", "uri")) == []
+
+
 def test_a_capture_gives_typed_changes():
     changes = list(opensips_bin.read_changes(CAPTURES / "4.0.1/dialog.pcap", "dialog"))
     assert [change.change for change in changes[:2]] == ["stale", "added"]
