@@ -28,7 +28,7 @@ SECONDS := 10
 help: ## this list
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1\t\2/' | expand -t 26
 
-demo: ## show what two real servers told each other; builds only what that needs
+demo: ## inspect and diagnose CAPTURE=FILE, or the traffic of two real servers; builds only what that needs
 	@./.ci/setup zlib1g-dev
 	@$(SWIFT) build $(DEBUGGING) --product demo
 	@echo; $$($(SWIFT) build --show-bin-path)/demo $(CAPTURE)
@@ -132,7 +132,7 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark; \
 	else echo "counting instructions needs valgrind"; fi; \
 	$$built/contact-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; $$built/console-benchmark; \
-	$$built/library-benchmark; ./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; \
+	$$built/library-benchmark; ./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; ./Benchmarks/questions $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \
 	else echo "gossip-benchmark compares with Redis: install redis-server"; fi
 	@mkdir -p dist && ./Benchmarks/compare $(BENCHMARK_RATIOS) dist/benchmarks.json

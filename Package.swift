@@ -260,7 +260,8 @@ let package = Package(
             name: "fault-runs", dependencies: ["BINSimulation", "LibC"], path: "Tests/FaultRuns",
             swiftSettings: commonSettings),
         .executableTarget(
-            name: "demo", dependencies: ["BINWire", "BINMessages", "BINCapture", "BINText"], path: "Examples/Demo",
+            name: "demo", dependencies: ["BINWire", "BINMessages", "BINCapture", "BINText", "BINAnalysis", "LibC"],
+            path: "Examples/Demo",
             swiftSettings: commonSettings),
         .executableTarget(
             name: "opensips-bin",

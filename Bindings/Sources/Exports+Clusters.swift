@@ -211,7 +211,9 @@ private func contacts(in list: [UInt8]?) throws(Failure) -> [Contact] {
     _ servers: UnsafeMutableRawPointer?, _ server: Int32, _ isReachable: Int32
 ) -> UnsafeMutableRawPointer {
     task(on: servers) { subject, _ in
-        guard try (0...subject.servers.servers.split(separator: ",").count).contains(Int(server)) else { throw Failure(.invalid, "there is no server \(server)") }
+        guard try (0...subject.servers.servers.split(separator: ",").count).contains(Int(server)) else {
+            throw Failure(.invalid, "there is no server \(server)")
+        }
         try await subject.servers.setReachable(isReachable != 0, server: server == 0 ? nil : server)
     }
 }

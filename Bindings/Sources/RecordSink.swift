@@ -9,7 +9,7 @@ struct RecordSink: PacketSink {
     private(set) var count = 0
     private(set) var interpreter: Interpreter
     private var description = PacketDescription()
-    private let selection: [[UInt8]]?
+    private let selection: [String]?
     /// For each selected name, its latest field and the depth of the record that has it.
     private var found: [(node: FieldNode, depth: Int)?]
 
@@ -18,7 +18,7 @@ struct RecordSink: PacketSink {
 
     init(_ interpreter: Interpreter, selection: [String]?) {
         self.interpreter = interpreter
-        self.selection = selection?.map { Array($0.utf8) }
+        self.selection = selection
         found = Array(repeating: nil, count: selection?.count ?? 0)
     }
 
@@ -52,12 +52,14 @@ struct RecordSink: PacketSink {
         count += 1
     }
 
-    private mutating func select(_ names: [[UInt8]], from nodes: [FieldNode], _ bytes: RawSpan) {
+    private mutating func select(_ names: [String], from nodes: [FieldNode], _ bytes: RawSpan) {
         var depth = 0
         for node in nodes {
             if node.isField {
-                for index in names.indices where node.name.equals(names[index]) { found[index] = (node, depth)
- seen |= 1 << index }
+                for index in names.indices where node.name.equals(names[index]) {
+                    found[index] = (node, depth)
+                    seen |= 1 << index
+                }
             } else if node.kind == .beginRecord {
                 depth += 1
             } else if node.kind == .endRecord {
@@ -80,11 +82,5 @@ struct RecordSink: PacketSink {
             count += 1
         }
         for index in found.indices where found[index]?.depth == depth { found[index] = nil }
-    }
-}
-
-extension StaticString {
-    fileprivate func equals(_ bytes: [UInt8]) -> Bool {
-        utf8CodeUnitCount == bytes.count && withUTF8Buffer { $0.elementsEqual(bytes) }
     }
 }

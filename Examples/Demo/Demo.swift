@@ -1,34 +1,60 @@
+import BINAnalysis
 import BINCapture
 import BINMessages
 import BINText
 import BINWire
+import LibC
 
-/// Prints the packets about registrations in a capture. `make demo` builds it faster than the whole command line.
+/// Shows the first packets of a capture, and what is wrong in it. `make demo` builds this faster than the whole command line.
 @main struct Demo: PacketSink {
-    private let output: OutputBuffer
+    private let output = OutputBuffer()
     private let text: PacketText
     private var interpreter = Interpreter()
     private var description = PacketDescription()
     private var packets = 0
 
-    init() {
-        output = OutputBuffer()
-        text = PacketText(output, Terminal(hasColour: false), .line)
-    }
+    private static let shownPackets = 40
 
-    static func main() throws(CaptureError) {
+    init() { text = PacketText(output, Terminal(hasColour: false), .line) }
+
+    static func main() {
         var demo = Demo()
-        try PacketAssembler.read(CommandLine.arguments.last ?? "", into: &demo)
-        demo.text.flush()
-        demo.output.append("\n\(demo.packets) packets about registrations. 'make build' builds the command line.\n")
-        demo.output.flush()
+        do {
+            let capture = CaptureSet(Array(CommandLine.arguments.dropFirst()))
+            let recording = try Recording(observing: capture, release: nil, progress: nil)
+            try recording.read(into: &demo)
+            demo.text.flush()
+            demo.output.append("\n\(demo.packets.counted("packet")), of which at most \(shownPackets) are shown.\n\n")
+            demo.diagnose(try recording.observedCluster())
+            demo.output.append("\n'make build' builds the command line, whose 'inspect' and 'doctor' tell more.\n")
+            demo.output.flush()
+        } catch {
+            let errors = OutputBuffer(descriptor: 2)
+            errors.append("\(error)\n".printableLines)
+            errors.flush()
+            exit(1)
+        }
     }
 
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        packets += 1
+        guard packets <= Self.shownPackets else { return }
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         text.learn(description, from: origin)
-        guard header.capability.string(in: bytes) == "usrloc-contact-repl" else { return }
-        packets += 1
         text.packet(bytes, header, description, from: origin)
+    }
+
+    private func diagnose(_ cluster: ObservedCluster?) {
+        guard let cluster else { return output.append("There is no packet of a cluster (OpenSIPS 2.3 and later).\n") }
+        let findings = cluster.findings()
+        if findings.isEmpty { output.append(cluster.scope + "\n") }
+        for finding in findings {
+            output.append("\(finding.severity.rawValue)  \(finding.rule)\n")
+            let lines = [finding.summary, finding.effect, finding.remedy].flatMap {
+                Paragraphs.wrapped($0.printable, indent: 2)
+            }
+            for line in lines + finding.commands.map({ "  " + $0.printable }) { output.append("  \(line)\n") }
+        }
+        for spot in cluster.blindSpots(beside: findings) { output.append("Not checked: \(spot.printable).\n") }
     }
 }

@@ -35,9 +35,9 @@ public struct CaptureNodes: PacketSink, Sendable {
     private struct Votes {
         /// The number of PING and PONG packets that name each node. They always come from the node's own address,
         /// because nodes never forward them.
-        var certain: [Int32: Int] = [:]
+        var certain = SmallTable<Int32, Int>()
         /// The number of other packets that name each node. They prove less, because nodes may forward them.
-        var others: [Int32: Int] = [:]
+        var others = SmallTable<Int32, Int>()
     }
 
     /// The capabilities that a node announced in the whole capture.
@@ -58,12 +58,12 @@ public struct CaptureNodes: PacketSink, Sendable {
     public private(set) var lastTime: CaptureTime?
     /// The latest packet. Sinks that contain this one need not interpret it again.
     private(set) var description = PacketDescription()
-    private var votes: [IPAddress: Votes] = [:]
+    private var votes = SmallTable<IPAddress, Votes>()
     /// The addresses in ``votes``. All ``rules(of:)`` share this set, because a capture can have thousands of nodes.
     private var addresses: Set<IPAddress> = []
     private var restarts = NodeRestarts()
     /// The announcements of each node, by node id.
-    private var announcements: [Int32: Announcements] = [:]
+    private var announcements = SmallTable<Int32, Announcements>()
     /// The capabilities in ``announcements``.
     private var capabilities: Set<String> = []
 
@@ -80,7 +80,9 @@ public struct CaptureNodes: PacketSink, Sendable {
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         if description.candidate?.kind == .capabilityUpdate { noteCapabilities(bytes, header) }
         noteActivity()
-        for address in [origin.source.address, origin.destination.address] where votes[address] == nil {
+        for side in 0..<2 {
+            let address = side == 0 ? origin.source.address : origin.destination.address
+            if votes.has(address) { continue }
             guard votes.count < CaptureNodes.addressLimit else { return }
             votes[address] = Votes()
             addresses.insert(address)
@@ -104,7 +106,7 @@ public struct CaptureNodes: PacketSink, Sendable {
     /// Notes the signs by which a node without any capability differs from one whose list was not recorded.
     private mutating func noteActivity() {
         guard case .node(_, let sender) = description.sender,
-            announcements[sender] != nil || announcements.count < CaptureNodes.addressLimit
+            announcements.has(sender) || announcements.count < CaptureNodes.addressLimit
         else { return }
         if description.candidate?.kind == .fullTopologyUpdate {
             announcements[sender, default: Announcements()].hasLinked = true

@@ -73,9 +73,7 @@ public struct CapturedState: CollectingSink, Sendable {
         }
     }
 
-    /// Advances the state to the end of `period`, and removes expired records.
-    mutating func finish() { finish(at: period.upperBound) }
-
+    /// Advances the state to a time, and removes expired records.
     mutating func finish(at time: CaptureTime) {
         self.time = time
         restartIfDue(time)

@@ -28,7 +28,9 @@ struct NodeRestarts: Sendable {
         var restarts: [CaptureTime] = []
     }
 
-    private var hosts: [IPAddress: Host] = [:]
+    /// Connections that both hosts have noted since the latest closure. Further packets on them change nothing.
+    private var noted = SmallTable<Connection, Bool>()
+    private var hosts = SmallTable<IPAddress, Host>()
 
     /// When a process ends, all its connections close within this time, in nanoseconds.
     private static let closingTime: Int64 = 500_000_000
@@ -41,6 +43,8 @@ struct NodeRestarts: Sendable {
     mutating func notePacket(_ origin: PacketOrigin) {
         guard origin.transport == .tcp else { return }
         let connection = Connection(origin)
+        guard !noted.has(connection) else { return }
+        if noted.count < NodeRestarts.connectionLimit { noted[connection] = true }
         for address in [origin.source.address, origin.destination.address] {
             guard hosts[address] != nil || hosts.count < NodeRestarts.hostLimit else { continue }
             var host = hosts[address] ?? Host()
@@ -56,6 +60,7 @@ struct NodeRestarts: Sendable {
     mutating func noteEnd(_ origin: PacketOrigin) {
         let connection = Connection(origin)
         let closer = origin.source.address
+        noted = SmallTable()
         guard var host = hosts[closer], host.open.remove(connection) != nil else { return }
         hosts[origin.destination.address]?.open.remove(connection)
         let now = origin.time

@@ -20,16 +20,21 @@ struct PacketRoutes: Sendable {
         var sender: Int32
         var time: CaptureTime
         var content: [UInt8]
-        var receivers: Set<Int32>
+        var firstReceiver: Int32
+        var otherReceivers: Set<Int32> = []
     }
 
     private let nodes: CaptureNodes
     /// The nodes at the addresses of earlier packets; nil unless an address has exactly one.
-    private var located: [IPAddress: CapturedNode?] = [:]
+    private var located = SmallTable<IPAddress, CapturedNode?>()
+    /// A ring of the latest packets, the hashes of their contents, and the position of the oldest one.
     private var recent: [SentPacket] = []
+    private var hashes: [UInt64] = []
+    private var oldest = 0
 
     /// The maximum time between copies of the same packet, in nanoseconds.
     private static let copyingTime: Int64 = 200_000_000
+    /// A power of two.
     private static let recentLimit = 64
 
     init(_ nodes: CaptureNodes) { self.nodes = nodes }
@@ -67,17 +72,25 @@ struct PacketRoutes: Sendable {
         _ bytes: RawSpan, _ header: PacketHeader, trailer: Int, from sender: CapturedNode, to receiver: CapturedNode?,
         _ time: CaptureTime
     ) -> Bool {
-        recent.removeAll { time.nanosecondsSinceEpoch &- $0.time.nanosecondsSinceEpoch > PacketRoutes.copyingTime }
         let content = bytes.extracting(min(header.typeOffset, bytes.byteCount)..<bytes.byteCount)
-            .extracting(droppingLast: trailer).array
-        let id = receiver?.id ?? -1
-        if let index = recent.firstIndex(where: { $0.sender == sender.id && $0.content == content }),
-            recent[index].receivers.insert(id).inserted
-        {
+            .extracting(droppingLast: trailer)
+        let (hash, id, kept) = (content.hash, receiver?.id ?? -1, content.array)
+        for step in recent.indices {
+            let index = (oldest + step) & (PacketRoutes.recentLimit - 1)
+            guard hashes[index] == hash, recent[index].sender == sender.id, recent[index].content == kept,
+                time.nanosecondsSinceEpoch &- recent[index].time.nanosecondsSinceEpoch <= PacketRoutes.copyingTime
+            else { continue }
+            guard recent[index].firstReceiver != id, recent[index].otherReceivers.insert(id).inserted else { break }
             return false
         }
-        if recent.count == PacketRoutes.recentLimit { recent.removeFirst() }
-        recent.append(SentPacket(sender: sender.id, time: time, content: content, receivers: [id]))
+        let packet = SentPacket(sender: sender.id, time: time, content: kept, firstReceiver: id)
+        if recent.count < PacketRoutes.recentLimit {
+            recent.append(packet)
+            hashes.append(hash)
+        } else {
+            (recent[oldest], hashes[oldest]) = (packet, hash)
+            oldest = (oldest + 1) % PacketRoutes.recentLimit
+        }
         return true
     }
 }

@@ -20,6 +20,8 @@ public struct Recording: Sendable {
     public let nodes: CaptureNodes
     private let capture: CaptureSet
     private let release: Release?
+    /// The observations of the first pass; nil if it found only the nodes.
+    private var observer: ClusterObserver?
 
     /// Reads the files and finds the nodes.
     /// - Parameter release: the release of all nodes; nil to detect it.
@@ -36,13 +38,22 @@ public struct Recording: Sendable {
         self.nodes = nodes
     }
 
+    /// Reads the files, and finds links, syncs and coverage along with the nodes. That saves a pass.
+    package init(observing capture: CaptureSet, release: Release?, progress: Progress?) throws(RecordingError) {
+        var observer = ClusterObserver(release: release)
+        try Recording.read(capture, into: &observer, progress)
+        (files, self.capture, self.release) = (capture.paths, capture, release)
+        (nodes, self.observer) = (observer.capture, observer)
+    }
+
     /// Finds the syncs that broke off. A receiver keeps the records that had arrived, but no packet tells how many these are.
     public func brokenSyncs(progress: Progress? = nil) throws(RecordingError) -> [Finding] {
         try observedCluster(progress: progress)?.findings(by: [.syncOverrun]) ?? []
     }
 
-    /// Reads all files again for the links, syncs and coverage; nil if no packet is of a cluster.
+    /// Returns the links, syncs and coverage; nil if no packet is of a cluster.
     package func observedCluster(progress: Progress? = nil) throws(RecordingError) -> ObservedCluster? {
+        if let observer { return observer.cluster() }
         var observer = ClusterObserver(release: release)
         try read(into: &observer, progress: progress)
         return observer.cluster()
@@ -78,9 +89,15 @@ public struct Recording: Sendable {
         of node: CapturedNode, since: CaptureTime? = nil, at time: CaptureTime? = nil, progress: Progress? = nil,
         _ configure: (inout ReplicaConfiguration) -> Void = { _ in }
     ) throws(RecordingError) -> CapturedState {
+        try states(of: [node], since: since, at: time, progress: progress, configure)[0]
+    }
+
+    /// Rebuilds the states of several nodes in one pass.
+    package func states(
+        of chosen: [CapturedNode], since: CaptureTime?, at time: CaptureTime?, progress: Progress?,
+        _ configure: (inout ReplicaConfiguration) -> Void
+    ) throws(RecordingError) -> [CapturedState] {
         guard let first = nodes.firstTime, let last = nodes.lastTime else { throw .noPackets(files) }
-        var configuration = nodes.rules(of: node)
-        configure(&configuration)
         if let time {
             // Without its fraction, the time of the first packet is up to a second earlier. A capture may end with silence.
             let seconds = Double(time.nanosecondsSinceEpoch) / 1e9
@@ -89,10 +106,9 @@ public struct Recording: Sendable {
             else { throw .outsideOfRecording(time, first...last) }
         }
         let end = time ?? last
-        var state = CapturedState(of: node, in: nodes, configuration, min(since ?? first, end)...end)
-        try read(into: &state, progress: progress)
-        state.finish()
-        return state
+        var states = CapturedNodeStates(of: chosen, among: nodes, in: min(since ?? first, end)...end, configure)
+        try read(into: &states, progress: progress)
+        return states.finished(at: end)
     }
 
     /// Finds all events that concern a user or call, on all nodes.

@@ -64,7 +64,7 @@ package struct ListedRecord: Sendable {
 
     /// Returns the value of a field as JSON; null if the record does not have the field.
     package func json(of name: String) -> JSONValue {
-        guard let field = fields.first(where: { $0.name.description == name }), isKnown(field) else { return .null }
+        guard let field = fields.first(where: { $0.name.equals(name) }), isKnown(field) else { return .null }
         let output = OutputBuffer(descriptor: -1, flushThreshold: 512)
         FieldJSON(output).value(field, bytes.span.bytes)
         return .verbatim(output.string)
@@ -74,7 +74,7 @@ package struct ListedRecord: Sendable {
     package func cell(_ name: String) -> String {
         if name == "node" { return node ?? "-" }
         if name == "on" { return holders.joined(separator: ", ") }
-        guard let field = fields.first(where: { $0.name.description == name }), isKnown(field) else { return "-" }
+        guard let field = fields.first(where: { $0.name.equals(name) }), isKnown(field) else { return "-" }
         switch field.kind {
         case .text:
             let source = bytes.span.bytes
@@ -90,7 +90,7 @@ package struct ListedRecord: Sendable {
     }
 
     /// Returns the value of a numeric field; nil if the record does not have the field.
-    package func number(_ name: String) -> Int64? { fields.first { $0.name.description == name }?.value }
+    package func number(_ name: String) -> Int64? { fields.first { $0.name.equals(name) }?.value }
 }
 
 extension ListedRecord {
@@ -102,8 +102,16 @@ extension ListedRecord {
         var lister = FieldLister(source: contact.texts.bytes)
         try? insert.fields(&lister, in: layout)
         // Leaves out the match fields, which only tell a receiver how to find the contact.
-        fields = lister.nodes.filter { !$0.name.description.hasPrefix("match") }
+        fields = lister.nodes.filter { field in !field.name.withUTF8Buffer { $0.starts(with: "match".utf8) } }
         bytes = contact.texts.bytes
         self.node = node
+    }
+}
+
+extension StaticString {
+    /// Compares a name without making a string of it.
+    package func equals(_ text: String) -> Bool {
+        guard utf8CodeUnitCount == text.utf8.count else { return false }
+        return withUTF8Buffer { text.utf8.span.bytes.isEqual($0.span.bytes) }
     }
 }

@@ -1,44 +1,66 @@
-/// A table whose columns are as wide as their widest cell.
+/// A table whose columns are as wide as their widest cell. It keeps all cells in one buffer, because it may have millions.
 package struct TextTable {
-    private var rows: [[String]] = []
+    private let titles: [String]
     private let firstNumber: Int
+    private var bytes: [UInt8] = []
+    /// The length of each cell in bytes and in columns of a terminal.
+    private var cells: [(length: UInt16, width: UInt16)] = []
+    /// The number of cells in each row.
+    private var rows: [UInt16] = []
+    private var widths: [Int] = []
+    private var hidden: Set<Int> = []
 
     /// - Parameter firstNumber: the first column with numbers. It and all later columns are right-aligned.
     package init(_ titles: [String], numbersFrom firstNumber: Int = .max) {
-        rows.append(titles)
-        self.firstNumber = firstNumber
+        (self.titles, self.firstNumber) = (titles, firstNumber)
+        append(titles)
     }
 
     /// Adds a row. Control characters in cells are escaped, and very long cells are cut.
-    package mutating func append(_ row: [String]) { rows.append(row.map(FieldText.shown)) }
-
-    /// Leaves out columns until the table fits a terminal: those with the given titles, in this order.
-    package mutating func fit(_ columns: Int, leavingOut titles: [String]) {
-        for title in titles where widths.reduce(0, +) + 2 * (widths.count - 1) > columns {
-            guard let column = rows[0].firstIndex(of: title) else { continue }
-            for row in rows.indices { rows[row].remove(at: column) }
+    package mutating func append(_ row: [String]) {
+        for (column, text) in row.enumerated() {
+            var text = text
+            let isPlain = text.withUTF8 {
+                $0.count <= FieldText.longestText && $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F }
+            }
+            if !isPlain { text = FieldText.shown(text) }
+            let width = isPlain ? text.utf8.count : text.width
+            text.withUTF8 { bytes.append(contentsOf: $0.prefix(Int(UInt16.max))) }
+            cells.append((UInt16(clamping: text.utf8.count), UInt16(clamping: width)))
+            if column == widths.count { widths.append(0) }
+            widths[column] = max(widths[column], width)
         }
+        rows.append(UInt16(clamping: row.count))
     }
 
-    private var widths: [Int] {
-        rows.reduce(into: []) { widths, row in
-            for (column, cell) in row.enumerated() {
-                if column == widths.count { widths.append(0) }
-                widths[column] = max(widths[column], cell.width)
-            }
+    /// Leaves out columns until the table fits a terminal: those with the given titles, in this order.
+    package mutating func fit(_ columns: Int, leavingOut details: [String]) {
+        for title in details {
+            let needed = widths.indices.filter { !hidden.contains($0) }.reduce(-2) { $0 + widths[$1] + 2 }
+            if needed > columns, let column = titles.firstIndex(of: title) { hidden.insert(column) }
         }
     }
 
     package func write(to output: OutputBuffer, indent: String = "") {
-        let widths = self.widths
-        for row in rows {
-            var line = indent
-            for (column, cell) in row.enumerated() {
-                line += cell.padded(to: widths[column], onTheLeft: column >= firstNumber) + "  "
+        let isShown = widths.indices.map { !hidden.contains($0) }
+        var (cell, start) = (0, 0)
+        for count in rows {
+            output.append(indent)
+            // Spaces wait for the next text, so that no line ends with them.
+            var spaces = 0
+            for column in 0..<Int(count) {
+                let (length, padding) = (Int(cells[cell].length), widths[column] - Int(cells[cell].width))
+                defer { (cell, start) = (cell + 1, start + length) }
+                guard isShown[column] else { continue }
+                if column >= firstNumber { spaces += padding }
+                if length > 0 {
+                    for _ in 0..<exchange(&spaces, with: 0) { output.append(UInt8(ascii: " ")) }
+                    output.append(bytes.span.bytes.extracting(start..<start + length))
+                }
+                spaces += column >= firstNumber ? 2 : padding + 2
             }
-            while line.last == " " { line.removeLast() }
-            output.append(line)
-            output.append("\n")
+            output.append(UInt8(ascii: "\n"))
+            output.flushIfFull()
         }
     }
 }

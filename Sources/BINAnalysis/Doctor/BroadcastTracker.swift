@@ -51,16 +51,16 @@ struct BroadcastTracker: Sendable {
     }
 
     /// The nodes that may receive broadcasts. Each has one bit in ``Broadcast/receivers``.
-    private var bits: [Int32: UInt64] = [:]
+    private var bits = SmallTable<Int32, UInt64>()
     /// The bits of all nodes of a cluster.
-    private var members: [Int32: UInt64] = [:]
+    private var members = SmallTable<Int32, UInt64>()
     private var recent: [UInt64: Broadcast] = [:]
     private var order: [UInt64] = []
     private var finished = 0
     private var losses: [Loss: MissedChange] = [:]
-    private var deliveries: [Delivery: CaptureTime] = [:]
+    private var deliveries = SmallTable<Delivery, CaptureTime>()
     /// The latest packet of any kind from one node to another, and the latest periods without any.
-    private var contacts: [NodePair: (latest: CaptureTime, pauses: [ClosedRange<CaptureTime>])] = [:]
+    private var contacts = SmallTable<NodePair, (latest: CaptureTime, pauses: [ClosedRange<CaptureTime>])>()
     private var syncs: [Arrival: CaptureTime] = [:]
     /// The latest periods in which the capture lacks packets from one node to another.
     private var holes: [NodePair: [ClosedRange<CaptureTime>]] = [:]

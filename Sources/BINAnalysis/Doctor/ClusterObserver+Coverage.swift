@@ -49,7 +49,7 @@ extension ClusterObserver {
                 || link.lastPacket.seconds(since: link.firstPacket) > 1
                     && connections[Service(route: key.route, port: 0)]?.unacknowledged == nil
         }
-        let halfSeen = used.filter { !$0.value.hasReturnFrames }.keys
+        let halfSeen = used.filter { !$0.value.hasReturnFrames }.map(\.key)
         coverage.halfSeen = Set(halfSeen.flatMap { [$0.route.from, $0.route.to] }.compactMap(directory.node))
         coverage.isOneSided = halfSeen.count * 2 > used.count || !links.values.contains(where: \.hasReturnFrames)
         return coverage

@@ -72,8 +72,8 @@ extension ClusterObserver {
     private mutating func noteFormat(of aor: RawSpan, _ context: Context) {
         var hasDomain = false
         for index in 0..<aor.byteCount where aor.uint8(uncheckedAt: index) == UInt8(ascii: "@") { hasDomain = true }
-        let example = nodes[context.node]?.aors.exampleTime == nil ? aor.validatedString() : nil
         update(context.node) { node in
+            let example = node.aors.exampleTime == nil ? aor.validatedString() : nil
             if hasDomain { node.aors.withDomain += 1 } else { node.aors.plain += 1 }
             if let example { (node.aors.example, node.aors.exampleTime) = (example, context.time) }
         }

@@ -50,7 +50,7 @@ extension ClusterObserver {
 
     /// Returns the node with an id for changes; nil if there are too many nodes.
     mutating func update(_ id: Int32, _ change: (inout ObservedCluster.Node) -> Void) {
-        guard nodes[id] != nil || nodes.count < ClusterObserver.limit else { return }
+        guard nodes.has(id) || nodes.count < ClusterObserver.limit else { return }
         change(&nodes[id, default: ObservedCluster.Node(id: id)])
     }
 

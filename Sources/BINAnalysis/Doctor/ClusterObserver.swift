@@ -61,22 +61,22 @@ public struct ClusterObserver: CollectingSink, Sendable {
     public internal(set) var problems = CaptureProblems()
     var capture: CaptureNodes
     var clusterIDs: Set<Int32> = []
-    var links: [ClusterRoute: ObservedLink] = [:]
-    var connections: [Service: ObservedConnections] = [:]
-    var signs: [IPAddress: Signs] = [:]
+    var links = SmallTable<ClusterRoute, ObservedLink>()
+    var connections = SmallTable<Service, ObservedConnections>()
+    var signs = SmallTable<IPAddress, Signs>()
     /// The nodes whose PINGs or PONGs came from an address.
-    var located: [IPAddress: Int32] = [:]
+    var located = SmallTable<IPAddress, Int32>()
     /// Packets that their sender gave to a third node, by sender and destination. Nil after a direct packet.
-    var detours: [NodePair: Attempts?] = [:]
+    var detours = SmallTable<NodePair, Attempts?>()
     /// The ports to which nodes send PINGs.
     var ports: Set<UInt16> = []
     /// The port at which each host receives PINGs.
     var listeningPorts: [IPAddress: UInt16] = [:]
     /// The nodes with their announcements and data, by id. Addresses, releases and times are added by ``cluster()``.
-    var nodes: [Int32: ObservedCluster.Node] = [:]
-    var roles: [Int32: ObservedCluster.Role] = [:]
+    var nodes = SmallTable<Int32, ObservedCluster.Node>()
+    var roles = SmallTable<Int32, ObservedCluster.Role>()
     /// The layout in which each message was read first, as a raw value.
-    var layouts: [ObjectIdentifier: UInt8] = [:]
+    var layouts = SmallTable<ObjectIdentifier, UInt8>()
     /// The addresses in descriptions of nodes, by node id; nil for a node that is only mentioned.
     var described: [Int32: IPAddress?] = [:]
     var syncs: [SyncKey: ObservedCluster.Sync] = [:]
@@ -96,7 +96,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     /// The routes whose next packet ends a hole.
     var openHoles: Set<Route> = []
     private var watch = MisreadingWatch()
-    private var watched: [SentMessage: ReleaseSet] = [:]
+    private var watched = SmallTable<SentMessage, ReleaseSet>()
     var misreadings: [ObservedCluster.Misreading] = []
 
     /// The maximum number of entries in each collection, so that hostile traffic cannot fill the memory.

@@ -26,8 +26,8 @@ struct NodeSettings: Sendable {
     }
 
     /// The values that each node has shown.
-    private(set) var values: [Subject: [Int32: [String: Attempts]]] = [:]
-    private var reports: [Stream: Report] = [:]
+    private(set) var values = SmallTable<Subject, SmallTable<Int32, SmallTable<String, Attempts>>>()
+    private var reports = SmallTable<Stream, Report>()
 
     /// The default of `repl_timer_expire` and `replicate_profiles_expire`, in seconds.
     static let counterExpiry = 10.0
@@ -37,7 +37,7 @@ struct NodeSettings: Sendable {
         guard
             values[subject].map({ $0.count < 64 && $0[node]?.count ?? 0 < 8 }) ?? (values.count < ClusterObserver.limit)
         else { return }
-        values[subject, default: [:]][node, default: [:]][value] = Attempts(at: time)
+        values[subject, default: SmallTable()][node, default: SmallTable()][value] = Attempts(at: time)
     }
 
     /// Notes a packet with counters. A node sends counts above zero in every interval, so two equal pauses show it.

@@ -55,38 +55,3 @@ public struct ClusterData: Sendable {
         }
     }
 }
-
-/// The states of all nodes, rebuilt from their captured packets.
-struct CapturedNodeStates: CollectingSink, Sendable {
-    var problems = CaptureProblems()
-    private var states: [CapturedState]
-    private var routes: PacketRoutes
-
-    init(of nodes: CaptureNodes, in period: ClosedRange<CaptureTime>) {
-        states = nodes.nodes.map { node in
-            CapturedState(of: node, in: nodes, nodes.rules(of: node), period)
-        }
-        routes = PacketRoutes(nodes)
-    }
-
-    /// The memory of all data, in bytes.
-    var size: Int { states.reduce(0) { $0 + $1.replica.contacts.reservedBytes + $1.replica.dialogs.bytes } }
-
-    mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
-        guard let route = routes.route(bytes, header, origin) else { return }
-        for index in states.indices { states[index].apply(bytes, header, on: route, at: origin.time) }
-    }
-
-    func data(at time: CaptureTime) -> ClusterData {
-        let states = states.map { state in
-            var state = state
-            state.finish(at: time)
-            return state
-        }
-        return ClusterData(
-            states.map {
-                ClusterData.Node(
-                    id: $0.node.id, name: $0.node.name, contacts: $0.replica.contacts, dialogs: $0.replica.dialogs)
-            }, counters: states.map(\.replica), at: time)
-    }
-}

@@ -32,9 +32,11 @@ public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
     /// Returns whether the node has a socket.
     func contains(_ socket: RawSpan) -> Bool {
         if names == nil, addresses.isEmpty { return true }
-        let name = String(decoding: socket.array, as: UTF8.self)
-        if let names { return names.contains(name) }
-        guard let address = NodeSockets.address(of: name) else { return true }
+        if let names { return names.contains(String(decoding: socket.array, as: UTF8.self)) }
+        guard
+            let address = NodeSockets.ipv4Address(of: socket)
+                ?? NodeSockets.address(of: String(decoding: socket.array, as: UTF8.self))
+        else { return true }
         return ownAddresses.contains(address) || !addresses.contains(address)
     }
 
@@ -42,5 +44,25 @@ public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
     package static func address(of socket: String) -> IPAddress? {
         guard let colon = socket.firstIndex(of: ":") else { return nil }
         return IPEndpoint(socket[socket.index(after: colon)...])?.address
+    }
+
+    /// Reads the usual form, such as `udp:10.0.0.1:5060`, without strings, because each contact and dialog needs this.
+    private static func ipv4Address(of socket: RawSpan) -> IPAddress? {
+        var (colons, dots, digits, part, address): (Int, Int, Int, UInt32, UInt32) = (0, 0, 0, 0, 0)
+        for index in 0..<socket.byteCount {
+            let byte = unsafe socket.uint8(uncheckedAt: index)
+            if byte == UInt8(ascii: ":") { colons += 1 }
+            if colons == 0 || (colons == 1 && byte == UInt8(ascii: ":")) { continue }
+            if colons == 1, (0x30...0x39).contains(byte), digits < 3 {
+                (part, digits) = (part * 10 + UInt32(byte - 0x30), digits + 1)
+                continue
+            }
+            guard digits > 0, part < 256, colons == 2 ? dots == 3 : byte == UInt8(ascii: ".") && dots < 3 else {
+                return nil
+            }
+            (address, dots, digits, part) = (address << 8 | part, dots + 1, 0, 0)
+            if colons == 2 { return IPAddress(ipv4: address) }
+        }
+        return nil
     }
 }

@@ -60,19 +60,20 @@ struct CaptureArguments: ParsableArguments {
     ) throws -> (states: [(node: CapturedNode, state: CapturedState)], names: [Int32: String]) {
         let progress = Progress(besideOutput: true)
         let files = CaptureSet(capture, for: .repeatedly, showing: progress)
-        let recording = try Recording(files, release: release, progress: progress.update)
+        let recording =
+            capability == nil
+            ? try Recording(files, release: release, progress: progress.update)
+            : try Recording(observing: files, release: release, progress: progress.update)
         let first = recording.nodes.nodes.first?.name ?? ""
         // Throws an error if the node is unknown, or if the capture has no node.
         let selected = try recording.node(named: node ?? first)
         func time(_ moment: Moment?) -> CaptureTime? { recording.nodes.firstTime.flatMap { moment?.time(from: $0) } }
-        var states: [(node: CapturedNode, state: CapturedState)] = []
-        for node in self.node == nil ? recording.nodes.nodes : [selected] {
-            let state = try recording.state(of: node, since: time(since), at: time(at), progress: progress.update) {
-                if !ownSocket.isEmpty { $0.sockets = NodeSockets(ownSocket) }
-                configure(&$0)
-            }
-            states.append((node, state))
+        let nodes = node == nil ? recording.nodes.nodes : [selected]
+        let rebuilt = try recording.states(of: nodes, since: time(since), at: time(at), progress: progress.update) {
+            if !ownSocket.isEmpty { $0.sockets = NodeSockets(ownSocket) }
+            configure(&$0)
         }
+        let states = zip(nodes, rebuilt).map { (node: $0, state: $1) }
         Terminal.complain(states[0].state.problems)
         if let capability, let cluster = try recording.observedCluster(progress: progress.update) {
             for (node, state) in states {

@@ -55,8 +55,7 @@ struct ContactsCommand: AsyncParsableCommand {
         var similar: Set<String> = []
         try await source.forEachContact(of: user, on: group) { record in
             total += 1
-            let aor = record.cell("aor")
-            if let user, !user.has(aor) {
+            if let user, case let aor = record.cell("aor"), !user.has(aor) {
                 if printer.count == 0, similar.count < 3, total < 10_000, user.resembles(aor) { similar.insert(aor) }
                 return true
             }

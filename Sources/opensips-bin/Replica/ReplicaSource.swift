@@ -56,15 +56,13 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
             }
             return
         }
-        try forEachRecord(
-            of: Self.contacts,
-            in: { state in
-                let contacts = state.replica.contacts
-                return contacts.registered(at: ReplicaTime(state.time).seconds).compactMap { handle in
-                    contacts.copy(of: handle).map { ($0, contacts.contact(handle)?.sender) }
-                }
-            }, key: { (contact: Contact) in [contact.aor.name, contact.uri, contact.callID] },
-            list: { ListedRecord($0, node: $1) }, body)
+        let (states, names) = try capture.states(of: Self.contacts, release: membership.release)
+        let (listsHolders, nodes) = (listsHolders, states.map(\.node.name))
+        states.map(\.state).forEachContact { contact, sender, holders in
+            var record = ListedRecord(contact, node: sender.map { names[$0] ?? "\($0)" })
+            if listsHolders { record.holders = holders.map { nodes[$0] } }
+            return body(record)
+        }
     }
 
     /// - Parameter callID: the only dialog that is wanted. The source may pass others, too.
@@ -80,10 +78,19 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
             }
             return
         }
-        try forEachRecord(
-            of: Self.dialogs, in: { dialogs($0.replica).map { ($0, $0.sender) } },
-            key: { (dialog: Dialog) in [dialog.callID] },
-            list: { ListedRecord($0, node: $1) }, body)
+        let (states, names) = try capture.states(of: Self.dialogs, release: membership.release)
+        var merged = MergedRecords()
+        for (node, state) in states {
+            for dialog in dialogs(state.replica) {
+                let record = ListedRecord(dialog, node: names[dialog.sender] ?? "\(dialog.sender)")
+                if capture.node == nil {
+                    merged.add(record, key: [dialog.callID], on: node.name)
+                } else if !body(record) {
+                    return
+                }
+            }
+        }
+        for record in merged.records where !body(record) { return }
     }
 
     /// Whether the records come from several nodes.
@@ -99,29 +106,6 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
         } else {
             try await task(nil)
         }
-    }
-
-    /// Calls `body` with each record of the selected nodes. A record of several nodes is listed once.
-    /// - Parameters:
-    ///   - records: returns the records of a node, each with the node that sent it.
-    ///   - key: returns the texts that identify a record.
-    private func forEachRecord<Record>(
-        of capability: String, in records: (CapturedState) -> [(Record, Int32?)], key: (Record) -> [String],
-        list: (Record, String?) -> ListedRecord, _ body: (ListedRecord) -> Bool
-    ) throws {
-        let (states, names) = try capture.states(of: capability, release: membership.release)
-        var merged = MergedRecords()
-        for (node, state) in states {
-            for (record, sender) in records(state) {
-                let origin = sender.map { names[$0] ?? "\($0)" }
-                guard listsHolders else {
-                    if !body(list(record, origin)) { return }
-                    continue
-                }
-                merged.add(list(record, origin), key: key(record), on: node.name)
-            }
-        }
-        for record in merged.records where !body(record) { return }
     }
 
     /// Returns all data of a capability that the live node has.

@@ -54,7 +54,7 @@ struct TimelineCommand: ParsableCommand {
         let progress = Progress()
         let opening = Progress(besideOutput: true)
         let capture = CaptureSet(files, for: .repeatedly, showing: opening)
-        let recording = try Recording(capture, release: release, progress: opening.update)
+        let recording = try Recording(observing: capture, release: release, progress: opening.update)
         let output = OutputBuffer()
         let columns = PacketColumns(width: Terminal.width)
         func print(_ line: TimelineLine) {

@@ -263,7 +263,7 @@ public struct LiveClusterObserver: Sendable {
             if let release = live.servers[id]?.release, release.isKnown { node.releases = ReleaseSet(release) }
             cluster.nodes[id] = node
         }
-        cluster.roles = packets.roles
+        cluster.roles = packets.roles.dictionary
         // While a named node runs, its packets show whether it is a tool.
         for id in namedNodes where !(nodes[id]?.isRunning(at: now) ?? false) { cluster.roles[id] = .server }
         cluster.pipes = packets.pipes.mapValues { $0.filter { $0.key != node } }

@@ -17,7 +17,7 @@ extension DiagnosticRule {
         let tools = cluster.bystanders
         return cluster.settings.values.sorted { $0.key < $1.key }.compactMap { subject, nodes in
             // A node that has shown several values may have all of them, or was changed meanwhile.
-            let shown = nodes.compactMapValues { $0.count == 1 ? $0.first : nil }.filter {
+            let shown = nodes.dictionary.compactMapValues { $0.count == 1 ? $0.dictionary.first : nil }.filter {
                 !tools.contains($0.key) && $0.value.value.count >= subject.fewestSigns
             }
             let sides = Dictionary(grouping: shown.keys.sorted()) { shown[$0]?.key ?? "" }
