@@ -246,7 +246,7 @@ def numbers_and_drains_survive_a_restart_of_all_nodes(cluster):
 
 def init_writes_a_plan_that_fits_and_a_typo_shows(cluster):
     cluster.begin()
-    tool = cluster.launch("init", "--mi", f"http://{address(1)}:8888/mi", "--witness", address(3))
+    tool = cluster.launch("init", "--mi", f"http://{address(1)}:8888/mi", "--witness-ip", address(3))
     assert tool.finish() == 0, tool.text(tool.errors)
     cluster.file = cluster.folder / "plan.yaml"
     cluster.file.write_text(tool.text(tool.output))

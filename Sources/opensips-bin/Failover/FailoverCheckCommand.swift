@@ -22,6 +22,9 @@ struct FailoverCheckCommand: AsyncParsableCommand {
 
     @OptionGroup var node: FailoverArguments
 
+    @Flag(help: "Print one JSON object per difference.")
+    var json = false
+
     func validate() throws { try validating { _ = try node.plan().node(node.id) } }
 
     func run() async throws {
@@ -39,8 +42,11 @@ struct FailoverCheckCommand: AsyncParsableCommand {
                     "no SIP answer from \(sip.address): set 'sip' of the node to its address for UDP, or to none")
             }
         }
-        for line in differences { Terminal.write(line.printable + "\n") }
+        for line in differences {
+            Terminal.write((json ? JSONValue.object([("difference", .string(line))]).text : line.printable) + "\n")
+        }
         guard differences.isEmpty else { throw ExitCode(3) }
+        guard !json else { return }
         Terminal.write(server == nil ? "The plan is valid. A witness has no server.\n" : "The plan fits the server.\n")
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINManagement
+import BINMessages
 import BINProvisioning
 import BINText
 import BINWire
@@ -26,8 +27,13 @@ struct FailoverInitCommand: AsyncParsableCommand {
     @Option(help: "The id of the cluster, if the server has tags in several.")
     var cluster: Int32?
 
-    @Option(help: "The address of a machine without a server that shall vote. Two servers need one.")
-    var witness: String?
+    @Option(
+        name: .customLong("witness-ip"),
+        help: "The address of a machine without a server that shall vote. Two servers need one.")
+    var witnessIP: String?
+
+    @Flag(help: "Print the plan as JSON, without the comment.")
+    var json = false
 
     func validate() throws {
         guard servers.mi.count <= 1 else { throw ValidationError("one --mi is enough: the server lists the others") }
@@ -53,9 +59,9 @@ struct FailoverInitCommand: AsyncParsableCommand {
         }
         draft.servers = listing.peers.filter(\.value.isReachable).compactMapValues(\.url)
         draft.servers[id] = try await ownURL(of: server, like: draft.servers.min { $0.key < $1.key }?.value)
-        (draft.management, draft.witness) = (server.client.description, witness)
+        (draft.management, draft.witness) = (server.client.description, witnessIP)
         let plan = try validating { try FailoverPlan(yaml: Array(draft.text.utf8)) }
-        Terminal.write(draft.text)
+        Terminal.write(json ? plan.draftObject.text + "\n" : draft.text)
         for (other, peer) in listing.peers.sorted(by: { $0.key < $1.key })
         where !peer.isReachable && !plan.nodes.contains(where: { $0.server?.member == other }) {
             Terminal.complain("node \(other) is left out, because the server does not reach it")
@@ -64,7 +70,7 @@ struct FailoverInitCommand: AsyncParsableCommand {
             Terminal.complain("each node has the management address \(server.client): correct it for the other servers")
         }
         if tag.isEmpty, draft.tags.count > 1 { Terminal.complain("remove the tags that shall stay with one server") }
-        for weakness in plan.weaknesses { Terminal.complain("\(weakness); --witness adds one") }
+        for weakness in plan.weaknesses { Terminal.complain("\(weakness); --witness-ip adds one") }
     }
 
     /// Returns the BIN address of a server. Only its connections show it, and those that it opens have other ports.
@@ -76,5 +82,23 @@ struct FailoverInitCommand: AsyncParsableCommand {
             })
         else { throw CommandFailure("the server has no link to another node: start all servers first") }
         return url
+    }
+}
+
+extension FailoverPlan {
+    /// The members that a draft has, as a plan in JSON.
+    fileprivate var draftObject: JSONValue {
+        let tags = tags.map { tag -> JSONValue in
+            ["name": .string("\(tag.name)"), "preference": .array(tag.preference.map { .of($0) })]
+        }
+        let nodes = nodes.map { node -> JSONValue in
+            guard let server = node.server else { return ["id": .of(node.id), "ip": .string(node.gossip.host)] }
+            return [
+                "id": .of(node.id), "ip": .string(node.gossip.host), "bin": .string("\(server.url)"),
+                "mi": .string("\(server.management)"), "member": .of(server.member),
+                "member-port": .of(server.memberURL.port),
+            ]
+        }
+        return ["cluster": .of(cluster), "tags": .array(tags), "nodes": .array(nodes)]
     }
 }
