@@ -57,7 +57,9 @@ final class PacketDecoder: Sendable {
                 while let frame = try state.splitter.next(in: bytes, at: &position) {
                     let packet = state.splitter.bytes(of: frame, in: bytes).array
                     state.interpreter.interpret(packet.span.bytes, frame.header, from: .unspecified, into: &description)
-                    let offset = state.splitter.packetOffset
+                    // The splitter has passed a packet that lay in one chunk, but not yet one that it joined.
+                    let offset =
+                        state.splitter.packetOffset - UInt64(frame.chunkOffset == nil ? 0 : frame.header.length)
                     PacketJSON(output).packet(packet.span.bytes, frame.header, description, at: offset)
                     count += 1
                 }

@@ -50,7 +50,7 @@ public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
     private static func ipv4Address(of socket: RawSpan) -> IPAddress? {
         var (colons, dots, digits, part, address): (Int, Int, Int, UInt32, UInt32) = (0, 0, 0, 0, 0)
         for index in 0..<socket.byteCount {
-            let byte = unsafe socket.uint8(uncheckedAt: index)
+            let byte = socket.uint8(uncheckedAt: index)
             if byte == UInt8(ascii: ":") { colons += 1 }
             if colons == 0 || (colons == 1 && byte == UInt8(ascii: ":")) { continue }
             if colons == 1, (0x30...0x39).contains(byte), digits < 3 {
