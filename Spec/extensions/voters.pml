@@ -9,11 +9,10 @@ With -DBROKEN=n, the model breaks one rule. Spin must then find an error:
   1  A candidate ignores the lists in the answers.
   2  A list ends at once, although a lease may still rely on it.
   3  A list ends as soon as a majority of the new list has changed.
-  4  A new node votes without learning the lists of the others.
 
 Bounds: five nodes and two lists. The first list has the nodes 0, 1 and 2. The second has all five or, with -DREPLACE, the
 nodes 0, 1 and 3. Each node of both lists changes once or, with -DREPLACE, back and forth any number of times. Nodes 0 and 1
-are the candidates.
+are the candidates. No node loses its disk, and new nodes are never a majority. So the model does not test GS-57.
 
 lease.pml shows that a voter keeps its promise as long as a candidate relies on it. Here, a promise therefore simply ends with
 the request or lease. A renewal is a new request. A poll sees all answers at once.
@@ -102,11 +101,7 @@ inline change(n) {
 inline learn(n, v) {
     d_step {
         !known[n] && SECOND >> n & 1 ->
-#if BROKEN == 4
-        known[n] = own[n];
-#else
         known[n] = own[n] | known[v];
-#endif
         printf("node %d learns from node %d\n", n, v)
     }
 }
