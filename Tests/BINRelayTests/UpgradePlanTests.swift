@@ -27,7 +27,8 @@ import Testing
         #expect(plan.method == .oneByOne)
         #expect(!plan.effects.contains { $0.module == "usrloc" || $0.module == "dialog" })
         #expect(!plan.steps.contains { $0.title.contains("relay") })
-        #expect(!(plan.steps.compactMap(\.actions) + plan.steps.compactMap(\.checks)).contains { $0.contains("relay") })
+        let lines: [String] = plan.steps.flatMap { $0.actions + $0.checks }
+        #expect(lines.filter { $0.contains("relay") } == [])
     }
 
     @Test(arguments: [(Release(2, 3, 6), Release(2, 4, 11)), (Release(2, 1, 5), Release(4, 0, 1))])

@@ -139,7 +139,9 @@ private struct Running {
         /// Moves the tag. On a busy machine a server may not be ready when it gets the order, which then ends without effect.
         func move(to id: Int32, alive: Set<Int32> = [1, 2, 3]) async throws -> Bool {
             for _ in 1...10 {
-                _ = await site2.respond(try #require(HTTPRequest(.PUT, target: "/tags/vip", body: Array("\(id)".utf8))))
+                // The node refuses the order as long as it believes that the server is down or drained.
+                let request = try #require(HTTPRequest(.PUT, target: "/tags/vip", body: Array("\(id)".utf8)))
+                #expect(await happens { await site2.respond(request).status == .ok })
                 if await tagMoves(to: [id], alive: alive, within: .seconds(9)) { return true }
             }
             return false
