@@ -82,8 +82,8 @@ public struct Timeline: CollectingSink {
     private let capture: CaptureNodes
     private let user: EnteredUser?
     private let callID: String?
-    /// The name of the user, with the bit 0x20 set; nil for a call, or a name beyond ASCII.
-    private let searchedName: [UInt8]?
+    /// The name of the user; nil for a call, or a name beyond ASCII.
+    private let searchedName: SearchedText?
     /// The addresses of record that the timeline follows.
     private(set) var aors: Set<String> = []
     private var nodes: [Node]
@@ -100,7 +100,7 @@ public struct Timeline: CollectingSink {
         case .user(let name): (user, callID) = (EnteredUser(name), nil)
         case .call(let id): (user, callID) = (nil, id)
         }
-        searchedName = user.flatMap { $0.user.utf8.allSatisfy { $0 < 0x80 } ? $0.user.utf8.map { $0 | 0x20 } : nil }
+        searchedName = user.flatMap { $0.user.utf8.allSatisfy { $0 < 0x80 } ? SearchedText($0.user) : nil }
         routes = PacketRoutes(capture)
         interpreter = capture.interpreter
         nodes = capture.nodes.map { node in
@@ -133,7 +133,8 @@ public struct Timeline: CollectingSink {
     // MARK: Packets
 
     mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
-        guard mayMention(bytes) else { return }
+        // Most packets lack the user, and end here without being decoded.
+        guard searchedName?.isFound(in: bytes) ?? true else { return }
         let route = routes.route(bytes, header, origin)
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         let groups = mentions(bytes)
@@ -165,20 +166,6 @@ public struct Timeline: CollectingSink {
                 fields: description.nodes[group].filter(\.isField), bytes: bytes.array)
             report(Entry(time: origin.time, event: .packet(mention), effects: effects))
         }
-    }
-
-    /// Returns false if the bytes certainly lack the user. Most packets end here, without being decoded.
-    private func mayMention(_ bytes: RawSpan) -> Bool {
-        guard let name = searchedName, let first = name.first, bytes.byteCount >= name.count else {
-            return searchedName?.isEmpty ?? true
-        }
-        // The bit 0x20 makes letters lower case. It joins some other characters, too, which does no harm.
-        for start in 0...bytes.byteCount - name.count where bytes.uint8(uncheckedAt: start) | 0x20 == first {
-            var length = 1
-            while length < name.count, bytes.uint8(uncheckedAt: start + length) | 0x20 == name[length] { length += 1 }
-            if length == name.count { return true }
-        }
-        return false
     }
 
     /// Returns the messages or sync chunks that mention the user or call, as ranges of ``PacketDescription/nodes``.

@@ -62,7 +62,7 @@ extension GossipMember {
         _ origin: Origin
     ) {
         guard
-            let index = flags.firstIndex(where: { $0.configuration.name == flag })
+            let index = index(of: flag)
                 ?? flags.firstIndex(where: { flag.quorums(after: $0.configuration.name) != nil })
         else { return }
         let (now, quorums) = (now, flag.quorums(after: flags[index].configuration.name))

@@ -37,5 +37,8 @@ public struct HostAndPort: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// Whether only this machine can reach the address.
+    package var isLoopback: Bool { host == "localhost" || IPAddress(host)?.isLoopback == true }
+
     public var description: String { host.unicodeScalars.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 }

@@ -42,6 +42,11 @@ package struct WholeFile: Sendable {
         return bytes
     }
 
+    /// Creates the missing folders of the path, for this user alone. A failure shows when the file is written.
+    package func createFolders() {
+        for slash in path.indices.dropFirst() where path[slash] == "/" { mkdir(String(path[..<slash]), 0o700) }
+    }
+
     /// Replaces the content of the file, and returns when it is on disk. A crash leaves the old or the new content,
     /// never a mixture. Links and devices, such as `/dev/null`, are written in place.
     /// - Parameter mode: the permissions of a new file, before the process applies its umask.

@@ -4,7 +4,6 @@
 The arguments are those of live.py. Run it as root in a network of its own, with nft and etcd.
 """
 
-import contextlib
 import json
 import os
 import shutil
@@ -17,6 +16,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
+import library
 import live
 from live import Tool, address, url, wait
 
@@ -111,17 +111,11 @@ def health(node):
         return None
 
 
-@contextlib.contextmanager
 def split(one, other):
     """Drops the packets between the failover nodes of two sides."""
     sides = ["{" + ",".join(map(address, side)) + "}" for side in (one, other)]
     rules = "".join(f"ip saddr {a} ip daddr {b} th dport 5560 drop;" for a, b in (sides, sides[::-1]))
-    table = f"table ip live {{ chain in {{ type filter hook input priority 0; {rules} }}; }}"
-    subprocess.run(["nft", table], check=True)
-    try:
-        yield
-    finally:
-        subprocess.run(["nft", "delete table ip live"], check=True)
+    return library.filtered(rules)
 
 
 def half_changed_voters_give_one_owner_in_a_split(cluster):

@@ -87,10 +87,14 @@ def traffic(phones, dice, seconds, nodes=(1, 2)):
         time.sleep(0.05)
 
 
-@contextlib.contextmanager
 def firewall(peer, action, node=MEMBER):
-    rules = "".join(f"ip saddr {a} ip daddr {b} meta l4proto tcp tcp flags & rst == 0 {action};"
-                    for a, b in itertools.permutations([address(node), peer]))
+    return filtered("".join(f"ip saddr {a} ip daddr {b} meta l4proto tcp tcp flags & rst == 0 {action};"
+                            for a, b in itertools.permutations([address(node), peer])))
+
+
+@contextlib.contextmanager
+def filtered(rules):
+    """Applies nft rules to all incoming packets."""
     table = f"table ip live {{ chain in {{ type filter hook input priority 0; {rules} }}; }}"
     subprocess.run(["nft", table], check=True)
     try:

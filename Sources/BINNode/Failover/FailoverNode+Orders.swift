@@ -33,11 +33,6 @@ extension FailoverNode {
         await storeOrders()
     }
 
-    /// Creates the missing folders of a file. Writing the file reports a failure.
-    package static func createFolders(of path: String) {
-        for slash in path.indices.dropFirst() where path[slash] == "/" { mkdir(String(path[..<slash]), 0o700) }
-    }
-
     private static let fileHeader = "opensips-bin failover orders 1"
 
     /// Announces the orders of the last run again, and obeys them.
@@ -77,7 +72,7 @@ extension FailoverNode {
         let bytes = Array(([Self.fileHeader] + lines + [""]).joined(separator: "\n").utf8)
         do {
             try await NIOThreadPool.singleton.runIfActive {
-                FailoverNode.createFolders(of: path)
+                WholeFile(path).createFolders()
                 try WholeFile(path).replace(with: bytes, mode: 0o600)
             }
         } catch {

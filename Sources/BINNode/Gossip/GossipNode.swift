@@ -62,7 +62,7 @@ public actor GossipNode: Service, MemberNode {
         public func check(at time: Int64 = NodeClock().now.unixSeconds) throws(GossipFault) {
             try member.check()
             let host = listenHost ?? member.url.host
-            let isLoopback = host == "localhost" || IPAddress(host)?.isLoopback == true
+            let isLoopback = HostAndPort(host, member.url.port).isLoopback
             guard isLoopback || admitsStrangers || isAuthenticated else { throw .exposed(host: host) }
             // Accepts the years 2025 to 2036. Generations are Unix times of 31 bits, which end in 2038.
             guard (1_735_689_600..<2_114_380_800).contains(time) else { throw .wrongClock(unixSeconds: time) }

@@ -16,8 +16,3 @@ func token(in path: String) throws -> String {
     guard line.utf8.count >= 16 else { throw CommandFailure("the token in \(path) has fewer than 16 characters") }
     return String(line)
 }
-
-extension HostAndPort {
-    /// Whether only this machine can reach the address.
-    var isLoopback: Bool { host == "localhost" || IPAddress(host)?.isLoopback == true }
-}

@@ -81,7 +81,7 @@ struct FailoverRunCommand: AsyncParsableCommand {
         let printer = EventPrinter(isJSON: options.json)
         if let folder = options.memoryFolder {
             // A node that cannot store its votes gives none.
-            FailoverNode.createFolders(of: folder + "/")
+            WholeFile(folder + "/").createFolders()
             guard access(folder, W_OK) == 0 else { throw CommandFailure("cannot write to the memory folder \(folder)") }
         }
         var services: [any Service] = []
