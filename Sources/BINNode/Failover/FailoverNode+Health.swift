@@ -54,7 +54,11 @@ extension FailoverNode {
     }
 
     func exchangeReports() async {
-        try? await gossip.set(TagReport.key, to: keeper.report.value)
+        // Setting an equal value would still wake each reader of changes.
+        if case let report = keeper.report.value, await gossip.value(TagReport.key, of: configuration.server) != report
+        {
+            try? await gossip.set(TagReport.key, to: report)
+        }
         for (tag, peers) in await gossip.peerViews() { act { $0.see(peers, of: tag, at: $1) } }
         let current = problems
         for problem in current where !loggedProblems.contains(problem) { configuration.logger.warning("\(problem)") }
