@@ -34,7 +34,6 @@ struct PacketRoutes: Sendable {
 
     /// The maximum time between copies of the same packet, in nanoseconds.
     private static let copyingTime: Int64 = 200_000_000
-    /// A power of two.
     private static let recentLimit = 64
 
     init(_ nodes: CaptureNodes) { self.nodes = nodes }
@@ -76,7 +75,7 @@ struct PacketRoutes: Sendable {
             .extracting(droppingLast: trailer)
         let (hash, id, kept) = (content.hash, receiver?.id ?? -1, content.array)
         for step in recent.indices {
-            let index = (oldest + step) & (PacketRoutes.recentLimit - 1)
+            let index = (oldest + step) % PacketRoutes.recentLimit
             guard hashes[index] == hash, recent[index].sender == sender.id, recent[index].content == kept,
                 time.nanosecondsSinceEpoch &- recent[index].time.nanosecondsSinceEpoch <= PacketRoutes.copyingTime
             else { continue }

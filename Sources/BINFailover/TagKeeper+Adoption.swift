@@ -6,7 +6,7 @@ extension TagKeeper {
     enum Adoption: Hashable, Sendable {
         /// No node has asked for a lease.
         case waiting
-        /// A node has asked. It has the lease at this time, or gives the tag up.
+        /// A node has asked. From this time on, the tag needs a lease like any other.
         case ending(Instant)
     }
 

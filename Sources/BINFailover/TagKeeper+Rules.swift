@@ -21,14 +21,14 @@ extension TagKeeper {
         actions.append(.setCandidate(tags[index].name, tags[index].isOffered))
     }
 
-    mutating func setReadiness(_ readiness: Readiness, at now: Instant) {
+    mutating func setReadiness(_ readiness: Readiness) {
         guard readiness != self.readiness else { return }
         self.readiness = readiness
         actions.append(.readinessChanged(readiness))
-        announceReadiness(at: now)
+        announceReadiness()
     }
 
-    mutating func announceReadiness(at now: Instant) {
+    mutating func announceReadiness() {
         for index in tags.indices { offer(index) }
     }
 
@@ -70,7 +70,7 @@ extension TagKeeper {
     mutating func update(at now: Instant) {
         health.judge(grace: timing.lease * 6 / 10, at: now)
         for index in tags.indices {
-            endReservation(index, at: now)
+            if tags[index].reservedUntil.map({ $0 <= now }) == true { tags[index].reservedUntil = nil }
             if tags[index].failedUntil.map({ $0 <= now }) == true { tags[index].failedUntil = nil }
             continueAdoption(index, at: now)
             if tags[index].isOffered != isCandidate(index) { offer(index) }
@@ -123,11 +123,6 @@ extension TagKeeper {
         tags[index].fencedAt = now
         tags[index].changedAt = tags[index].changedAt ?? now
         actions.append(.fence(tags[index].name))
-    }
-
-    private mutating func endReservation(_ index: Int, at now: Instant) {
-        guard let end = tags[index].reservedUntil, end <= now else { return }
-        tags[index].reservedUntil = nil
     }
 
     private mutating func finishHandover(_ index: Int, at now: Instant) {

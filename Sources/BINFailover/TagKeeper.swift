@@ -178,7 +178,7 @@ public struct TagKeeper: Sendable {
             unsyncedSince = now
         }
         let isLate = unsyncedSince.map { $0.advanced(by: timing.syncPatience) <= now } ?? true
-        setReadiness(isLate ? .ready : .unsynced(report.unsynced), at: now)
+        setReadiness(isLate ? .ready : .unsynced(report.unsynced))
         update(at: now)
     }
 
@@ -193,9 +193,9 @@ public struct TagKeeper: Sendable {
         if isDown {
             for index in tags.indices { (tags[index].isActive, tags[index].isStuck) = (nil, false) }
             unsyncedSince = nil
-            setReadiness(.down, at: now)
+            setReadiness(.down)
         } else if answeredAt.map({ $0.advanced(by: timing.silence) <= now }) ?? true {
-            setReadiness(.silent, at: now)
+            setReadiness(.silent)
         }
         update(at: now)
     }
@@ -218,7 +218,7 @@ public struct TagKeeper: Sendable {
     public mutating func setDrained(_ isDrained: Bool, at now: Instant) {
         guard isDrained != self.isDrained else { return }
         self.isDrained = isDrained
-        announceReadiness(at: now)
+        announceReadiness()
         update(at: now)
     }
 
@@ -242,7 +242,7 @@ public struct TagKeeper: Sendable {
     /// Gives up all tags. Afterwards, ``hasStopped`` is true.
     public mutating func stop(at now: Instant) {
         isStopping = true
-        announceReadiness(at: now)
+        announceReadiness()
         update(at: now)
     }
 

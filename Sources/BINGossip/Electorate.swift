@@ -3,8 +3,8 @@ import BINWire
 
 /// The voters of a flag while their list changes, as one node knows them (GS-55 to GS-59).
 ///
-/// This is the joint consensus of Raft: a lease needs a majority of each list that may still be in force. There is no log,
-/// so each voter names its lists in each answer.
+/// A lease needs a majority of each list that may still be in force, as in the joint consensus of Raft. Raft spreads the
+/// lists in its log. Here, each voter names them in each answer.
 package struct Electorate: Sendable {
     /// The voters of this node's configuration.
     let own: Quorum
@@ -40,7 +40,7 @@ package struct Electorate: Sendable {
     @discardableResult
     mutating func add(_ quorums: [Quorum]) -> Bool {
         let count = earlier.count
-        // A longer list is unreadable for others, so this node's votes no longer count. That is safe.
+        // Other nodes cannot read a list near this bound. They then ignore the votes of this node, which is safe.
         for quorum in quorums where !all.contains(quorum) && earlier.count < 32 { earlier.append(quorum) }
         address(quorums)
         return earlier.count > count
@@ -58,7 +58,7 @@ package struct Electorate: Sendable {
 
     /// Judges the answers to the latest poll, ends the quorums that are due, and begins the next poll.
     /// - Returns: whether ``earlier`` has changed.
-    mutating func nextPoll(of node: Int32, _ timing: LeaseTiming, at now: Int64) -> Bool {
+    mutating func beginPoll(of node: Int32, _ timing: LeaseTiming, at now: Int64) -> Bool {
         let before = earlier
         let agreeing = Set(answers.filter { $0.value.quorums.first == own }.keys).union([node])
         let isSettled = own.isMet(by: Set(answers.filter { $0.value.isReady && $0.value.quorums == [own] }.keys))
@@ -68,7 +68,7 @@ package struct Electorate: Sendable {
         }
         let over = earlier.filter { ending[$0] == nil && isOver($0) }
         for quorum in over { ending[quorum] = timing.end(ofLeasesAt: now) }
-        // Through the ending quorum, this node has learned of those that its voters know.
+        // The voters of an ending quorum may know further quorums. This node keeps those, because it stops asking these voters.
         if !over.isEmpty {
             add(answers.sorted { $0.key < $1.key }.flatMap(\.value.quorums).filter { !isOver($0) })
         }

@@ -73,7 +73,7 @@ extension FlagState {
     /// Asks the voters for their lists, as long as an earlier list is in force (GS-58).
     private mutating func poll(at now: Instant) {
         guard isReady, var voters = electorate, voters.nextPoll <= now.nanoseconds else { return }
-        if voters.nextPoll(of: node, timing, at: now.nanoseconds) { effects.append(.store) }
+        if voters.beginPoll(of: node, timing, at: now.nanoseconds) { effects.append(.store) }
         electorate = voters
         effects.append(.ask(.ask, sequence: voters.poll, fence: 0))
     }

@@ -176,7 +176,7 @@ public struct FlagConfiguration: Hashable, Sendable {
     /// Whether another system, such as etcd, decides who owns the flag. Policy, hand-back and voters are then ignored,
     /// and the caller reports the ownership with ``GossipMember/setExternal(_:fence:until:at:)``.
     public var isExternal = false
-    /// Whether ``voters`` may differ between nodes, because it is being changed (GS-55).
+    /// Whether operators may change ``voters`` one node at a time (GS-55).
     package var followsVoters = false
 
     public init(_ name: WireName, preferred: [Int32], policy: Policy = .available) {

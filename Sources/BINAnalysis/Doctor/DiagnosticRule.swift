@@ -34,13 +34,11 @@ public struct DiagnosticRule: Sendable {
     /// All rules. Causes come before their consequences.
     public static let all: [DiagnosticRule] = [
         .duplicateNodeID, .wrongClusterID, .restartLoop, .flappingNode, .nodeDown, .silentServer, .wrongURL,
-        .oneWayLink,
-        .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .muteNode, .missingLink, .capabilityDisabled,
-        .noSeed,
-        .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat, .differentSettings,
-        .foreignDialogSocket,
-        .syncDropsCalls, .prematureAoRRemoval, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
-        .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .differentData,
+        .oneWayLink, .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .muteNode, .missingLink,
+        .capabilityDisabled, .noSeed, .incompatibleReleases, .syncOverrun, .capabilityMissing, .differentAoRFormat,
+        .differentSettings, .foreignDialogSocket, .syncDropsCalls, .prematureAoRRemoval, .lostUpdates,
+        .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice, .differentPipeLimits, .fullPipe, .disputedGateway,
+        .clocksDiffer, .notSynced, .differentData,
     ]
 
     /// Returns the rule with a name.

@@ -32,7 +32,7 @@ extension ObservedCluster {
             tools.isDisjoint(with: [$0.from, $0.to])
         }
         let namesLinks = !seen.isEmpty && !coverage.isOneSided && !coverage.isRagged
-        let found = "No fault found\(!namesLinks ? "" : " on \(Self.phrase(seen.sorted()))") in \(seconds) s."
+        let found = "No fault found\(namesLinks ? " on \(Self.phrase(seen.sorted()))" : "") in \(seconds) s."
         return limitsOfScope.map { "\(found) \($0)" } ?? found
     }
 
@@ -131,7 +131,7 @@ extension ObservedCluster {
         return doubts
     }
 
-    static func phrase(_ links: [NodePair]) -> String {
+    private static func phrase(_ links: [NodePair]) -> String {
         let shown = links.prefix(6).map { "\($0.from)–\($0.to)" } + (links.count > 6 ? ["\(links.count - 6) more"] : [])
         return "\(links.count == 1 ? "link" : "links") \(shown.listed)"
     }

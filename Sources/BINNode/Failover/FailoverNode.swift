@@ -310,5 +310,4 @@ public actor FailoverNode: Service {
         }
         act { $0.activationEnded(tag, at: $1) }
     }
-
 }

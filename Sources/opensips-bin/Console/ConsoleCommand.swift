@@ -139,5 +139,4 @@ struct ConsoleCommand: AsyncParsableCommand {
             }
         } catch is Interrupted {}
     }
-
 }

@@ -17,12 +17,13 @@ extension DiagnosticRule {
         let tools = cluster.bystanders
         return cluster.settings.values.sorted { $0.key < $1.key }.compactMap { subject, nodes in
             // A node that has shown several values may have all of them, or was changed meanwhile.
-            let shown = nodes.dictionary.compactMapValues { $0.count == 1 ? $0.dictionary.first : nil }.filter {
+            guard nodes.values.allSatisfy({ $0.count == 1 }) else { return nil }
+            let shown = nodes.dictionary.compactMapValues { $0.dictionary.first }.filter {
                 !tools.contains($0.key) && $0.value.value.count >= subject.fewestSigns
             }
             let sides = Dictionary(grouping: shown.keys.sorted()) { shown[$0]?.key ?? "" }
                 .sorted { ($0.value.count, $1.value[0]) < ($1.value.count, $0.value[0]) }
-            guard sides.count > 1, nodes.values.allSatisfy({ $0.count == 1 }) else { return nil }
+            guard sides.count > 1 else { return nil }
             let values = sides.map { "\($0.key) on \(cluster.names($0.value))" }
             return Finding(
                 "different-settings", .warning, Finding.Place(node: sides[0].value[0], capability: subject.capability),

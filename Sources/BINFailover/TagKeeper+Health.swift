@@ -1,0 +1,53 @@
+package import BINMessages
+
+// A server that fails its checks leaves its tags to a sound one (FO-10).
+
+/// The state of a tag on the other nodes.
+package struct PeerView: Hashable, Sendable {
+    /// Whether another server could take the tag, and is sound.
+    package var hasAlternative = false
+    /// Whether all other servers say that they do not have the tag.
+    package var isIdle = false
+    /// Whether any node has asked for a lease on the tag.
+    package var wasRequested = false
+
+    package init() {}
+}
+
+extension TagKeeper {
+    package var failedChecks: [ServerHealth.Check] { health.failed }
+
+    /// Call this with the result of each check.
+    package mutating func checked(_ check: ServerHealth.Check, passed: Bool, at now: Instant) {
+        health.note(check, passed: passed, at: now)
+        tick(at: now)
+    }
+
+    /// Call this when the work of a tag has failed repeatedly, and when it then succeeds.
+    package mutating func setWork(of tag: WireName, hasFailed: Bool, at now: Instant) {
+        guard let index = index(of: tag) else { return }
+        tags[index].failedUntil = hasFailed ? now.advanced(by: timing.penalty) : nil
+        update(at: now)
+    }
+
+    package mutating func see(_ peers: PeerView, of tag: WireName, at now: Instant) {
+        guard let index = index(of: tag) else { return }
+        tags[index].peers = peers
+        update(at: now)
+    }
+
+    /// The state of each tag, for the other nodes.
+    package var report: TagReport {
+        TagReport(
+            tags.map { tag in
+                let state: TagReport.State =
+                    tag.isStuck ? .stuck : tag.isActive.map { $0 ? .active : .backup } ?? .unknown
+                return (tag.name, TagReport.Entry(state: state, isSound: health.isSound && tag.failedUntil == nil))
+            })
+    }
+
+    /// Whether the server leaves a tag to a sound one. If no server is sound, the owner keeps the tag.
+    func yields(_ index: Int) -> Bool {
+        (!health.failed.isEmpty || tags[index].failedUntil != nil) && tags[index].peers.hasAlternative
+    }
+}
