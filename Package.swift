@@ -33,7 +33,7 @@ let package = Package(
         // The former name of BINWeb.
         .library(name: "BINHTTP", targets: ["BINHTTP"]),
         .executable(name: "opensips-bin", targets: ["opensips-bin"]),
-        // Bindings/build makes the library for C and Python of this archive. It has no interface for Swift.
+        // Bindings/build turns this archive into the library for C and Python. It has no interface for Swift.
         .library(name: "_Bindings", type: .static, targets: ["Bindings"]),
         // For the package in Fuzz/ alone; nothing in it is stable.
         .library(name: "_FuzzProperties", targets: ["FuzzProperties"]),

@@ -2,7 +2,7 @@ import BINText
 import LibC
 import OpenSIPSBIN
 
-// The only unsafe code of the bindings: objects behind opaque pointers, and texts in the memory of the caller.
+// Conversions for C callers: objects behind opaque pointers, and texts in the memory of the caller.
 
 typealias Handle = UnsafeMutableRawPointer
 typealias CText = UnsafePointer<CChar>
@@ -27,7 +27,7 @@ func copy(_ bytes: UnsafeRawPointer?, _ length: Int) throws(Failure) -> [UInt8] 
     return Array(UnsafeRawBufferPointer(start: bytes, count: length))
 }
 
-/// Returns nil if there is no text, or one is NULL.
+/// Copies a list of C strings. Returns nil if the list is empty or contains NULL.
 func strings(_ texts: UnsafePointer<CText?>?, _ count: Int) -> [String]? {
     guard let texts, count > 0 else { return nil }
     let strings = UnsafeBufferPointer(start: texts, count: count).compactMap { $0.map(String.init(cString:)) }

@@ -5,7 +5,7 @@ import BINText
 import BINWire
 import LibC
 
-/// Shows the first packets of a capture, and what is wrong in it. `make demo` builds this faster than the whole command line.
+/// Prints the first packets of a capture and the findings of the doctor. It builds much faster than the command line.
 @main struct Demo: PacketSink {
     private let output = OutputBuffer()
     private let text: PacketText

@@ -3,7 +3,7 @@ import BINMessages
 import BINReplica
 import BINWire
 
-/// The states of all nodes, rebuilt from their captured packets.
+/// The states of the chosen nodes, rebuilt from their captured packets.
 struct CapturedNodeStates: CollectingSink, Sendable {
     var problems = CaptureProblems()
     private var states: [CapturedState]

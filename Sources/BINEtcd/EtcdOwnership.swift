@@ -7,8 +7,9 @@ public import ServiceLifecycle
 
 /// Competes for flags whose owner is decided by etcd, for clusters that need strict ownership.
 ///
-/// The owner of a flag holds the key `opensips-bin/CLUSTER/FLAG` under a lease, which it renews sixteen times per lease
-/// duration, so that most of the lease is left when etcd must elect a leader. The revision of the key is the fencing number. Other gossip members see the owner as usual.
+/// The owner of a flag holds the key `opensips-bin/CLUSTER/FLAG` under a lease. It renews the lease sixteen times per
+/// duration, so that most of it is left when etcd must elect a leader. The revision of the key is the fencing number.
+/// Other gossip members see the owner as usual.
 ///
 /// The owner relies on only nine tenths of each lease, so its ownership ends before etcd deletes the key.
 public struct EtcdOwnership: Service {

@@ -6,7 +6,7 @@ import BINWire
 struct LeaseWorld {
     struct Node {
         var state: FlagState?
-        /// The stored data of the last run; nil if there is none.
+        /// The data that survive a restart; nil until the first store, and after the loss of the disk.
         var disk: (flag: WireName, highestFence: UInt64, holder: Int32)?
         var storedQuorums: [Quorum] = []
         /// The voters in the node's own configuration; nil for those of all nodes.

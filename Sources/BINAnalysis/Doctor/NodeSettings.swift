@@ -40,7 +40,8 @@ struct NodeSettings: Sendable {
         values[subject, default: SmallTable()][node, default: SmallTable()][value] = Attempts(at: time)
     }
 
-    /// Notes a packet with counters. A node sends counts above zero in every interval, so two equal pauses show it.
+    /// Notes a packet with counters. A node repeats counts above zero in each interval.
+    /// Two equal pauses in a row therefore give the length of that interval.
     mutating func noteReport(of capability: String, hasCounts: Bool, on link: NodePair, at time: CaptureTime) {
         let stream = Stream(link: link, capability: capability)
         guard let last = reports[stream] else {

@@ -33,7 +33,7 @@ public struct FailoverSite: Sendable {
 
     private let clusters: [Cluster]
     private let metrics: PrometheusRegistry
-    /// Who may move tags and drain servers.
+    /// The credentials that requests need to move tags and to drain servers.
     package var access = ConsoleAccess()
 
     public init(_ clusters: [Cluster], metrics: PrometheusRegistry) {

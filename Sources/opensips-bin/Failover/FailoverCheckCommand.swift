@@ -65,7 +65,7 @@ struct PlanComparison: Service {
             addresses[url] = await url.resolve()
         }
         var own: [String] = []
-        // A linked node has a connection to the port at which the server listens.
+        // If a link is up, the peer has a connection to the BIN port of the server.
         if let url = try? plan.node(node).server?.url, let listing = clusters[plan.cluster], listing.node == node,
             listing.peers.values.contains(where: { $0.link == "Up" }),
             let ends = try? await client.ownEndpoints(within: .seconds(5)),

@@ -86,7 +86,7 @@ struct FailoverInitCommand: AsyncParsableCommand {
 }
 
 extension FailoverPlan {
-    /// The members that a draft has, as a plan in JSON.
+    /// The plan as JSON, with only the keys that a draft sets.
     fileprivate var draftObject: JSONValue {
         let tags = tags.map { tag -> JSONValue in
             ["name": .string("\(tag.name)"), "preference": .array(tag.preference.map { .of($0) })]

@@ -160,7 +160,7 @@ extension DiagnosticRule {
                 : "Start \(name) again. It gets the data of the others by itself:",
             commands: [isConnected ? "systemctl status opensips" : "systemctl start opensips"],
             calls: isConnected ? [.listNodes] : [])
-        // Only the word of several peers excludes that one link is cut.
+        // If only one peer misses the node, the link between the two may be cut instead.
         if case let peers = Set(evidence.compactMap(\.link?.from)), isConnected, peers.count == 1 {
             finding.summary = "\(name.capitalizedFirst) does not answer \(cluster.names(peers)) any more."
             finding.effect =

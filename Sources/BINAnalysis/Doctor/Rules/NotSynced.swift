@@ -36,7 +36,7 @@ extension DiagnosticRule {
                         Finding.Evidence($0.value.since, nil, "\(cluster.name(id)) announces \($0.key) as not synced")
                     },
                     remedy: name == CapabilityName.dialogs
-                        ? "Calls end by themselves, and that ends the gap. Sync only if the other node has all calls of this one:"
+                        ? "The difference disappears as the missing calls end. Sync only if the other node has all calls of this one:"
                         : "Request a sync on \(cluster.name(id)):",
                     calls: name == CapabilityName.dialogs ? [.listCalls, .syncCalls] : [.syncPhones])
             }

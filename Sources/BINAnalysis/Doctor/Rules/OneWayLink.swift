@@ -69,7 +69,8 @@ extension DiagnosticRule {
             evidence: evidence,
             remedy:
                 "Let TCP from \(cluster.name(pair.from)) to the BIN port of \(cluster.name(pair.to)) "
-                + "pass, and sync the phones once the link is up. Lost acknowledgements and a wrong MTU look the same. Look first for a firewall rule on \(cluster.name(pair.to)):",
+                + "pass. Sync the phones once the link is up. Lost acknowledgements and a wrong MTU give this finding, too. "
+                + "Look first for a firewall rule on \(cluster.name(pair.to)):",
             commands: ["iptables -I INPUT -p tcp -s \(source) --dport \(cluster.listeningPort(of: pair.to)) -j ACCEPT"])
     }
 }

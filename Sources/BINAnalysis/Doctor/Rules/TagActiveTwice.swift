@@ -55,8 +55,8 @@ extension DiagnosticRule {
             summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
             effect: "These nodes perform the duties of the tag twice, such as pinging phones.", evidence: evidence,
             remedy:
-                "Activate the tag on the one node that shall own it. A server may not announce it a second time: if both keep "
-                + "it, take it from all with 'opensips-bin tag activate', end that, and repeat this:",
+                "Activate the tag on the one node that shall own it. A server may leave out the announcement. If both nodes "
+                + "keep the tag, take it from them with 'opensips-bin tag activate', stop that command, and run this again:",
             calls: [.activate(tag: name)])
         finding.owners = owners
         return finding
