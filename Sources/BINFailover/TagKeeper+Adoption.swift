@@ -20,7 +20,10 @@ extension TagKeeper {
 
     func mayAdopt(_ index: Int) -> Bool {
         let tag = tags[index]
-        return tag.adoption == nil || tag.isActive.map { $0 || tag.peers.isIdle } ?? false
+        guard tag.adoption != nil else { return true }
+        // The first request starts the holder's countdown, so it waits until it can succeed.
+        guard tag.votersReadyAt == nil || tag.peers.wasRequested else { return false }
+        return tag.isActive.map { $0 || tag.peers.isIdle } ?? false
     }
 
     mutating func continueAdoption(_ index: Int, at now: Instant) {
@@ -29,6 +32,9 @@ extension TagKeeper {
         if isActive { tags[index].startedLease = Self.adoptedWork } else { end(index) }
         switch adoption {
         case .waiting:
+            // A voter that starts without stored data is silent for 1.25 leases (GS-35).
+            if tags[index].peers.lacksMajority { tags[index].votersReadyAt = now.advanced(by: timing.lease * 3 / 2) }
+            if tags[index].votersReadyAt.map({ $0 <= now }) == true { tags[index].votersReadyAt = nil }
             guard tags[index].peers.wasRequested else { return }
             // The holder stops before any other node asks, as with a lease.
             tags[index].adoption = .ending(now.advanced(by: isActive ? timing.lease * 8 / 10 : timing.lease * 5 / 4))

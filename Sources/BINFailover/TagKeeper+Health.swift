@@ -10,6 +10,8 @@ package struct PeerView: Hashable, Sendable {
     package var isIdle = false
     /// Whether any node has asked for a lease on the tag.
     package var wasRequested = false
+    /// Whether too few voters are alive for a lease.
+    package var lacksMajority = false
 
     package init() {}
 }

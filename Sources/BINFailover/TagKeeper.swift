@@ -76,6 +76,8 @@ public struct TagKeeper: Sendable {
         /// Until when the work of the tag counts as failed on this server.
         var failedUntil: Instant?
         var adoption: Adoption?
+        /// During an adoption, the time from which the voters that have just started can vote; nil afterwards.
+        var votersReadyAt: Instant?
         var peers = PeerView()
         /// The value of the latest ``TagAction/setCandidate(_:_:)``.
         var isOffered = false

@@ -300,6 +300,14 @@ extension Bench {
         #expect(other.look() == [.setCandidate("vip", true)])
     }
 
+    @Test func `the holder asks only when the voters that have just started can vote`() {
+        var bench = Bench.adopting(isActive: true)
+        _ = bench.see { $0.lacksMajority = true }
+        let early = bench.look(after: 60_000) + bench.see { $0.lacksMajority = false } + bench.look(after: 2900)
+        #expect(!early.contains(.setCandidate("vip", true)))
+        #expect(bench.look(after: 200) == [.setCandidate("vip", true)])
+    }
+
     @Test func `a tag that no server has goes to any`() {
         var bench = Bench.adopting(isActive: false)
         _ = bench.look()

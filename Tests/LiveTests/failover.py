@@ -155,6 +155,16 @@ def adoption_costs_no_outage(cluster):
     wait("the work has moved", lambda: cluster.workers() == [1], 5)
 
 
+def the_holder_may_start_first(cluster):
+    cluster.begin()
+    cluster.servers[1].ask("clusterer_shtag_set_active", tag="vip/1")
+    cluster.plan()
+    for node in (2, 1, 3):
+        cluster.up([node], "--adopt", "--memory", cluster.folder / "new")
+        cluster.stays(6, lambda: cluster.owners() == [2])
+    assert cluster.say("status", "--http", 8081)[0] == 0
+
+
 def stuck_sip_workers_lose_the_tag_unless_all_are_stuck(cluster):
     cluster.settle()
     for server in cluster.servers:
@@ -304,6 +314,7 @@ def the_tag_survives_the_leader_of_etcd_with_tls_and_a_login(cluster):
 SCENARIOS = [
     half_changed_voters_give_one_owner_in_a_split,
     adoption_costs_no_outage,
+    the_holder_may_start_first,
     stuck_sip_workers_lose_the_tag_unless_all_are_stuck,
     a_busy_management_interface_keeps_the_tag,
     a_failing_check_or_command_moves_the_tag,

@@ -25,6 +25,7 @@ extension GossipNode {
             }
             view.isIdle = servers.allSatisfy { reports[$0]?[flag.name]?.state == .backup }
             view.wasRequested = member.wasRequested(flag.name)
+            view.lacksMajority = flag.electors.count { $0 == configuration.member.node || isAlive($0) } < flag.majority
             return (flag.name, view)
         }
     }

@@ -70,6 +70,7 @@ private struct FailoverBench {
         case 14:
             var peers = PeerView()
             (peers.hasAlternative, peers.isIdle) = (byte & 16 != 0, byte & 32 != 0)
+            peers.lacksMajority = byte & 64 != 0
             try act { $0.see(peers, of: "vip", at: $1) }
             try act { $0.checked(byte & 32 == 0 ? .sip : .command, passed: byte & 64 != 0, at: $1) }
             try act { $0.setWork(of: "vip", hasFailed: byte & 128 != 0, at: $1) }
