@@ -39,7 +39,7 @@ let package = Package(
         .library(name: "_FuzzProperties", targets: ["FuzzProperties"]),
     ],
     traits: [
-        .trait(name: "TLS", description: "bins: connections; compiles swift-nio-ssl and swift-crypto."),
+        .trait(name: "TLS", description: "bins: connections; compiles swift-nio-ssl."),
         .trait(name: "SQLite", description: "Databases in SQLite; needs libsqlite3-dev."),
         .trait(name: "Sodium", description: "Encryption of the gossip with shared keys; needs libsodium-dev."),
         .trait(name: "Redis", description: "Replicas in Redis; needs libhiredis-dev."),
@@ -48,7 +48,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.0"),
-        .package(url: "https://github.com/apple/swift-crypto", "4.0.0"..<"6.0.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.5.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.6.0"),
@@ -60,6 +59,7 @@ let package = Package(
     targets: [
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
         .systemLibrary(name: "CHiredis"),
+        .systemLibrary(name: "CSHA256"),
         .systemLibrary(name: "CSodium"),
         .systemLibrary(name: "CSQLite"),
         .systemLibrary(name: "CYAML"),
@@ -94,7 +94,7 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio", condition: .when(traits: ["TLS"])),
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
-                .product(name: "Crypto", package: "swift-crypto", condition: .when(traits: ["TLS"])),
+                .target(name: "CSHA256", condition: .when(traits: ["TLS"])),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "Metrics", package: "swift-metrics"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -204,7 +204,8 @@ let package = Package(
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
             ],
-            swiftSettings: commonSettings
+            // The cases wait for their target. No library product imports this module, so the flag concerns no other package.
+            swiftSettings: commonSettings + [.unsafeFlags(["-Onone"])]
         ),
         .target(
             name: "SQLiteFile", dependencies: [.target(name: "CSQLite", condition: .when(traits: ["SQLite"]))],

@@ -1,5 +1,5 @@
 #if TLS
-    import Crypto
+    import CSHA256
     package import NIOCore
     import NIOSSL
 
@@ -74,7 +74,9 @@
         }
 
         public init(ofDER certificate: [UInt8]) {
-            bytes = Array(SHA256.hash(data: certificate))
+            var digest = [UInt8](repeating: 0, count: 32)
+            CNIOBoringSSL_SHA256(certificate, certificate.count, &digest)
+            bytes = digest
         }
 
         public var description: String { bytes.hexadecimal }
