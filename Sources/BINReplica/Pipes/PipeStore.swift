@@ -97,10 +97,8 @@ public struct PipeStore: Sendable {
         _ changes: inout ReplicaChanges
     ) {
         for record in records {
-            guard let name = make(record, packet, hasFlags, now, &changes) else { continue }
-            pipes[name]?.lastUse = now
-            let before = pipes[name]?.peers.set(node, record.counter, at: now)
-            note(name, before ?? nil, record.counter, &changes)
+            guard let (name, index) = use(record, packet, hasFlags, now, &changes) else { continue }
+            note(name, pipes.values[index].peers.set(node, record.counter, at: now), record.counter, &changes)
         }
     }
 
@@ -110,32 +108,33 @@ public struct PipeStore: Sendable {
     ) {
         guard parameters.usesBridges else { return changes.ignore(.packet, .bridgingOff) }
         for record in aggregate.pipes {
-            guard let name = make(record, packet, true, now, &changes) else { continue }
-            pipes[name]?.lastUse = now
-            let before = pipes[name]?.clusters.set(aggregate.sourceCluster, record.counter, at: now)
-            note(name, before ?? nil, record.counter, &changes)
+            guard let (name, index) = use(record, packet, true, now, &changes) else { continue }
+            let before = pipes.values[index].clusters.set(aggregate.sourceCluster, record.counter, at: now)
+            note(name, before, record.counter, &changes)
         }
     }
 
-    /// Returns the name of a received pipe, and creates the pipe if it is new. Returns nil if the pipe is ignored.
-    private mutating func make(
+    /// Notes the use of a received pipe, and creates the pipe if it is new. Returns nil if the pipe is ignored.
+    private mutating func use(
         _ record: Pipe, _ packet: RawSpan, _ hasFlags: Bool, _ now: ReplicaTime, _ changes: inout ReplicaChanges
-    ) -> String? {
+    ) -> (name: String, index: [String: PipeCounter].Index)? {
         guard let name = record.name.name(in: packet, keepsAllNames) else {
             changes.ignore(.packet, .nameNotUTF8)
             return nil
         }
-        if pipes[name] == nil {
-            guard pipes.count < parameters.pipeLimit else {
-                changes.ignore(.pipe(name), .limit(.pipes))
-                return nil
-            }
-            pipes[name] = PipeCounter(
-                algorithm: PipeAlgorithm(rawValue: record.algorithm) ?? .none,
-                flags: hasFlags ? PipeFlags(rawValue: record.flags & 3) : .bin, limit: record.limit, lastUse: now)
-            changes.append(.pipe(name), .inserted)
+        if let index = pipes.index(forKey: name) {
+            pipes.values[index].lastUse = now
+            return (name, index)
         }
-        return name
+        guard pipes.count < parameters.pipeLimit else {
+            changes.ignore(.pipe(name), .limit(.pipes))
+            return nil
+        }
+        pipes[name] = PipeCounter(
+            algorithm: PipeAlgorithm(rawValue: record.algorithm) ?? .none,
+            flags: hasFlags ? PipeFlags(rawValue: record.flags & 3) : .bin, limit: record.limit, lastUse: now)
+        changes.append(.pipe(name), .inserted)
+        return pipes.index(forKey: name).map { (name, $0) }
     }
 
     private func note(_ name: String, _ before: Int32?, _ count: Int32, _ changes: inout ReplicaChanges) {

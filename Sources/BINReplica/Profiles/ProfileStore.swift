@@ -40,6 +40,8 @@ public struct ProfileStore: Sendable {
         var counters: [String: Counter] = [:]
     }
 
+    private typealias Index = [String: Profile].Index
+
     private var profiles: [String: Profile] = [:]
     private let takesAnyProfile: Bool
     /// Whether a profile that is not replicated ends the processing of a packet, as in all releases except 2.3.
@@ -109,19 +111,32 @@ public struct ProfileStore: Sendable {
         _ message: ProfileCounters, _ packet: RawSpan, from node: Int32, at now: ReplicaTime,
         _ changes: inout ReplicaChanges
     ) {
+        // The counts of one profile follow each other, so its name is read and looked up once.
+        var current: (text: Text, name: String, index: Index?)?
         for record in message.profiles {
-            guard let name = record.profile.name(in: packet, keepsAllNames),
-                let value = record.value.name(in: packet, keepsAllNames)
-            else {
+            if current.map({ $0.text.isEqual(record.profile, in: packet) }) != true {
+                current = record.profile.name(in: packet, keepsAllNames).map {
+                    (record.profile, $0, profiles.index(forKey: $0))
+                }
+            }
+            guard let name = current?.name, let text = record.value.name(in: packet, keepsAllNames) else {
                 changes.ignore(.packet, .nameNotUTF8)
                 continue
             }
-            let hasValue = record.hasValue != 0
-            let subject = ReplicaChange.Subject.profile(name, value: hasValue ? value : nil)
+            let value = record.hasValue != 0 ? text : nil
             do throws(ReplicaChange.Reason) {
-                try apply(name, hasValue ? value : nil, record.counter, node, now, subject, &changes)
+                if current?.index == nil {
+                    if record.counter == 0, takesAnyProfile { throw .nothingToTakeBack }
+                    try add(name, hasValues: value != nil)
+                    current?.index = profiles.index(forKey: name)
+                }
+                if let index = current?.index,
+                    let action = try apply(record.counter, of: node, to: value, in: index, at: now)
+                {
+                    changes.append(.profile(name, value: value), action)
+                }
             } catch {
-                changes.ignore(subject, error)
+                changes.ignore(.profile(name, value: value), error)
                 if error == .profileNotReplicated, leavesPacketAtLocalProfile { return }
             }
         }
@@ -135,34 +150,24 @@ public struct ProfileStore: Sendable {
         order.append(name)
     }
 
+    /// Sets the count of a peer for a value of the profile at `index`. Returns nil if that changes nothing.
     private mutating func apply(
-        _ name: String, _ value: String?, _ count: Int32, _ node: Int32, _ now: ReplicaTime,
-        _ subject: ReplicaChange.Subject, _ changes: inout ReplicaChanges
-    ) throws(ReplicaChange.Reason) {
-        if profiles[name] == nil {
-            if count == 0, takesAnyProfile { throw .nothingToTakeBack }
-            try add(name, hasValues: value != nil)
-        }
+        _ count: Int32, of node: Int32, to value: String?, in index: Index, at now: ReplicaTime
+    ) throws(ReplicaChange.Reason) -> ReplicaChange.Action? {
+        guard profiles.values[index].isReplicated else { throw .profileNotReplicated }
+        guard profiles.values[index].hasValues == (value != nil) else { throw .profileKindDiffers }
         let key = value ?? ""
-        // Reads only these three values. If a copy of the profile were kept, the change below would have to copy all
-        // its counters (copy-on-write).
-        let known = profiles[name].map { ($0.isReplicated, $0.hasValues, $0.counters[key] == nil) }
-        guard let (isReplicated, hasValues, isNew) = known else { return }
-        guard isReplicated else { throw .profileNotReplicated }
-        guard hasValues == (value != nil) else { throw .profileKindDiffers }
-        if isNew {
-            guard count != 0 else { throw .nothingToTakeBack }
-            guard valueCount < limits.values else { throw .limit(.profileValues) }
-            valueCount += 1
+        if let place = profiles.values[index].counters.index(forKey: key) {
+            guard let before = profiles.values[index].counters.values[place].peers.set(node, count, at: now) else {
+                throw .limit(.peers)
+            }
+            return before == count ? nil : .updated
         }
-        guard let before = profiles[name]?.counters[key, default: Counter()].peers.set(node, count, at: now) else {
-            throw .limit(.peers)
-        }
-        if isNew {
-            changes.append(subject, .inserted)
-        } else if before != count {
-            changes.append(subject, .updated)
-        }
+        guard count != 0 else { throw .nothingToTakeBack }
+        guard valueCount < limits.values else { throw .limit(.profileValues) }
+        valueCount += 1
+        _ = profiles.values[index].counters[key, default: Counter()].peers.set(node, count, at: now)
+        return .inserted
     }
 
     // MARK: Counts of this node
@@ -217,5 +222,13 @@ public struct ProfileStore: Sendable {
                 changes.append(subject, .expired)
             }
         }
+    }
+}
+
+extension Text {
+    /// Returns whether two texts of a packet have the same bytes.
+    fileprivate func isEqual(_ other: Text, in packet: RawSpan) -> Bool {
+        guard let own = try? bytes(in: packet), let others = try? other.bytes(in: packet) else { return false }
+        return own.isEqual(others)
     }
 }
