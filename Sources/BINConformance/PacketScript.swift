@@ -230,7 +230,7 @@ extension Message {
         try writer.begin(
             capability: Array(identity.capability.utf8).span.bytes, type: type, version: identity.version ?? 1,
             framing: .v2_3)
-        try message.encode(from: texts.bytes.span.bytes, in: layout, into: &writer)
+        try message.encode(from: texts.span, in: layout, into: &writer)
         try writer.finish(routing: identity.routing == .trailer ? routing : nil)
         return writer.copyBytes()
     }

@@ -68,7 +68,7 @@ extension PacketWriter {
         let name = Array(identity.capability.utf8)
         try unsafe begin(
             capability: name.span.bytes, type: type, version: GossipLayout.version, framing: GossipLayout.a.framing)
-        try unsafe message.encode(from: texts.bytes.span.bytes, in: .a, into: &self)
+        try message.encode(from: texts.span, in: .a, into: &self)
         try finish(routing: routing)
     }
 }

@@ -44,4 +44,9 @@ extension RawSpan {
 
     @inlinable
     package func isEqual(_ array: [UInt8]) -> Bool { isEqual(unsafe array.span.bytes) }
+
+    @inlinable @inline(__always)
+    package func isEqual(_ text: StaticString) -> Bool {
+        byteCount == text.utf8CodeUnitCount && text.withUTF8Buffer { unsafe isEqual($0.span.bytes) }
+    }
 }

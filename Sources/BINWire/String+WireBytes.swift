@@ -26,6 +26,21 @@ extension String {
         }
     }
 
+    /// Creates a string without checking its bytes. The caller must know that all of them are ASCII.
+    @inlinable @inline(__always)
+    package init(ascii bytes: RawSpan) {
+        assert((0..<bytes.byteCount).allSatisfy { bytes.uint8(uncheckedAt: $0) < 0x80 })
+        let units = unsafe bytes._unsafeView(as: UInt8.self)
+        self.init(copying: unsafe UTF8Span(unchecked: units, isKnownASCII: true))
+    }
+
+    /// Calls `body` with the UTF-8 form of the string. Unlike `utf8.span`, this needs no call into the standard library.
+    @inlinable @inline(__always)
+    package func withBytes<Result>(_ body: (RawSpan) -> Result) -> Result {
+        // Only strings that are bridged from Objective-C lack contiguous storage.
+        unsafe utf8.withContiguousStorageIfAvailable { unsafe body($0.span.bytes) } ?? body(Array(utf8).span.bytes)
+    }
+
     package init(wire bytes: [UInt8]) { unsafe self.init(wire: bytes.span.bytes) }
 
     /// Whether ``wireBytes`` may differ from the UTF-8 form.

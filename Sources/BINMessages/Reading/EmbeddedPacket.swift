@@ -26,7 +26,8 @@ extension Interpreter {
         else { return nil }
         var description = PacketDescription()
         var interpreter = Interpreter()
-        interpreter.interpret(value, header, from: .unspecified, knowing: releases, into: &description)
+        interpreter.interpret(
+            value, header, from: .unspecified, knowing: releases, listsFields: true, into: &description)
         var writer = PacketWriter()
         description.verify(value, header, using: &writer)
         return description.hasFailure ? nil : (header, description)

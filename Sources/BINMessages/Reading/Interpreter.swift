@@ -31,13 +31,15 @@ public struct Interpreter: Sendable {
         _ bytes: RawSpan, _ header: PacketHeader, from address: IPAddress,
         into description: inout PacketDescription
     ) {
-        interpret(bytes, header, from: address, knowing: nil, into: &description)
+        interpret(bytes, header, from: address, listsFields: true, into: &description)
     }
 
-    /// - Parameter releases: the releases that the sender may run; nil to derive them from its earlier packets.
-    mutating func interpret(
-        _ bytes: RawSpan, _ header: PacketHeader, from address: IPAddress, knowing releases: ReleaseSet?,
-        into description: inout PacketDescription
+    /// - Parameters:
+    ///   - releases: the releases that the sender may run; nil to derive them from its earlier packets.
+    ///   - listsFields: false to leave fields without errors to ``PacketDescription/listFields(of:into:)``, which is faster.
+    package mutating func interpret(
+        _ bytes: RawSpan, _ header: PacketHeader, from address: IPAddress, knowing releases: ReleaseSet? = nil,
+        listsFields: Bool, into description: inout PacketDescription
     ) {
         description.reset()
         description.sender = .address(address)
@@ -49,7 +51,7 @@ public struct Interpreter: Sendable {
             description.routing = packet.routing
             description.body = packet.body
             description.releases = releases ?? forced ?? known(description.sender)
-            interpret(packet, into: &description)
+            interpret(packet, listsFields: listsFields, into: &description)
         } catch {
             let end = Swift.min(header.length, bytes.byteCount)
             description.body = Swift.min(header.bodyOffset, end)..<end
@@ -62,7 +64,9 @@ public struct Interpreter: Sendable {
         remember(description)
     }
 
-    private mutating func interpret(_ packet: OpenedPacket, into description: inout PacketDescription) {
+    private mutating func interpret(
+        _ packet: OpenedPacket, listsFields: Bool, into description: inout PacketDescription
+    ) {
         let (bytes, header, body) = (packet.bytes, packet.header, packet.body)
         guard let family = packet.family.map({ Catalogue.declared.index.families[$0] }) else {
             let reason = packet.isDeclared ? DecodingFailure.Reason.undeclaredType(header.type) : .undeclaredCapability
@@ -78,11 +82,13 @@ public struct Interpreter: Sendable {
             description.message = family.candidates.last { $0.framing == header.framing }?.name
             return refuse(bytes, header, .undeclaredVersion(header.version), &description)
         }
-        describe(packet, choice, &description)
+        // The chunks of a sync, and the errors in an envelope, are found through their fields.
+        let isContainer = choice.candidate.kind == .syncPacket || choice.candidate.kind == .deflateEnvelope
+        describe(packet, choice, listsFields: listsFields || isContainer || !choice.fits, &description)
         if !description.hasFailure, let chunks = description.nodes.last,
             chunks.meaning == .chunks || chunks.meaning == .unsizedChunks
         {
-            describeChunks(bytes, chunks, &description)
+            describeChunks(bytes, chunks, listsFields: listsFields, &description)
         }
     }
 
@@ -218,13 +224,15 @@ public struct Interpreter: Sendable {
     // MARK: Describing
 
     private mutating func describe(
-        _ packet: OpenedPacket, _ choice: Choice, _ description: inout PacketDescription
+        _ packet: OpenedPacket, _ choice: Choice, listsFields: Bool, _ description: inout PacketDescription
     ) {
         let (candidate, body) = (choice.candidate, packet.body)
         description.message = candidate.name
         description.layout = accept(choice, &description)
         description.candidate = candidate
-        let part = candidate.describe(packet.bytes, body, &description.nodes)
+        if !listsFields { description.unlisted = .body }
+        let part =
+            listsFields ? candidate.describe(packet.bytes, body, &description.nodes) : .init(end: body.upperBound)
         if part.end < body.upperBound { description.trailing = part.end..<body.upperBound }
         let reason: DecodingFailure.Reason
         if let error = part.error {
@@ -243,7 +251,7 @@ public struct Interpreter: Sendable {
 
     /// Describes the fields of each chunk in a sync packet. They replace `node`, which covers all chunks as one field.
     private mutating func describeChunks(
-        _ bytes: RawSpan, _ node: FieldNode, _ description: inout PacketDescription
+        _ bytes: RawSpan, _ node: FieldNode, listsFields: Bool, _ description: inout PacketDescription
     ) {
         description.nodes.removeLast()
         let isSized = node.meaning == .chunks
@@ -262,6 +270,7 @@ public struct Interpreter: Sendable {
                 description.chunkCandidate = choice.candidate
                 let inner = accept(choice, &description)
                 description.layout = description.layout.map { "\($0)/\(inner)" }
+                if choice.fits, !listsFields { return description.unlisted = .chunks(reader.range, isSized: isSized) }
             } else {
                 reader.refusal = .undeclaredVersion(version ?? 0)
             }

@@ -32,12 +32,38 @@ public struct PacketDescription: Sendable {
     /// The position of the fields in the packet, without the trailer.
     package var body: Range<Int> = 0..<0
 
+    /// The fields that are missing in ``nodes``, because the interpreter was told not to list them. They have no errors.
+    var unlisted: UnlistedFields?
+
+    enum UnlistedFields {
+        case body
+        case chunks(Range<Int>, isSized: Bool)
+    }
+
     public init() {}
+
+    /// Copies this description into `complete`, with all fields. `bytes` are those of the described packet.
+    package func listFields(of bytes: RawSpan, into complete: inout PacketDescription) {
+        var all = exchange(&complete.nodes, with: [])
+        all.removeAll(keepingCapacity: true)
+        all += nodes
+        switch unlisted {
+        case .body?: _ = candidate?.describe(bytes, body, &all)
+        case .chunks(let range, let isSized)?:
+            var reader = SyncReader(range: range, isSized: isSized)
+            reader.candidate = chunkCandidate
+            _ = reader.describe(bytes, into: &all)
+        case nil: break
+        }
+        complete = self
+        (complete.nodes, complete.unlisted) = (all, nil)
+    }
 
     mutating func reset() {
         message = nil
         layout = nil
-        nodes.removeAll(keepingCapacity: true)
+        if !nodes.isEmpty { nodes.removeAll(keepingCapacity: true) }
+        unlisted = nil
         routing = nil
         trailing = nil
         failure = nil
@@ -45,7 +71,7 @@ public struct PacketDescription: Sendable {
         contradictsEarlierPackets = false
         candidate = nil
         chunkCandidate = nil
-        packets.removeAll()
+        if !packets.isEmpty { packets = [] }
         body = 0..<0
     }
 }

@@ -124,6 +124,7 @@ package struct JSONScanner: ~Escapable {
         while let byte = next, byte >= 0x20, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\") { position += 1 }
         let beginning = text.extracting((start + 1)..<position)
         if take(UInt8(ascii: "\"")) {
+            if beginning.isPlain { return String(ascii: beginning) }
             return ofAnyBytes ? String(wire: beginning) : beginning.validatedString() ?? rewind(start)
         }
         var bytes = beginning.array

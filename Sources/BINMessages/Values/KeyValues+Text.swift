@@ -25,15 +25,15 @@ extension KeyValues {
 
     /// The text form that servers write (UL-10): a JSON object without spaces, or an empty string for an empty map.
     public var text: String {
-        var bytes: [UInt8] = []
-        append(to: &bytes)
-        return String(wire: bytes)
+        var texts = TextArena()
+        append(to: &texts)
+        return String(wire: texts.span)
     }
 
     /// Returns whether a text has the form of ``text``. For some rare texts of this form, the answer is false.
-    static func isNormal(_ text: Text, in texts: TextArena) -> Bool {
+    package static func isNormal(_ text: RawSpan) -> Bool {
         guard !text.isEmpty else { return true }
-        var scanner = JSONScanner(texts.bytes(of: text))
+        var scanner = JSONScanner(text)
         guard scanner.take(UInt8(ascii: "{")) else { return false }
         repeat {
             guard scanner.skipSimpleString(), scanner.take(UInt8(ascii: ":")),
@@ -43,32 +43,51 @@ extension KeyValues {
         return scanner.take(UInt8(ascii: "}")) && scanner.isAtEnd
     }
 
-    func append(to bytes: inout [UInt8]) {
-        guard !entries.isEmpty else { return }
-        var separator = UInt8(ascii: "{")
-        for entry in entries {
-            bytes.append(separator)
-            separator = UInt8(ascii: ",")
-            KeyValues.append(entry.key, to: &bytes)
-            bytes.append(UInt8(ascii: ":"))
-            switch entry.value {
-            case .string(let string): KeyValues.append(string, to: &bytes)
-            case .integer(let integer): bytes.append(contentsOf: "\(integer)".utf8)
-            }
+    /// Returns the string value of a key in the text form of a map. Parses the whole map only if it has escapes.
+    /// - Parameter text: a text of the form of ``text``.
+    static func string(for key: StaticString, in text: RawSpan) -> String? {
+        var scanner = JSONScanner(text)
+        while scanner.take(UInt8(ascii: "{")) || scanner.take(UInt8(ascii: ",")) {
+            let start = scanner.position + 1
+            guard scanner.skipSimpleString() else { break }
+            let isWanted = text.extracting(start..<(scanner.position - 1)).isEqual(key)
+            guard scanner.take(UInt8(ascii: ":")) else { break }
+            if isWanted { return scanner.string(ofAnyBytes: true) }
+            guard scanner.skipSimpleString() || scanner.integer() != nil else { break }
+            if scanner.take(UInt8(ascii: "}")) { return nil }
         }
-        bytes.append(UInt8(ascii: "}"))
+        guard !text.isEmpty, case .string(let string)? = KeyValues(received: text)[key.description] else { return nil }
+        return string
     }
 
-    private static func append(_ string: String, to bytes: inout [UInt8]) {
-        let backslash = UInt8(ascii: "\\")
-        bytes.append(UInt8(ascii: "\""))
-        defer { bytes.append(UInt8(ascii: "\"")) }
-        guard
-            string.mayHaveEscapes
-                || string.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == backslash })
-        else {
-            return bytes.append(contentsOf: string.utf8)
+    func append(to texts: inout TextArena) {
+        guard !entries.isEmpty else { return }
+        var separator = UInt8(ascii: "{")
+        for index in entries.indices {
+            KeyValues.append(entries[index].key, after: separator, to: &texts)
+            separator = UInt8(ascii: ",")
+            switch entries[index].value {
+            case .string(let string): KeyValues.append(string, after: UInt8(ascii: ":"), to: &texts)
+            case .integer(let integer): _ = texts.add(":\(integer)")
+            }
         }
+        texts.append(UInt8(ascii: "}"))
+    }
+
+    /// Appends a separator, and a string in quotes.
+    @inline(always)
+    private static func append(_ string: borrowing String, after separator: UInt8, to texts: inout TextArena) {
+        let isAppended = string.withBytes { text in
+            guard text.needsNoEscapeInJSON else { return false }
+            texts.append(quoted: text, after: separator)
+            return true
+        }
+        if !isAppended { unsafe texts.append(quoted: escaped(string).span.bytes, after: separator) }
+    }
+
+    private static func escaped(_ string: borrowing String) -> [UInt8] {
+        let backslash = UInt8(ascii: "\\")
+        var bytes: [UInt8] = []
         for byte in string.wireBytes {
             switch byte {
             case UInt8(ascii: "\""), backslash: bytes += [backslash, byte]
@@ -81,5 +100,6 @@ extension KeyValues {
             default: bytes.append(byte)
             }
         }
+        return bytes
     }
 }

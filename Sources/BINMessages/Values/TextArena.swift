@@ -2,89 +2,123 @@ package import BINWire
 
 /// The texts of a message that is being built. The message refers to them by offset and length.
 package struct TextArena: Sendable {
-    package private(set) var bytes: [UInt8] = []
+    /// The texts, followed by room for more. Writing into an array takes half as long as appending to it.
+    private var storage: [UInt8] = []
+    /// The number of bytes of all texts.
+    package private(set) var count = 0
 
     package init() {}
 
     /// Creates an arena that needs no further memory for `capacity` bytes.
-    package init(capacity: Int) { bytes.reserveCapacity(capacity) }
+    package init(capacity: Int) { grow(by: capacity) }
 
-    init(_ bytes: RawSpan) { self.bytes = bytes.array }
+    init(_ bytes: RawSpan) { (storage, count) = (bytes.array, bytes.byteCount) }
+
+    /// All texts as an array, which is usually a copy.
+    package var bytes: [UInt8] { count == storage.count ? storage : span.array }
+
+    /// All texts.
+    package var span: RawSpan {
+        @inline(__always) @_lifetime(borrow self)
+        borrowing get { unsafe _overrideLifetime(storage.span.bytes.extracting(first: count), borrowing: self) }
+    }
 
     /// A text as a string that keeps all its bytes.
     subscript(text: Text) -> String { text.isEmpty ? "" : String(wire: bytes(of: text)) }
 
     /// Returns the bytes of a text; none if it does not lie in this arena.
+    @inline(__always)
     @_lifetime(borrow self)
     package borrowing func bytes(of text: Text) -> RawSpan {
-        let span = unsafe bytes.span.bytes
-        return span.extracting(text.range.upperBound <= span.byteCount ? text.range : 0..<0)
+        span.extracting(text.range.upperBound <= count ? text.range : 0..<0)
     }
 
     /// Returns whether a text has only ASCII characters other than NUL.
-    package func isPlain(_ text: Text) -> Bool { unsafe bytes.span.bytes.isPlain(text) }
+    package func isPlain(_ text: Text) -> Bool { span.isPlain(text) }
 
-    mutating func clear() { bytes.removeAll(keepingCapacity: true) }
+    mutating func clear() { count = 0 }
+
+    /// Adds a text of `length` bytes, which `write` stores at the given address.
+    @inline(always)
+    private mutating func add(length: Int, _ write: (UnsafeMutableRawPointer) -> Void) -> Text {
+        let start = count
+        if length > storage.count &- start { grow(by: length) }
+        unsafe storage.withUnsafeMutableBufferPointer {
+            if let base = $0.baseAddress { unsafe write(UnsafeMutableRawPointer(base + start)) }
+        }
+        count = start &+ length
+        return Text(offset: UInt32(truncatingIfNeeded: start), length: UInt32(truncatingIfNeeded: length))
+    }
+
+    @inline(never)
+    private mutating func grow(by length: Int) {
+        let room = max(length, storage.count, 64)
+        storage.append(addingCapacity: room) { $0.append(repeating: 0, count: room) }
+    }
 
     package mutating func add(_ string: borrowing String) -> Text {
-        if string.mayHaveEscapes { return add(string.wireBytes) }
-        let start = bytes.count
-        bytes.append(contentsOf: string.utf8)
-        return Text(start..<bytes.count)
+        var isPlain = true
+        return add(string, isPlain: &isPlain)
+    }
+
+    /// - Parameter isPlain: becomes false unless the string has only ASCII characters other than NUL.
+    @inline(always)
+    mutating func add(_ string: borrowing String, isPlain: inout Bool) -> Text {
+        let plain = string.withBytes { text in
+            unsafe text.isPlain ? add(length: text.byteCount) { unsafe $0.copy(text) } : nil
+        }
+        if let plain { return plain }
+        isPlain = false
+        return add(string.wireBytes)
     }
 
     package mutating func add(_ content: RawSpan) -> Text {
-        let start = bytes.count
-        bytes.append(content)
-        return Text(start..<bytes.count)
+        unsafe add(length: content.byteCount) { unsafe $0.copy(content) }
+    }
+
+    @inline(always)
+    mutating func append(_ byte: UInt8) { _ = unsafe add(length: 1) { unsafe $0.storeBytes(of: byte, as: UInt8.self) } }
+
+    /// Appends a separator, and a text in double quotes.
+    @inline(always)
+    mutating func append(quoted text: RawSpan, after separator: UInt8) {
+        _ = unsafe add(length: text.byteCount + 3) {
+            unsafe $0.storeBytes(of: separator, as: UInt8.self)
+            unsafe $0.storeBytes(of: UInt8(ascii: "\""), toByteOffset: 1, as: UInt8.self)
+            unsafe ($0 + 2).copy(text)
+            unsafe $0.storeBytes(of: UInt8(ascii: "\""), toByteOffset: text.byteCount + 2, as: UInt8.self)
+        }
     }
 
     /// Adds a text, in which it replaces invalid UTF-8.
     package mutating func add(repairing text: RawSpan) -> Text {
-        if text.isPlain(Text(0..<text.byteCount)) { return add(text) }
+        if text.isPlain { return add(text) }
         return add(unsafe text.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) })
     }
 
-    package mutating func add(_ content: [UInt8]) -> Text {
-        let start = bytes.count
-        bytes += content
-        return Text(start..<bytes.count)
-    }
-
-    /// Adds names as one text, separated by spaces.
-    mutating func add(_ names: [String]) -> Text {
-        let start = bytes.count
-        for (index, name) in names.enumerated() {
-            if index > 0 { bytes.append(UInt8(ascii: " ")) }
-            _ = add(name)
-        }
-        return Text(start..<bytes.count)
-    }
+    package mutating func add(_ content: [UInt8]) -> Text { unsafe add(content.span.bytes) }
 
     /// Adds the text form of a map. It escapes zero bytes, so ``isClean`` does not find them: also check
     /// ``KeyValues/hasZeroByte``.
-    mutating func add(_ map: KeyValues) -> Text {
-        let start = bytes.count
-        map.append(to: &bytes)
-        return Text(start..<bytes.count)
+    mutating func add(_ map: borrowing KeyValues) -> Text {
+        let start = count
+        map.append(to: &self)
+        return Text(start..<count)
     }
 
     /// Adds a list of strings in its wire form. Strings are cut at 65,535 bytes.
     package mutating func addList(_ strings: [some Collection<UInt8>]) -> TextList {
-        let start = bytes.count
+        var list: [UInt8] = []
         for string in strings {
             let length = UInt16(clamping: string.count)
-            bytes.append(littleEndian: length)
-            bytes.append(contentsOf: string.prefix(Int(length)))
+            list.append(littleEndian: length)
+            list.append(contentsOf: string.prefix(Int(length)))
         }
-        return TextList(extent: Text(start..<bytes.count), count: Int32(truncatingIfNeeded: strings.count))
+        return TextList(extent: add(list), count: Int32(truncatingIfNeeded: strings.count))
     }
 
     /// Whether all texts can be sent: they have no zero bytes, and together less than 65,536 bytes.
-    var isClean: Bool {
-        guard bytes.count < 65536 else { return false }
-        return unsafe !bytes.span.bytes.contains(0, in: Text(0..<bytes.count))
-    }
+    var isClean: Bool { count < 65536 && !span.contains(0, in: Text(0..<count)) }
 
     /// Throws an error that names the first text with a zero byte or more than 65,535 bytes.
     static func check(_ texts: [(field: String, text: String)]) throws(ProductionFailure) {
@@ -97,10 +131,10 @@ package struct TextArena: Sendable {
 
 extension FieldGroup {
     /// Appends the fields of this group to the packet in `writer`. `arena` contains their texts.
-    @inline(__always)
+    @inline(always)
     mutating func encode(
         from arena: borrowing TextArena, in layout: Layout, into writer: inout PacketWriter
     ) throws(WireError) {
-        unsafe try encodeBody(from: arena.bytes.span.bytes, in: layout, into: &writer)
+        try encodeBody(from: arena.span, in: layout, into: &writer)
     }
 }

@@ -128,7 +128,7 @@ public struct Composer: FieldVisitor {
     }
 
     public mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
-        unsafe condition.holds(for: text, in: arena.bytes.span.bytes)
+        condition.holds(for: text, in: arena.span)
     }
 
     public mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {

@@ -42,6 +42,7 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         return offset
     }
 
+    @inline(__always)
     private mutating func add(
         _ kind: FieldNode.Kind, _ field: FieldLabel, from start: Int, value: Int64 = 0, text: Text = Text()
     ) {
@@ -49,12 +50,14 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         nodes.append(FieldNode(kind, field.name, field.meaning, offset: start, end: offset, value: value, text: text))
     }
 
+    @inline(__always)
     public mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         let start = start(field)
         try decoder.integer(field, &value)
         add(.integer, field, from: start, value: Int64(value))
     }
 
+    @inline(__always)
     public mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
         let start = start(field)
         try decoder.text(field, &value)
@@ -67,12 +70,14 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         add(.text, field, from: start, text: value)
     }
 
+    @inline(__always)
     public mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
         let start = start(field)
         try decoder.value64(field, &value)
         add(.value64, field, from: start, value: Int64(bitPattern: value))
     }
 
+    @inline(__always)
     public mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
         let start = start(field)
         try decoder.value32(field, &value)

@@ -5,9 +5,17 @@ package struct FieldLister: FieldVisitor {
     package private(set) var nodes: [FieldNode] = []
     private let source: [UInt8]
 
-    /// - Parameter source: the bytes that the texts of the message refer to.
-    package init(source: [UInt8]) { self.source = source }
+    /// - Parameters:
+    ///   - source: the bytes that the texts of the message refer to.
+    ///   - capacity: the expected number of fields.
+    package init(source: [UInt8], capacity: Int = 0) {
+        self.source = source
+        nodes.reserveCapacity(capacity)
+    }
 
+    package consuming func finish() -> [FieldNode] { nodes }
+
+    @inline(__always)
     private mutating func add(_ kind: FieldNode.Kind, _ field: FieldLabel, value: Int64 = 0, text: Text = Text()) {
         nodes.append(FieldNode(kind, field.name, field.meaning, value: value, text: text))
     }

@@ -28,7 +28,13 @@ public struct FieldNode: Hashable, Sendable {
         case beginGroup
         case endGroup
 
-        fileprivate var isText: Bool { self == .text || self == .bytes }
+        @inlinable
+        var isText: Bool {
+            switch self {
+            case .text, .bytes: true
+            default: false
+            }
+        }
     }
 
     // A description has a node for every field, and often passes from one thread to another. The order of the properties, and the
@@ -44,11 +50,13 @@ public struct FieldNode: Hashable, Sendable {
     /// The length of the field in bytes, including its length prefix.
     public let length: UInt32
     /// The bits of ``value``, or the offset and length of ``text``.
-    private let content: UInt64
+    @usableFromInline
+    let content: UInt64
 
     /// - Parameters:
     ///   - value: the value of an integer or a count.
     ///   - text: the position of a string or of bytes.
+    @inline(__always)
     package init(
         _ kind: Kind, _ name: StaticString, _ meaning: Meaning = .plain, offset: Int = 0, end: Int = 0,
         value: Int64 = 0, text: Text = Text()
@@ -63,15 +71,18 @@ public struct FieldNode: Hashable, Sendable {
     }
 
     /// The value, if the field is an integer or a count; otherwise 0.
+    @inlinable
     public var value: Int64 { kind.isText ? 0 : Int64(bitPattern: content) }
 
     /// The position of the value, if the field is a string or bytes; otherwise empty.
+    @inlinable
     public var text: Text {
         guard kind.isText else { return Text() }
         return Text(offset: UInt32(truncatingIfNeeded: content), length: UInt32(content >> 32))
     }
 
     /// Whether the node is a field. Otherwise it begins or ends a list or group.
+    @inlinable
     public var isField: Bool { kind.rawValue <= Kind.bytes.rawValue }
 
     public static func == (left: FieldNode, right: FieldNode) -> Bool {

@@ -142,7 +142,7 @@ package struct Filler: FieldVisitor {
     }
 
     package mutating func begin(_ condition: TextCondition, on field: StaticString, text: Text) -> Bool {
-        unsafe condition.holds(for: text, in: arena.bytes.span.bytes)
+        condition.holds(for: text, in: arena.span)
     }
 
     package mutating func beginRemainder(_ isPresent: inout Bool) -> Bool {

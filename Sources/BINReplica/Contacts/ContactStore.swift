@@ -152,7 +152,7 @@ public struct ContactStore: Sendable {
         record.methods = view.methods
         record.lastModified = view.lastModified
         record.keyValues = texts.add(view.keyValues)
-        let isPlain = texts.isPlain(Text(offset: 0, length: UInt32(clamping: texts.bytes.count)))
+        let isPlain = texts.isPlain(Text(offset: 0, length: UInt32(clamping: texts.count)))
         return Contact(record, texts, hasID: true, isPlain: isPlain)
     }
 

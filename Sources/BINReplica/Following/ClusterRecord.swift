@@ -49,7 +49,7 @@ public enum ClusterRecord: Hashable, Sendable, Identifiable {
     /// The approximate memory of the record, in bytes.
     var size: Int {
         switch self {
-        case .contact(let contact): 300 + contact.texts.bytes.count
+        case .contact(let contact): 300 + contact.texts.count
         case .dialog(let dialog): 300 + dialog.size
         case .profile(let count): 400 + count.profile.utf8.count + (count.value?.utf8.count ?? 0)
         case .pipe(let pipe): 400 + pipe.name.utf8.count

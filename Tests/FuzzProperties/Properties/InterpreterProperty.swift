@@ -3,14 +3,22 @@ import BINWire
 
 extension FuzzProperty {
     /// One interpreter reads several packets. The fields of each description are in order, and a packet that was read
-    /// to its last byte is written again with the same bytes.
+    /// to its last byte is written again with the same bytes. Listing the fields later gives the same description.
     static let interpreter = FuzzProperty("interpreter", largestInput: 4096, inputs: PacketInputs(fixed: nil)) {
         input throws(Violation) in
         var interpreter = Interpreter()
         var description = PacketDescription()
+        var (brief, unlisted, listed) = (Interpreter(), PacketDescription(), PacketDescription())
         var writer = PacketWriter()
         try forEachPacket(input) { packet, header throws(Violation) in
             interpreter.interpret(packet, header, from: IPAddress(ipv6High: 0, low: 1), into: &description)
+            brief.interpret(packet, header, from: IPAddress(ipv6High: 0, low: 1), listsFields: false, into: &unlisted)
+            unlisted.listFields(of: packet, into: &listed)
+            try require(
+                listed.nodes == description.nodes && listed.failure == description.failure
+                    && listed.layout == description.layout
+                    && listed.trailing == description.trailing && listed.releases == description.releases,
+                "the description differs if its fields are listed later")
             if description.failure == nil || description.trailing == nil {
                 let whole = description.failure == nil
                 try requireOrder(description.nodes, in: description.body, complete: whole)

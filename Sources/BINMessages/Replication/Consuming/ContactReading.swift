@@ -32,8 +32,8 @@ extension AoRRecord {
 
 extension Contact {
     /// Creates a contact from a decoded record. Copies the part of `bytes` with the texts, but makes no strings.
-    @inline(__always)
-    private init(
+    @inline(always)
+    init(
         _ decoded: ContactRecord, hasID: Bool, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool
     ) throws(FieldFlaw) {
         guard !decoded.aor.isEmpty else { throw FieldFlaw(.wire(.valueOutOfRange), "aor") }
@@ -60,10 +60,6 @@ extension Contact {
 
     init(_ message: ContactInsert, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
         try self.init(message.record, hasID: layout.hasContactIDInInsert, in: layout, bytes, exact: exact)
-    }
-
-    init(_ message: ContactUpdate, in layout: ContactLayout, _ bytes: RawSpan, exact: Bool) throws(FieldFlaw) {
-        try self.init(message.record, hasID: layout.hasContactIDInUpdate, in: layout, bytes, exact: exact)
     }
 }
 

@@ -3,14 +3,19 @@ import BINWire
 /// Decodes a packet in the layouts of its sender's release. The results do not refer to the packet's memory.
 struct PacketReader: ~Escapable {
     let packet: OpenedPacket
-    private let messages: ReleaseMessages
+    private let release: Release
+    private let layouts: ReplicationLayouts
+    private let hasOwnVersion: Bool
     private let exact: Bool
+    /// The kind of the packet in the sender's release.
+    let kind: MessageKind?
 
+    @inline(always)
     @_lifetime(copy packet)
-    init(_ packet: OpenedPacket, _ messages: ReleaseMessages, exact: Bool) {
-        self.exact = exact
+    init(_ packet: OpenedPacket, _ messages: borrowing ReleaseMessages, exact: Bool) {
+        (release, layouts, self.exact) = (messages.release, messages.layouts, exact)
+        (kind, hasOwnVersion) = (messages.kind(of: packet), messages.hasOwnVersion(packet))
         self.packet = packet
-        self.messages = messages
     }
 
     private func failure(_ reason: DecodingFailure.Reason, at offset: Int? = nil) -> DecodingFailure {
@@ -19,8 +24,8 @@ struct PacketReader: ~Escapable {
 
     /// Decodes the packet into `message`. Returns the layout that the sender's release uses.
     private func decode<M: Message>(_ message: inout M, _ layout: M.Layout?) throws(DecodingFailure) -> M.Layout {
-        guard let layout else { throw failure(.wrongRelease(ReleaseSet(messages.release))) }
-        guard messages.hasOwnVersion(packet) else { throw failure(.undeclaredVersion(packet.header.version)) }
+        guard let layout else { throw failure(.wrongRelease(ReleaseSet(release))) }
+        guard hasOwnVersion else { throw failure(.undeclaredVersion(packet.header.version)) }
         do throws(WireError) {
             try message.decodeBody(packet.bytes, range: packet.body, in: layout)
             return layout
@@ -53,15 +58,35 @@ struct PacketReader: ~Escapable {
         }
     }
 
-    /// Returns the change that the packet reports; nil for syncs, and for messages that consumers do not read.
-    /// - Parameter kind: the kind of the packet in the sender's release.
-    func change(_ kind: MessageKind?) throws(DecodingFailure) -> ReplicationChange? {
-        let layouts = messages.layouts
-        return switch kind {
+    /// Returns the contact of an insert or update. It is inlined, because each return would copy the large value.
+    @inline(always)
+    func contact(isUpdate: Bool) throws(DecodingFailure) -> Contact {
+        let record: ContactRecord
+        let layout: ContactLayout
+        if isUpdate {
+            var message = ContactUpdate()
+            layout = try decode(&message, layouts.contact)
+            record = message.record
+        } else {
+            var message = ContactInsert()
+            layout = try decode(&message, layouts.contact)
+            record = message.record
+        }
+        let hasID = isUpdate ? layout.hasContactIDInUpdate : layout.hasContactIDInInsert
+        do throws(FieldFlaw) {
+            return try Contact(record, hasID: hasID, in: layout, packet.bytes, exact: exact)
+        } catch {
+            throw isUpdate
+                ? DecodingFailure(error, ContactUpdate.self, in: layout, packet.bytes, body: packet.body)
+                : DecodingFailure(error, ContactInsert.self, in: layout, packet.bytes, body: packet.body)
+        }
+    }
+
+    /// Returns the change that the packet reports; nil for contacts, syncs, and messages that consumers do not read.
+    func change() throws(DecodingFailure) -> ReplicationChange? {
+        switch kind {
         case .aorInsert: .aorInserted(try read(AoRInsert.self, layouts.contact, AoRRecord.init))
         case .aorDelete: .aorDeleted(try read(AoRDelete.self, layouts.contact, AddressOfRecord.init))
-        case .contactInsert: .contactInserted(try read(ContactInsert.self, layouts.contact, Contact.init))
-        case .contactUpdate: .contactUpdated(try read(ContactUpdate.self, layouts.contact, Contact.init))
         case .contactDelete: .contactDeleted(try read(ContactDelete.self, layouts.contact, ContactKey.init))
         case .profileCounters: .profileCounts(try read(ProfileCounters.self, layouts.profile, ProfileCount.counts))
         case .pipeCounters: .pipeCounts(try read(PipeCounters.self, layouts.pipe, PipeCount.counts))
@@ -69,7 +94,7 @@ struct PacketReader: ~Escapable {
             .bridgeAggregate(try read(PipeAggregateEdge.self, layouts.pipe, BridgeAggregate.init))
         case .pipeAggregateCore:
             .bridgeAggregate(try read(PipeAggregateCore.self, layouts.pipe, BridgeAggregate.init))
-        case nil where packet.mayConcernConsumers: throw failure(.wrongRelease(ReleaseSet(messages.release)))
+        case nil where packet.mayConcernConsumers: throw failure(.wrongRelease(ReleaseSet(release)))
         default: nil
         }
     }
@@ -79,15 +104,15 @@ struct PacketReader: ~Escapable {
     /// Returns the number of chunks that a SYNC_END packet announces; nil before 3.3.
     func announcedChunks() throws(DecodingFailure) -> Int? {
         var end = SyncEnd()
-        let layout = try decode(&end, messages.layouts.sync)
+        let layout = try decode(&end, layouts.sync)
         return layout.syncVersion >= 3 ? Int(end.chunkCount) : nil
     }
 
     /// Returns the AoRs and contacts in a sync packet. `count` is the number of chunks, including empty ones (CL-57).
     func chunks() throws(DecodingFailure) -> (changes: [ReplicationChange], count: Int) {
         var sync = SyncPacket()
-        let syncLayout = try decode(&sync, messages.layouts.sync)
-        guard let layout = messages.layouts.contact else { throw failure(.wrongRelease(ReleaseSet(messages.release))) }
+        let syncLayout = try decode(&sync, layouts.sync)
+        guard let layout = layouts.contact else { throw failure(.wrongRelease(ReleaseSet(release))) }
         if syncLayout.syncVersion >= 2, sync.dataVersion != Int32(layout.version ?? 0) {
             throw failure(
                 .undeclaredVersion(Int16(truncatingIfNeeded: sync.dataVersion)), at: Int(sync.chunks.offset) - 4)

@@ -55,17 +55,17 @@ public struct ReplicationConsumer: Sendable {
                 .wire(error.code), offset: Int(error.offset), capability: header.capability.string(in: bytes) ?? "")
         }
         let origin = ReplicationOrigin(packet)
-        if let messages = try messages(of: packet, from: address) {
-            let reader = PacketReader(packet, messages, exact: keepsAllBytes)
-            let kind = messages.kind(of: packet)
+        if let reader = try reader(of: packet, from: address) {
+            let kind = reader.kind
             switch kind {
             case .syncPacket where packet.syncsContacts: return try syncEvents(reader, origin, isEnd: false)
             case .syncEnd where packet.syncsContacts: return try syncEvents(reader, origin, isEnd: true)
+            case .contactInsert, .contactUpdate:
+                let isUpdate = kind == .contactUpdate
+                let contact = try reader.contact(isUpdate: isUpdate)
+                return single(isUpdate ? .contactUpdated(contact) : .contactInserted(contact), from: origin)
             default:
-                guard let change = try reader.change(kind) else { break }
-                let event = ReplicationEvent(change, from: origin)
-                if lastEvent.isEmpty { lastEvent = [event] } else { lastEvent[0] = event }
-                return lastEvent
+                if let change = try reader.change() { return single(change, from: origin) }
             }
         }
         let capability = unsafe packet.capability.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
@@ -77,12 +77,30 @@ public struct ReplicationConsumer: Sendable {
         syncs = syncs.filter { $0.key.node != node || $0.key.cluster != cluster }
     }
 
-    /// Returns the messages of the sender's release; nil if it is unknown and the packet has no contacts or counters.
-    private mutating func messages(
+    @inline(always)
+    private mutating func single(_ change: consuming ReplicationChange, from origin: ReplicationOrigin)
+        -> [ReplicationEvent]
+    {
+        let event = ReplicationEvent(change, from: origin)
+        if lastEvent.isEmpty { lastEvent = [event] } else { lastEvent[0] = event }
+        return lastEvent
+    }
+
+    /// Returns a reader for the sender's release; nil if that is unknown and the packet has no contacts or counters.
+    @inline(always)
+    @_lifetime(copy packet)
+    private mutating func reader(of packet: OpenedPacket, from address: IPAddress) throws(DecodingFailure)
+        -> PacketReader?
+    {
+        if let known { return PacketReader(packet, known, exact: keepsAllBytes) }
+        guard let detected = try detectMessages(of: packet, from: address) else { return nil }
+        return PacketReader(packet, detected, exact: keepsAllBytes)
+    }
+
+    private mutating func detectMessages(
         of packet: OpenedPacket, from address: IPAddress
     ) throws(DecodingFailure) -> ReleaseMessages? {
-        if let known { return known }
-        interpreter?.interpret(packet.bytes, packet.header, from: address, into: &description)
+        interpreter?.interpret(packet.bytes, packet.header, from: address, listsFields: false, into: &description)
         guard !description.hasFailure, let release = description.releases.newest else {
             guard packet.mayConcernConsumers else { return nil }
             throw description.failure ?? DecodingFailure(.wrongRelease(description.releases), packet)

@@ -60,14 +60,14 @@ extension Contact {
     }
 
     private borrowing func checkTexts() throws(ProductionFailure) {
-        if !isPlain || texts.bytes.count > 65535 {
+        if !isPlain || texts.count > 65535 {
             var record = record
             var strings: [(field: String, text: String)] = []
             record.forEachText { name, text in strings.append((name.description, texts[text])) }
             try TextArena.check(strings)
         }
         // Key/values escape zero bytes.
-        let hasEscapes = unsafe texts.bytes.span.bytes.contains(UInt8(ascii: "\\"), in: record.keyValues)
+        let hasEscapes = texts.span.contains(UInt8(ascii: "\\"), in: record.keyValues)
         if hasEscapes, keyValues.hasZeroByte { throw .zeroByte(field: "kv") }
     }
 }

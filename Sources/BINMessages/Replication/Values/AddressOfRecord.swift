@@ -5,6 +5,7 @@ public struct AddressOfRecord: Hashable, Codable, Sendable {
     /// The user name, or `user@domain` if the servers use domains. Never empty (UL-26).
     public var name: String
 
+    @inlinable
     public init(_ name: String, domain: String = "location") {
         self.domain = domain
         self.name = name

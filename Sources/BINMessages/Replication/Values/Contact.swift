@@ -1,4 +1,4 @@
-import BINWire
+public import BINWire
 
 /// A registered contact, with the fields of all releases (Spec/usrloc.md, types 3 and 4).
 ///
@@ -8,7 +8,8 @@ import BINWire
 /// One buffer holds the whole contact. Reading a text makes a string, so keep a string that you need often.
 public struct Contact: Sendable {
     /// The numbers, and the positions of the texts in ``texts``. The node id and the match block are empty.
-    package private(set) var record = ContactRecord()
+    @usableFromInline
+    package internal(set) var record = ContactRecord()
     package private(set) var texts: TextArena
     /// Whether all texts are known to have only ASCII characters other than NUL.
     private(set) var isPlain = true
@@ -21,47 +22,54 @@ public struct Contact: Sendable {
     public static let permanent: UInt64 = 0
 
     /// - Parameter expires: a Unix time in seconds, or ``permanent``.
-    public init(_ aor: AddressOfRecord, uri: String, expires: UInt64) {
+    @inlinable
+    public init(_ aor: AddressOfRecord, uri: String, expires: UInt64) { self.init(borrowing: aor, uri, expires) }
+
+    // Initializers and setters take ownership of their strings, which costs two atomic operations for each. So the public
+    // ones are inlined, and call functions that borrow them.
+    @usableFromInline
+    init(borrowing aor: borrowing AddressOfRecord, _ uri: borrowing String, _ expires: UInt64) {
         texts = TextArena(capacity: 256)
         record.expires = expires
-        self.aor = aor
-        self.uri = uri
-        userAgent = "n/a"
+        record.domain = add(aor.domain)
+        record.aor = add(aor.name)
+        record.contact = add(uri)
+        record.userAgent = add("n/a")
     }
 
     /// Creates a contact from a record without node id and match block.
     /// - Parameter isPlain: whether all texts are known to have only ASCII characters other than NUL.
     @inline(__always)
     package init(
-        _ record: ContactRecord, _ texts: TextArena, hasID: Bool, isPlain: Bool,
+        _ record: ContactRecord, _ texts: consuming TextArena, hasID: Bool, isPlain: Bool,
         matching: ContactMatching = .receiverDefault
     ) {
-        self.record = record
-        self.texts = texts
-        self.isPlain = isPlain
-        self.hasID = hasID
-        self.matching = matching
-        // Senders can write the same map or names in other forms. One form makes contacts comparable.
-        if !KeyValues.isNormal(record.keyValues, in: texts) {
-            let map = keyValues
-            keyValues = map
-        }
-        if !hasNormalFlagNames {
-            let flags = branchFlags
-            branchFlags = flags
-        }
+        let isNormal =
+            KeyValues.isNormal(texts.bytes(of: record.keyValues)) && texts.bytes(of: record.branchFlagNames).isWordList
+        (self.record, self.texts) = (record, texts)
+        (self.isPlain, self.hasID, self.matching) = (isPlain, hasID, matching)
+        if !isNormal { self = normalized() }
+    }
+
+    /// Senders can write the same map or names in other forms. One form makes contacts comparable.
+    @inline(never)
+    private func normalized() -> Contact {
+        var contact = self
+        (contact.keyValues, contact.branchFlags) = (keyValues, branchFlags)
+        return contact
     }
 
     public var aor: AddressOfRecord {
-        get { AddressOfRecord(texts[record.aor], domain: texts[record.domain]) }
+        @inlinable get { AddressOfRecord(string(record.aor), domain: string(record.domain)) }
         set {
             record.domain = add(newValue.domain)
             record.aor = add(newValue.name)
         }
     }
     /// The contact URI without brackets and header parameters. Never empty.
+    @inlinable
     public var uri: String {
-        get { texts[record.contact] }
+        get { string(record.contact) }
         set { record.contact = add(newValue) }
     }
     /// The id of the contact in the whole cluster. Received inserts have it since 2.4.2, updates since 2.4.3. If it is
@@ -77,33 +85,39 @@ public struct Contact: Sendable {
     package var sentID: ContactID {
         id ?? ContactID(of: texts.bytes(of: record.contact), in: texts.bytes(of: record.aor))
     }
+    @inlinable
     public var callID: String {
-        get { texts[record.callID] }
+        get { string(record.callID) }
         set { record.callID = add(newValue) }
     }
     /// The User-Agent of the REGISTER. Servers write `n/a` if it had none.
+    @inlinable
     public var userAgent: String {
-        get { texts[record.userAgent] }
+        get { string(record.userAgent) }
         set { record.userAgent = add(newValue) }
     }
     /// The value of the Path header field.
+    @inlinable
     public var path: String {
-        get { texts[record.path] }
+        get { string(record.path) }
         set { record.path = add(newValue) }
     }
     /// Registration attributes, free text.
+    @inlinable
     public var attributes: String {
-        get { texts[record.attributes] }
+        get { string(record.attributes) }
         set { record.attributes = add(newValue) }
     }
     /// The address from which the REGISTER came, `sip:ip:port[;transport=…]`, or empty.
+    @inlinable
     public var received: String {
-        get { texts[record.received] }
+        get { string(record.received) }
         set { record.received = add(newValue) }
     }
     /// The value of `+sip.instance`. Receivers use it only in inserts (UL-36).
+    @inlinable
     public var instance: String {
-        get { texts[record.instance] }
+        get { string(record.instance) }
         set { record.instance = add(newValue) }
     }
     /// The Unix time of the expiry in seconds, or ``permanent``. 10 marks a deleted contact that is still in the
@@ -119,8 +133,9 @@ public struct Contact: Sendable {
     }
     /// The socket that received the REGISTER: `proto:ip:port`, in 3.0 and later also `proto:tag`, or empty. 2.1 and
     /// 2.2.0–2.2.2 refuse a contact unless they listen on this socket themselves (UL-14).
+    @inlinable
     public var socket: String {
-        get { texts[record.socket] }
+        get { string(record.socket) }
         set { record.socket = add(newValue) }
     }
     /// The CSeq number of the REGISTER. Receivers ignore inserts and updates with an old number (UL-32 to UL-35).
@@ -134,16 +149,12 @@ public struct Contact: Sendable {
     }
     public var branchFlags: BranchFlags {
         get {
-            let text = texts[record.branchFlagNames]
-            let names = text.utf8.split(separator: UInt8(ascii: " ")).map { String(decoding: $0, as: UTF8.self) }
-            return BranchFlags(bits: record.branchFlags, names: hasBadFlagName ? [text] : names)
+            let text = record.branchFlagNames
+            if text.isEmpty && !hasBadFlagName { return BranchFlags(bits: record.branchFlags) }
+            let isOneName = hasBadFlagName || !hasSpace(text)
+            return BranchFlags(bits: record.branchFlags, names: isOneName ? [string(text)] : words(of: text))
         }
-        set {
-            makeRoom()
-            record.branchFlags = newValue.bits
-            record.branchFlagNames = checked(texts.add(newValue.names))
-            hasBadFlagName = newValue.names.contains { $0.isEmpty || $0.utf8.contains(UInt8(ascii: " ")) }
-        }
+        @inlinable set { store(newValue) }
     }
     public var methods: SIPMethods {
         get { SIPMethods(rawValue: record.methods) }
@@ -159,10 +170,7 @@ public struct Contact: Sendable {
     /// (UL-12).
     public var keyValues: KeyValues {
         get { KeyValues(received: texts.bytes(of: record.keyValues)) }
-        set {
-            makeRoom()
-            record.keyValues = checked(texts.add(newValue))
-        }
+        @inlinable set { store(newValue) }
     }
 
     /// Returns whether the registration has not expired at a Unix time in seconds.
@@ -175,27 +183,63 @@ public struct Contact: Sendable {
 
     /// The sharing tag that owns the contact: the value of `_st` in ``keyValues`` (UL-10, UL-42). Set by 3.0 and later.
     public var sharingTag: String? {
-        get { if case .string(let tag)? = keyValues["_st"] { tag } else { nil } }
+        get { KeyValues.string(for: "_st", in: texts.bytes(of: record.keyValues)) }
         set { keyValues["_st"] = newValue.map { .string($0) } }
     }
 }
 
 extension Contact {
-    private mutating func add(_ text: String) -> Text {
+    /// Returns a text as a string. It has no effects, so the compiler removes calls whose result is not used.
+    @usableFromInline @_effects(readonly) @inline(never)
+    func string(_ text: Text) -> String {
+        if text.isEmpty { return "" }
+        return isPlain ? String(ascii: texts.bytes(of: text)) : texts[text]
+    }
+
+    private func words(of text: Text) -> [String] {
+        string(text).utf8.split(separator: UInt8(ascii: " ")).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    @usableFromInline @inline(never)
+    mutating func add(_ text: borrowing String) -> Text {
         makeRoom()
-        return checked(texts.add(text))
+        return texts.add(text, isPlain: &isPlain)
     }
 
-    private mutating func checked(_ text: Text) -> Text {
-        if !texts.isPlain(text) { isPlain = false }
-        return text
+    @usableFromInline
+    mutating func store(_ flags: borrowing BranchFlags) {
+        makeRoom()
+        record.branchFlags = flags.bits
+        hasBadFlagName = false
+        let start = texts.count
+        for index in flags.names.indices {
+            if index > 0 { _ = texts.add(" ") }
+            let name = texts.add(flags.names[index], isPlain: &isPlain)
+            if name.isEmpty || hasSpace(name) { hasBadFlagName = true }
+        }
+        record.branchFlagNames = Text(start..<texts.count)
     }
 
-    /// Removes the texts that others have replaced, if they take more than half of a large buffer.
+    @usableFromInline
+    mutating func store(_ map: borrowing KeyValues) {
+        makeRoom()
+        record.keyValues = texts.add(map)
+        if !texts.isPlain(record.keyValues) { isPlain = false }
+    }
+
+    @inline(__always)
+    private func hasSpace(_ text: Text) -> Bool { texts.span.contains(UInt8(ascii: " "), in: text) }
+
+    @inline(__always)
     private mutating func makeRoom() {
-        guard texts.bytes.count > 1024 else { return }
+        if texts.count > 1024 { removeReplacedTexts() }
+    }
+
+    /// Removes the texts that others have replaced, if they take more than half of the buffer.
+    @inline(never)
+    private mutating func removeReplacedTexts() {
         let packed = packed
-        if packed.texts.bytes.count < texts.bytes.count / 2 { (record, texts) = packed }
+        if packed.texts.count < texts.count / 2 { (record, texts) = packed }
     }
 
     /// The record, and its texts in the order of the fields and without other bytes.
@@ -204,8 +248,6 @@ extension Contact {
         record.forEachText { _, text in text = arena.add(texts.bytes(of: text)) }
         return (record, arena)
     }
-
-    private var hasNormalFlagNames: Bool { texts.bytes(of: record.branchFlagNames).isWordList }
 }
 
 extension RawSpan {
@@ -226,7 +268,7 @@ extension Contact: Hashable {
         guard left.hasID == right.hasID, left.hasBadFlagName == right.hasBadFlagName, left.matching == right.matching
         else { return false }
         let (first, second) = (left.packed, right.packed)
-        return first.record == second.record && first.texts.bytes == second.texts.bytes
+        return first.record == second.record && first.texts.span.isEqual(second.texts.span)
     }
 
     public func hash(into hasher: inout Hasher) {
