@@ -1,3 +1,5 @@
+import BINWire
+
 /// A date and time of day in UTC.
 package struct CalendarTime: CustomStringConvertible {
     package let year: Int64
@@ -22,7 +24,22 @@ package struct CalendarTime: CustomStringConvertible {
 
     /// The date and time as text, such as `2026-11-22 12:01:56`.
     package var description: String {
-        "\(year)-\(two(month))-\(two(day)) \(two(secondOfDay / 3600)):\(two(secondOfDay / 60 % 60)):\(two(secondOfDay % 60))"
+        // Tables can have millions of times, so this avoids string interpolation.
+        var digits: [UInt8] = []
+        digits.append(addingCapacity: 40) { output in
+            String(year).withBytes { output.append($0) }
+            func append(_ separator: Unicode.Scalar, _ number: Int64) {
+                output.append(UInt8(ascii: separator))
+                output.append(UInt8(ascii: "0") + UInt8(number / 10))
+                output.append(UInt8(ascii: "0") + UInt8(number % 10))
+            }
+            append("-", month)
+            append("-", day)
+            append(" ", secondOfDay / 3600)
+            append(":", secondOfDay / 60 % 60)
+            append(":", secondOfDay % 60)
+        }
+        return String(decoding: digits, as: UTF8.self)
     }
 
     /// Returns the seconds since 1970 for a text such as `2026-11-22 12:01:56` or `2026-11-22 12:01`; nil if there is no
@@ -52,6 +69,4 @@ package struct CalendarTime: CustomStringConvertible {
         let dayOfYear = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1
         return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
     }
-
-    private func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }
 }

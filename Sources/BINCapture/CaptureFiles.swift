@@ -134,7 +134,7 @@ package struct CaptureFiles: ~Copyable, Sendable {
         file.time = frame.time.earlier(by: file.file.offset)
         var place = waiting.count
         while place > 0, (waiting[place - 1].time, waiting[place - 1].rank) < (file.time, file.rank) { place -= 1 }
-        waiting.insert(file, at: place)
+        if place == waiting.count { waiting.append(file) } else { waiting.insert(file, at: place) }
     }
 
     private mutating func close(_ file: OpenFile, _ sink: inout some PacketSink) {

@@ -20,6 +20,17 @@ package struct FieldJSON {
         var isInList = false
         var variable = Text()
         for node in nodes {
+            // Most fields are simple. Comparisons find them faster than the jump tables of the switches.
+            if !isInList, node.isSimple {
+                name(node.name, &needsComma)
+                if node.kind != .text {
+                    output.append(node.value)
+                } else if let text = try? node.text.bytes(in: bytes) {
+                    json.text(text)
+                }
+                needsComma = true
+                continue
+            }
             switch node.kind {
             case .integer, .text, .value64, .value32, .count, .bytes:
                 if node.meaning == .chunkMarker { continue }
@@ -61,11 +72,10 @@ package struct FieldJSON {
         needsComma = false
     }
 
+    @inline(__always)
     private func name(_ name: StaticString, _ needsComma: inout Bool) {
-        comma(&needsComma)
-        output.append(UInt8(ascii: "\""))
-        output.append(name)
-        output.append("\":" as StaticString)
+        output.append(member: name, afterComma: needsComma)
+        needsComma = false
     }
 
     package func value(_ node: FieldNode, _ bytes: RawSpan) {
@@ -96,7 +106,7 @@ package struct FieldJSON {
         case .keyValues:
             if text.byteCount == 0 {
                 output.append("{}" as StaticString)
-            } else if text.byteCount > 2, KeyValues(text) != nil {
+            } else if KeyValues.isNormal(text) || text.byteCount > 2 && KeyValues(text) != nil {
                 // The text is already compact JSON.
                 output.append(text)
             } else {
@@ -139,7 +149,7 @@ package struct FieldJSON {
 
     /// Writes names that are separated by single spaces as a list, and any other text unchanged.
     private func flagNames(_ text: RawSpan) {
-        guard text.isUTF8, text.isWordList else { return json.text(text) }
+        guard text.needsNoEscapeInJSON || text.isUTF8, text.isWordList else { return json.text(text) }
         output.append(UInt8(ascii: "["))
         var start = 0
         while start < text.byteCount {
@@ -224,4 +234,16 @@ package struct FieldJSON {
     }
 
     private func bytes(_ array: [UInt8]) { json.text(array.span.bytes) }
+}
+
+extension FieldNode {
+    /// Whether the field is one of the frequent texts and numbers whose meaning does not change their JSON.
+    @inline(__always)
+    fileprivate var isSimple: Bool {
+        guard isField, kind != .bytes else { return false }
+        return switch meaning {
+        case .plain, .unixTime, .q, .socket, .uri, .addressOfRecord, .matchMode: true
+        default: false
+        }
+    }
 }

@@ -7,14 +7,12 @@ package struct JSONWriter {
 
     package init(output: OutputBuffer) { self.output = output }
 
-    package func string(_ text: String) { self.text(text.utf8.span.bytes) }
+    package func string(_ text: String) { text.withBytes { self.text($0) } }
 
     /// Writes a text from a packet: as a string, or as `{"hex": …}` if it is not UTF-8.
     package func text(_ bytes: RawSpan) {
-        if JSONWriter.isPlainASCII(bytes) {
-            output.append(UInt8(ascii: "\""))
-            output.append(bytes)
-            output.append(UInt8(ascii: "\""))
+        if bytes.needsNoEscapeInJSON {
+            output.append(quoted: bytes)
         } else if bytes.isUTF8 {
             output.append(UInt8(ascii: "\""))
             escape(bytes)
@@ -28,17 +26,6 @@ package struct JSONWriter {
         output.append("{\"hex\":\"" as StaticString)
         output.appendHex(bytes)
         output.append("\"}" as StaticString)
-    }
-
-    /// Returns whether a text consists of ASCII characters that need no escape.
-    private static func isPlainASCII(_ bytes: RawSpan) -> Bool {
-        bytes.withUnsafeBytes { source in
-            for byte in source
-            where byte < 0x20 || byte >= 0x7F || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") {
-                return false
-            }
-            return true
-        }
     }
 
     private func escape(_ bytes: RawSpan) {

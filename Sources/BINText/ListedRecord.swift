@@ -38,20 +38,30 @@ package struct ListedRecord: Sendable {
         let source = bytes.span.bytes
         output.append(UInt8(ascii: "{"))
         for (index, field) in fields.enumerated() {
-            output.append(index == 0 ? "\"" : ",\"" as StaticString)
-            output.append(field.name)
-            output.append("\":" as StaticString)
+            output.append(member: field.name, afterComma: index > 0)
             if isKnown(field) { values.value(field, source) } else { output.append("null" as StaticString) }
         }
         if let node {
             output.append(",\"node\":" as StaticString)
-            if let id = Int64(node) { output.append(id) } else { JSONWriter(output: output).string(node) }
+            write(node: node, to: output)
         }
         if !holders.isEmpty {
-            output.append(",\"on\":" as StaticString)
-            output.append(JSONValue.array(holders.map { Int64($0).map { .of($0) } ?? .string($0) }).text)
+            output.append(",\"on\":[" as StaticString)
+            for (index, holder) in holders.enumerated() {
+                if index > 0 { output.append(UInt8(ascii: ",")) }
+                write(node: holder, to: output)
+            }
+            output.append(UInt8(ascii: "]"))
         }
         output.append(UInt8(ascii: "}"))
+    }
+
+    private func write(node: String, to output: OutputBuffer) {
+        if let id = Int64(node) { output.append(id) } else { JSONWriter(output: output).string(node) }
+    }
+
+    private func field(_ name: String) -> FieldNode? {
+        name.withBytes { name in fields.first { name.isEqual($0.name) } }
     }
 
     private func isKnown(_ field: FieldNode) -> Bool { unknown.isEmpty || !unknown.contains(field.name.description) }
@@ -64,7 +74,7 @@ package struct ListedRecord: Sendable {
 
     /// Returns the value of a field as JSON; null if the record does not have the field.
     package func json(of name: String) -> JSONValue {
-        guard let field = fields.first(where: { $0.name.equals(name) }), isKnown(field) else { return .null }
+        guard let field = field(name), isKnown(field) else { return .null }
         let output = OutputBuffer(descriptor: -1, flushThreshold: 512)
         FieldJSON(output).value(field, bytes.span.bytes)
         return .verbatim(output.string)
@@ -74,23 +84,42 @@ package struct ListedRecord: Sendable {
     package func cell(_ name: String) -> String {
         if name == "node" { return node ?? "-" }
         if name == "on" { return holders.joined(separator: ", ") }
-        guard let field = fields.first(where: { $0.name.equals(name) }), isKnown(field) else { return "-" }
-        switch field.kind {
-        case .text:
-            let source = bytes.span.bytes
-            guard let text = try? field.text.bytes(in: source), !text.isEmpty else { return "-" }
-            return text.withUnsafeBytes { String(decoding: $0, as: UTF8.self) }
-        default:
-            if field.meaning == .unixTime {
-                if field.value > 10 { return WallClock.local.text(secondsSinceEpoch: field.value) }
-                return field.value == 0 ? "never" : "deleted"
-            }
-            return field.meaning.name(of: field.value) ?? "\(field.value)"
+        guard let field = field(name), isKnown(field) else { return "-" }
+        guard field.kind == .text else { return Self.cell(ofNumber: field) }
+        let source = bytes.span.bytes
+        guard let text = try? field.text.bytes(in: source), !text.isEmpty else { return "-" }
+        return text.withUnsafeBytes { String(decoding: $0, as: UTF8.self) }
+    }
+
+    private static func cell(ofNumber field: FieldNode) -> String {
+        if field.meaning == .unixTime {
+            if field.value > 10 { return WallClock.local.text(secondsSinceEpoch: field.value) }
+            return field.value == 0 ? "never" : "deleted"
         }
+        return field.meaning.name(of: field.value) ?? String(field.value)
+    }
+
+    /// Appends the row that ``cell(_:)`` gives for these names, but makes no strings of texts.
+    package func appendRow(_ names: [String], to table: inout TextTable) {
+        let source = bytes.span.bytes
+        for name in names {
+            guard name != "node", name != "on", let field = field(name), isKnown(field) else {
+                table.append(cell: cell(name))
+                continue
+            }
+            if field.kind != .text {
+                table.append(cell: Self.cell(ofNumber: field))
+            } else if let text = try? field.text.bytes(in: source), !text.isEmpty {
+                table.append(cell: text)
+            } else {
+                table.append(cell: "-")
+            }
+        }
+        table.endRow()
     }
 
     /// Returns the value of a numeric field; nil if the record does not have the field.
-    package func number(_ name: String) -> Int64? { fields.first { $0.name.equals(name) }?.value }
+    package func number(_ name: String) -> Int64? { field(name)?.value }
 }
 
 extension ListedRecord {
@@ -98,20 +127,20 @@ extension ListedRecord {
         var insert = ContactInsert()
         insert.record = contact.record
         // Layout K (OpenSIPS 3.6 and later) has branch flags as names, layout J as bits.
-        let layout: ContactLayout = contact.branchFlags.bits == 0 ? .k : .j
-        var lister = FieldLister(source: contact.texts.bytes)
+        let layout: ContactLayout = contact.record.branchFlags == 0 ? .k : .j
+        bytes = contact.texts.bytes
+        var lister = FieldLister(source: bytes, capacity: 24)
         try? insert.fields(&lister, in: layout)
         // Leaves out the match fields, which only tell a receiver how to find the contact.
-        fields = lister.nodes.filter { field in !field.name.withUTF8Buffer { $0.starts(with: "match".utf8) } }
-        bytes = contact.texts.bytes
+        fields = lister.finish()
+        while let last = fields.last, last.name.withUTF8Buffer({ $0.starts(with: "match".utf8) }) {
+            fields.removeLast()
+        }
         self.node = node
     }
 }
 
 extension StaticString {
     /// Compares a name without making a string of it.
-    package func equals(_ text: String) -> Bool {
-        guard utf8CodeUnitCount == text.utf8.count else { return false }
-        return withUTF8Buffer { text.utf8.span.bytes.isEqual($0.span.bytes) }
-    }
+    package func equals(_ text: String) -> Bool { text.withBytes { $0.isEqual(self) } }
 }

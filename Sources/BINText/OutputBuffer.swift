@@ -47,29 +47,44 @@ package final class OutputBuffer {
     }
 
     package func append(_ text: StaticString) {
-        let length = text.utf8CodeUnitCount
-        reserve(length)
-        (base + count).update(from: text.utf8Start, count: length)
-        count += length
+        append(RawSpan(_unsafeStart: text.utf8Start, byteCount: text.utf8CodeUnitCount))
     }
 
-    package func append(_ text: String) {
-        var text = text
-        text.withUTF8 { bytes in
-            guard let start = bytes.baseAddress else { return }
-            reserve(bytes.count)
-            (base + count).update(from: start, count: bytes.count)
-            count += bytes.count
-        }
-    }
+    package func append(_ text: String) { text.withBytes { append($0) } }
 
     package func append(_ bytes: RawSpan) {
-        bytes.withUnsafeBytes { source in
-            guard let start = source.baseAddress else { return }
-            reserve(source.count)
-            UnsafeMutableRawPointer(base + count).copyMemory(from: start, byteCount: source.count)
-            count += source.count
-        }
+        reserve(bytes.byteCount)
+        UnsafeMutableRawPointer(base + count).copy(bytes)
+        count &+= bytes.byteCount
+    }
+
+    /// Appends bytes in double quotes, without escaping them.
+    func append(quoted bytes: RawSpan) {
+        reserve(bytes.byteCount + 2)
+        let (start, length) = (base + count, bytes.byteCount)
+        start[0] = UInt8(ascii: "\"")
+        UnsafeMutableRawPointer(start + 1).copy(bytes)
+        start[length &+ 1] = UInt8(ascii: "\"")
+        count &+= length &+ 2
+    }
+
+    /// Appends the name of a JSON member and its colon. The name must need no escapes.
+    @inline(__always)
+    func append(member name: StaticString, afterComma: Bool) {
+        let length = name.utf8CodeUnitCount
+        reserve(length + 4)
+        base[count] = UInt8(ascii: ",")
+        let start = base + count + (afterComma ? 1 : 0)
+        start[0] = UInt8(ascii: "\"")
+        UnsafeMutableRawPointer(start + 1).copy(RawSpan(_unsafeStart: name.utf8Start, byteCount: length))
+        (start[length &+ 1], start[length &+ 2]) = (UInt8(ascii: "\""), UInt8(ascii: ":"))
+        count = start - base &+ length &+ 3
+    }
+
+    func append(spaces: Int) {
+        reserve(spaces)
+        (base + count).update(repeating: UInt8(ascii: " "), count: spaces)
+        count &+= spaces
     }
 
     package func append(_ value: Int64) {
@@ -79,22 +94,24 @@ package final class OutputBuffer {
 
     /// Appends a decimal number, with leading zeros if it has fewer than `digits` digits.
     package func append(_ value: UInt64, digits: Int = 1) {
+        if value < 10, digits <= 1 { return append(UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: value)) }
         reserve(20)
-        var rest = value
         var length = 1
         var power: UInt64 = 10
         while length < 20, length < digits || value >= power {
-            length += 1
-            if length == 20 { break }
-            power *= 10
+            length &+= 1
+            power &*= 10
         }
-        var index = count + length
-        repeat {
-            index -= 1
-            base[index] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
-            rest /= 10
-        } while index > count
-        count += length
+        let start = base + count
+        var (rest, index) = (value, length)
+        // Each division waits for the one before it, so it yields two digits.
+        while index >= 2 {
+            let pair = UInt8(truncatingIfNeeded: rest % 100)
+            (start[index &- 2], start[index &- 1]) = (UInt8(ascii: "0") &+ pair / 10, UInt8(ascii: "0") &+ pair % 10)
+            (rest, index) = (rest / 100, index &- 2)
+        }
+        if index == 1 { start[0] = UInt8(ascii: "0") &+ UInt8(truncatingIfNeeded: rest) }
+        count &+= length
     }
 
     package func appendHex(_ byte: UInt8) {

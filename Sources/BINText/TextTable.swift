@@ -1,3 +1,6 @@
+import BINMessages
+import BINWire
+
 /// A table whose columns are as wide as their widest cell. It keeps all cells in one buffer, because it may have millions.
 package struct TextTable {
     private let titles: [String]
@@ -7,6 +10,8 @@ package struct TextTable {
     private var cells: [(length: UInt16, width: UInt16)] = []
     /// The number of cells in each row.
     private var rows: [UInt16] = []
+    /// The number of cells in the row that has not ended yet.
+    private var column = 0
     private var widths: [Int] = []
     private var hidden: Set<Int> = []
 
@@ -18,20 +23,28 @@ package struct TextTable {
 
     /// Adds a row. Control characters in cells are escaped, and very long cells are cut.
     package mutating func append(_ row: [String]) {
-        for (column, text) in row.enumerated() {
-            var text = text
-            let isPlain = text.withUTF8 {
-                $0.count <= FieldText.longestText && $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F }
-            }
-            if !isPlain { text = FieldText.shown(text) }
-            let width = isPlain ? text.utf8.count : text.width
-            text.withUTF8 { bytes.append(contentsOf: $0.prefix(Int(UInt16.max))) }
-            cells.append((UInt16(clamping: text.utf8.count), UInt16(clamping: width)))
-            if column == widths.count { widths.append(0) }
-            widths[column] = max(widths[column], width)
-        }
-        rows.append(UInt16(clamping: row.count))
+        for text in row { append(cell: text) }
+        endRow()
     }
+
+    mutating func append(cell text: String) { text.withBytes { append(cell: $0) } }
+
+    /// Adds a cell to the current row. Bytes that are not UTF-8 are replaced.
+    mutating func append(cell text: RawSpan) {
+        if text.byteCount <= FieldText.longestText, text.isPrintableASCII { return append(text, width: text.byteCount) }
+        let shown = FieldText.shown(text.withUnsafeBytes { String(decoding: $0, as: UTF8.self) })
+        shown.withBytes { append($0.extracting(first: Int(UInt16.max)), width: shown.width) }
+    }
+
+    private mutating func append(_ text: RawSpan, width: Int) {
+        bytes.append(addingCapacity: text.byteCount) { $0.append(text) }
+        cells.append((UInt16(text.byteCount), UInt16(clamping: width)))
+        if column == widths.count { widths.append(0) }
+        if width > widths[column] { widths[column] = width }
+        column += 1
+    }
+
+    mutating func endRow() { rows.append(UInt16(clamping: exchange(&column, with: 0))) }
 
     /// Leaves out columns until the table fits a terminal: those with the given titles, in this order.
     package mutating func fit(_ columns: Int, leavingOut details: [String]) {
@@ -54,7 +67,7 @@ package struct TextTable {
                 guard isShown[column] else { continue }
                 if column >= firstNumber { spaces += padding }
                 if length > 0 {
-                    for _ in 0..<exchange(&spaces, with: 0) { output.append(UInt8(ascii: " ")) }
+                    output.append(spaces: exchange(&spaces, with: 0))
                     output.append(bytes.span.bytes.extracting(start..<start + length))
                 }
                 spaces += column >= firstNumber ? 2 : padding + 2

@@ -89,4 +89,22 @@ import Testing
             "\(difference.text)")
         #expect(difference.json.text.contains(#""expires":{"node 1":1797505306,"node 2":1797502306}"#))
     }
+
+    @Test func `a record gives a table the same row as its cells`() {
+        var contact = Contact(AddressOfRecord("älice"), uri: "sip:\u{1B}[2J@192.0.2.1", expires: 1_800_000_000)
+        contact.userAgent = String(repeating: "x", count: 70_000)
+        contact.callID = "not UTF-8: \u{10FEFF}"
+        var record = ListedRecord(contact, node: "2")
+        (record.holders, record.unknown) = (["1", "2"], ["cseq"])
+        let names = ["aor", "contact", "callid", "userAgent", "path", "expires", "cseq", "q", "node", "on", "other"]
+        var (direct, ofCells) = (TextTable(names), TextTable(names))
+        record.appendRow(names, to: &direct)
+        ofCells.append(names.map(record.cell))
+        let outputs = [direct, ofCells].map { table in
+            let output = OutputBuffer(descriptor: -1)
+            table.write(to: output)
+            return output.string
+        }
+        #expect(outputs[0] == outputs[1] && outputs[0].contains("älice") && !outputs[0].contains("\u{1B}"))
+    }
 }

@@ -187,7 +187,7 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
 
     private func style(_ output: OutputBuffer) -> InspectSink.Style {
         if stats { return .nothing }
-        if json { return interface == nil ? .jsonThread(JSONThread()) : .json(PacketJSON(output)) }
+        if json { return interface == nil ? .jsonThreads(JSONThreads()) : .json(PacketJSON(output)) }
         return .text(
             PacketText(output, display.terminal, hex ? .bytes : verbose ? .fields : .line, display.columns))
     }

@@ -8,8 +8,8 @@ struct InspectSink: PacketSink {
     enum Style {
         case text(PacketText)
         case json(PacketJSON)
-        /// JSON, printed on a second thread.
-        case jsonThread(JSONThread)
+        /// JSON, printed on other threads.
+        case jsonThreads(JSONThreads)
         case nothing
     }
 
@@ -61,7 +61,7 @@ struct InspectSink: PacketSink {
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         packets += 1
         let address = origin.source.address
-        interpreter.interpret(bytes, header, from: address, into: &description)
+        interpreter.interpret(bytes, header, from: address, listsFields: needsFields, into: &description)
         if let verifier { description.verify(bytes, header, using: &verifier.writer) }
         if description.hasFailure { failures += 1 }
         for misreading in misreadings.observe(description, capability: header.capability.string(in: bytes) ?? "") {
@@ -75,28 +75,34 @@ struct InspectSink: PacketSink {
         switch style {
         case .text(let text): text.packet(bytes, header, description, from: origin)
         case .json(let json): json.packet(bytes, header, description, from: origin)
-        case .jsonThread(let json): json.packet(bytes, header, &description, from: origin)
+        case .jsonThreads(let json): json.packet(bytes, header, &description, from: origin)
         case .nothing: return
         }
         finishPacket()
     }
 
-    /// Prints the packets that wait for later ones. A second thread may still print when this returns.
+    /// Whether this sink reads the fields of packets. The threads that print JSON list them by themselves.
+    private var needsFields: Bool {
+        guard case .jsonThreads = style else { return true }
+        return !filter.isEmpty || verifier != nil || hep != nil
+    }
+
+    /// Prints the packets that wait for later ones. Other threads may still print when this returns.
     func flush() {
         if case .text(let text) = style { text.flush() }
-        if case .jsonThread(let json) = style { json.flush() }
+        if case .jsonThreads(let json) = style { json.flush() }
         output.flush()
     }
 
     /// Prints all packets.
     func finish() {
-        if case .jsonThread(let json) = style { json.finish() }
+        if case .jsonThreads(let json) = style { json.finish() }
         flush()
     }
 
     /// Whether printing has failed, for example because the reader closed the pipe.
     func isClosed() -> Bool {
-        if case .jsonThread(let json) = style { json.isClosed } else { output.isClosed }
+        if case .jsonThreads(let json) = style { json.isClosed } else { output.isClosed }
     }
 
     private mutating func count(
@@ -118,7 +124,7 @@ struct InspectSink: PacketSink {
         switch style {
         case .text(let text): text.refused(bytes, framing, error, from: origin)
         case .json(let json): json.refused(bytes, framing, error, from: origin)
-        case .jsonThread(let json): json.refused(bytes, framing, error, from: origin)
+        case .jsonThreads(let json): json.refused(bytes, framing, error, from: origin)
         case .nothing: return
         }
         finishPacket()
@@ -126,7 +132,7 @@ struct InspectSink: PacketSink {
 
     /// Writes a sentence to standard error, after the packets before it.
     private func complain(_ sentence: String) {
-        if case .jsonThread(let json) = style { json.finish() }
+        if case .jsonThreads(let json) = style { json.finish() }
         Terminal.complain(sentence)
     }
 

@@ -29,6 +29,19 @@ struct ResultPrinter {
         return !output.isClosed
     }
 
+    /// Prints a record as an object, or as a row with the given fields. Returns false if the reader has closed the output.
+    mutating func print(_ record: ListedRecord, fields: [String]) -> Bool {
+        count += 1
+        if isJSON {
+            record.writeObject(to: output)
+            output.append(UInt8(ascii: "\n"))
+            output.flushIfFull()
+        } else {
+            record.appendRow(fields, to: &table)
+        }
+        return !output.isClosed
+    }
+
     /// Returns how many results were printed, or that none of those that were looked at matches.
     func summary(_ noun: String, of total: Int) -> String {
         count == 0 && total > 0 ? "none of \(total.counted(noun)) matches" : count.counted(noun)

@@ -48,6 +48,7 @@ struct ContactsCommand: AsyncParsableCommand {
 
     private func list(_ group: ServerGroup?) async throws {
         let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
+        let fields = columns.map(\.field)
         var printer = ResultPrinter(
             columns.map(\.title), details: ["socket", "user agent", "CSeq", "from node", "Call-ID"], json: json)
         let user = aor.map(EnteredUser.init)
@@ -62,7 +63,7 @@ struct ContactsCommand: AsyncParsableCommand {
             let isWanted =
                 (callID == nil || record.cell("callid") == callID)
                 && (contactID == nil || record.number("contactId") == contactID.map { Int64(bitPattern: $0) })
-            return !isWanted || printer.print(columns.map { record.cell($0.field) }, record.object)
+            return !isWanted || printer.print(record, fields: fields)
         }
         printer.finish()
         let hint =
@@ -103,12 +104,13 @@ struct DialogsCommand: AsyncParsableCommand {
 
     private func list(_ group: ServerGroup?) async throws {
         let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
+        let fields = columns.map(\.field)
         var printer = ResultPrinter(columns.map(\.title), details: ["from node", "time-out", "started"], json: json)
         var total = 0
         try await source.forEachDialog(callID: callID, on: group) { record in
             total += 1
             return (callID != nil && record.cell("callid") != callID)
-                || printer.print(columns.map { record.cell($0.field) }, record.object)
+                || printer.print(record, fields: fields)
         }
         printer.finish()
         Terminal.complain(printer.summary("dialog", of: total))

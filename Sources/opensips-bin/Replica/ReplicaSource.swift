@@ -58,9 +58,14 @@ struct ReplicaSource: ParsableArguments, JoinsBriefly {
         }
         let (states, names) = try capture.states(of: Self.contacts, release: membership.release)
         let (listsHolders, nodes) = (listsHolders, states.map(\.node.name))
+        // Most contacts have the same sender and holders as the one before.
+        var last: (sender: Int32?, holders: [Int], senderName: String?, holderNames: [String]) = (nil, [], nil, [])
         states.map(\.state).forEachContact { contact, sender, holders in
-            var record = ListedRecord(contact, node: sender.map { names[$0] ?? "\($0)" })
-            if listsHolders { record.holders = holders.map { nodes[$0] } }
+            if sender != last.sender || holders != last.holders {
+                last = (sender, holders, sender.map { names[$0] ?? "\($0)" }, holders.map { nodes[$0] })
+            }
+            var record = ListedRecord(contact, node: last.senderName)
+            if listsHolders { record.holders = last.holderNames }
             return body(record)
         }
     }

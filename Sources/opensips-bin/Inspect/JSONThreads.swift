@@ -5,8 +5,10 @@ import BINWire
 import Dispatch
 import Synchronization
 
-/// Prints packets as lines of JSON on a second thread, while the caller reads the next packets.
-final class JSONThread {
+/// Prints packets as lines of JSON on other threads, while the caller reads the next packets.
+///
+/// Each thread formats every other batch, and writes it after the batch before it.
+final class JSONThreads {
     private struct Line: Sendable {
         /// The position of the packet in the bytes of the batch.
         let range: Range<Int>
@@ -61,28 +63,53 @@ final class JSONThread {
     private struct Printer {
         let output = OutputBuffer()
         let json: PacketJSON
+        /// The description with all fields. Listing them here keeps them in the cache of this thread's processor.
+        var complete = PacketDescription()
 
         init() { json = PacketJSON(output) }
+
+        mutating func format(_ batch: borrowing Batch) {
+            for index in batch.lines.indices {
+                let line = batch.lines[index]
+                let bytes = batch.bytes.span.bytes.extracting(line.range)
+                switch line.content {
+                case .packet(let header):
+                    batch.descriptions[index].listFields(of: bytes, into: &complete)
+                    json.packet(bytes, header, complete, from: line.origin)
+                case .refused(let framing, let error): json.refused(bytes, framing, error, from: line.origin)
+                }
+            }
+        }
     }
 
-    /// The state that both threads share.
-    private final class Shared: Sendable {
+    /// One thread with its batches.
+    private final class Lane: Sendable {
+        let queue = DispatchQueue(label: "bin.json")
         let printer = Mutex(Printer())
         /// The batches to print, oldest first.
         let full = Mutex<[Batch]>([])
+        /// Signalled when all earlier batches are written.
+        let turn = DispatchSemaphore(value: 0)
+    }
+
+    /// The state that all threads share.
+    private final class Shared: Sendable {
         /// Printed batches, to be used again.
         let spare = Mutex<[Batch]>([])
         let isClosed = Atomic(false)
     }
 
     /// The size at which a batch is printed, in bytes.
-    private static let batchSize = 1 << 19
+    private static let batchSize = 1 << 18
 
-    private let queue = DispatchQueue(label: "bin.json")
+    /// The lane of the next batch, and the other one.
+    private var lanes = (next: Lane(), other: Lane())
     /// Counts how many more batches may wait to be printed.
-    private let room = DispatchSemaphore(value: 3)
+    private let room = DispatchSemaphore(value: 6)
     private let shared = Shared()
     private var batch = Batch()
+
+    init() { lanes.next.turn.signal() }
 
     /// Whether printing has failed, for example because the reader closed the pipe.
     var isClosed: Bool { shared.isClosed.load(ordering: .relaxed) }
@@ -93,23 +120,26 @@ final class JSONThread {
     ) {
         batch.append(bytes.extracting(0..<header.length), .packet(header), from: origin)
         batch.describe(&description)
-        if batch.size >= JSONThread.batchSize { flush() }
+        if batch.size >= JSONThreads.batchSize { flush() }
     }
 
     func refused(_ bytes: RawSpan, _ framing: Framing?, _ error: WireError, from origin: PacketOrigin) {
         batch.append(bytes, .refused(framing, error), from: origin)
-        if batch.size >= JSONThread.batchSize { flush() }
+        if batch.size >= JSONThreads.batchSize { flush() }
     }
 
-    /// Passes all packets to the printing thread. Waits only if that has too many already.
+    /// Passes all packets to a printing thread. Waits only if too many are waiting already.
     func flush() {
         guard !batch.lines.isEmpty else { return }
         room.wait()
         var full = shared.spare.withLock { $0.popLast() } ?? Batch()
         swap(&full, &batch)
-        shared.full.withLock { [full] in $0.append(full) }
-        queue.async { [shared, room] in
-            JSONThread.printNext(shared)
+        let (lane, following) = lanes
+        lanes = (following, lane)
+        lane.full.withLock { [full] in $0.append(full) }
+        lane.queue.async { [shared, room] in
+            JSONThreads.printNext(of: lane, shared)
+            following.turn.signal()
             room.signal()
         }
     }
@@ -117,20 +147,16 @@ final class JSONThread {
     /// Waits until all packets are printed.
     func finish() {
         flush()
-        queue.sync {}
+        lanes.next.queue.sync {}
+        lanes.other.queue.sync {}
     }
 
-    private static func printNext(_ shared: Shared) {
-        var batch = shared.full.withLock { $0.removeFirst() }
-        shared.printer.withLock { printer in
-            for (line, description) in zip(batch.lines, batch.descriptions) {
-                let bytes = batch.bytes.span.bytes.extracting(line.range)
-                switch line.content {
-                case .packet(let header): printer.json.packet(bytes, header, description, from: line.origin)
-                case .refused(let framing, let error):
-                    printer.json.refused(bytes, framing, error, from: line.origin)
-                }
-            }
+    private static func printNext(of lane: Lane, _ shared: Shared) {
+        var batch = lane.full.withLock { $0.removeFirst() }
+        lane.printer.withLock { printer in
+            printer.format(batch)
+            lane.turn.wait()
+            if shared.isClosed.load(ordering: .relaxed) { printer.output.truncate(to: 0) }
             printer.output.flush()
             if printer.output.isClosed { shared.isClosed.store(true, ordering: .relaxed) }
         }
