@@ -58,6 +58,8 @@ public struct CaptureNodes: PacketSink, Sendable {
     public private(set) var lastTime: CaptureTime?
     /// The latest packet. Sinks that contain this one need not interpret it again.
     private(set) var description = PacketDescription()
+    /// Whether ``description`` must list the fields of each packet.
+    private let listsFields: Bool
     private var votes = SmallTable<IPAddress, Votes>()
     /// The addresses in ``votes``. All ``rules(of:)`` share this set, because a capture can have thousands of nodes.
     private var addresses: Set<IPAddress> = []
@@ -71,13 +73,18 @@ public struct CaptureNodes: PacketSink, Sendable {
     private static let capabilityLimit = 64
 
     /// - Parameter release: the release of all nodes; nil to detect it.
-    public init(release: Release? = nil) { interpreter = Interpreter(release: release) }
+    public init(release: Release? = nil) { self.init(release: release, listsFields: false) }
+
+    init(release: Release?, listsFields: Bool) {
+        interpreter = Interpreter(release: release)
+        self.listsFields = listsFields
+    }
 
     public mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         firstTime = firstTime ?? origin.time
         lastTime = max(lastTime ?? origin.time, origin.time)
         restarts.notePacket(origin)
-        interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
+        interpreter.interpret(bytes, header, from: origin.source.address, listsFields: listsFields, into: &description)
         if description.candidate?.kind == .capabilityUpdate { noteCapabilities(bytes, header) }
         noteActivity()
         for side in 0..<2 {

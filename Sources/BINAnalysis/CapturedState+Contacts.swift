@@ -7,12 +7,14 @@ extension [CapturedState] {
     /// - Parameter body: also receives the node that sent the contact, and the positions of the states that have it.
     package func forEachContact(_ body: (Contact, _ sender: Int32?, _ holders: [Int]) -> Bool) {
         let stores = map(\.replica.contacts)
-        var listed = map { _ in Set<ContactHandle>() }
-        for (index, store) in stores.enumerated() {
+        var listed = map { _ in ContactHandleSet() }
+        var holders: [Int] = []
+        for (index, store) in stores.enumerated() where listed[index].count < store.count {
             let seconds = ReplicaTime(self[index].time).seconds
             for handle in store.registered(at: seconds) where !listed[index].contains(handle) {
                 guard let contact = store.copy(of: handle) else { continue }
-                var holders = [index]
+                holders.removeAll(keepingCapacity: true)
+                holders.append(index)
                 for later in stores.indices.dropFirst(index + 1) {
                     guard let twin = stores[later].twin(of: handle, in: store, at: seconds, except: listed[later])
                     else { continue }
@@ -28,7 +30,7 @@ extension [CapturedState] {
 extension ContactStore {
     /// Returns the registered contact with the same table, address of record, URI and Call-ID as one of another store.
     fileprivate func twin(
-        of handle: ContactHandle, in other: ContactStore, at seconds: UInt64, except taken: Set<ContactHandle>
+        of handle: ContactHandle, in other: ContactStore, at seconds: UInt64, except taken: ContactHandleSet
     ) -> ContactHandle? {
         guard let wanted = other.contact(handle), let owner = other.addressOfRecord(of: handle),
             let record = other.aor(owner), let table = other.domain(of: owner),

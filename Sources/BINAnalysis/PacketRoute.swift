@@ -22,6 +22,14 @@ struct PacketRoutes: Sendable {
         var content: [UInt8]
         var firstReceiver: Int32
         var otherReceivers: Set<Int32> = []
+
+        /// Makes this another packet, in the same memory.
+        mutating func replace(_ bytes: RawSpan, from sender: Int32, to receiver: Int32, at time: CaptureTime) {
+            (self.sender, firstReceiver, self.time) = (sender, receiver, time)
+            content.removeAll(keepingCapacity: true)
+            content.append(bytes)
+            if !otherReceivers.isEmpty { otherReceivers = [] }
+        }
     }
 
     private let nodes: CaptureNodes
@@ -34,7 +42,7 @@ struct PacketRoutes: Sendable {
 
     /// The maximum time between copies of the same packet, in nanoseconds.
     private static let copyingTime: Int64 = 200_000_000
-    private static let recentLimit = 64
+    private static var recentLimit: Int { 64 }
 
     init(_ nodes: CaptureNodes) { self.nodes = nodes }
 
@@ -73,21 +81,21 @@ struct PacketRoutes: Sendable {
     ) -> Bool {
         let content = bytes.extracting(min(header.typeOffset, bytes.byteCount)..<bytes.byteCount)
             .extracting(droppingLast: trailer)
-        let (hash, id, kept) = (content.hash, receiver?.id ?? -1, content.array)
-        for step in recent.indices {
+        let (hash, id) = (content.hash, receiver?.id ?? -1)
+        for step in hashes.indices {
             let index = (oldest + step) % PacketRoutes.recentLimit
-            guard hashes[index] == hash, recent[index].sender == sender.id, recent[index].content == kept,
+            guard hashes[index] == hash, recent[index].sender == sender.id, content.isEqual(recent[index].content),
                 time.nanosecondsSinceEpoch &- recent[index].time.nanosecondsSinceEpoch <= PacketRoutes.copyingTime
             else { continue }
             guard recent[index].firstReceiver != id, recent[index].otherReceivers.insert(id).inserted else { break }
             return false
         }
-        let packet = SentPacket(sender: sender.id, time: time, content: kept, firstReceiver: id)
         if recent.count < PacketRoutes.recentLimit {
-            recent.append(packet)
+            recent.append(SentPacket(sender: sender.id, time: time, content: content.array, firstReceiver: id))
             hashes.append(hash)
         } else {
-            (recent[oldest], hashes[oldest]) = (packet, hash)
+            recent[oldest].replace(content, from: sender.id, to: id, at: time)
+            hashes[oldest] = hash
             oldest = (oldest + 1) % PacketRoutes.recentLimit
         }
         return true

@@ -20,25 +20,20 @@ struct SmallTable<Key: Hashable & Sendable, Value: Sendable>: Sequence, Sendable
     func has(_ key: Key) -> Bool { position(of: key) != nil }
 
     subscript(key: Key) -> Value? {
-        get { position(of: key).flatMap { slots[$0] } }
-        // A setter would copy the value, and with it each collection inside.
-        _modify {
-            if let index = position(of: key) {
-                defer { if case nil = slots[index] { remove(at: index) } }
-                yield &slots[index]
-            } else {
-                var value: Value?
-                defer { if let value { append(key, value) } }
-                yield &value
-            }
+        @inline(__always) get { position(of: key).flatMap { slots[$0] } }
+        // A setter would copy the value, and with it each collection inside. With a second `yield`, the compiler could not
+        // inline this accessor, and each call would allocate memory.
+        @inline(__always) _modify {
+            let index = position(of: key) ?? append(key)
+            defer { if case nil = slots[index] { remove(at: index) } }
+            yield &slots[index]
         }
     }
 
     subscript(key: Key, default fallback: @autoclosure () -> Value) -> Value {
         get { self[key] ?? fallback() }
-        _modify {
-            let index = position(of: key) ?? count
-            if index == count { append(key, fallback()) }
+        @inline(__always) _modify {
+            let index = position(of: key) ?? append(key)
             var value = slots[index].take() ?? fallback()
             defer { slots[index] = .some(value) }
             yield &value
@@ -47,16 +42,20 @@ struct SmallTable<Key: Hashable & Sendable, Value: Sendable>: Sequence, Sendable
 
     private func position(of key: Key) -> Int? { positions.isEmpty ? keys.firstIndex(of: key) : positions[key] }
 
-    private mutating func append(_ key: Key, _ value: Value) {
+    /// Adds a key without a value, and returns its position.
+    @inline(never)
+    private mutating func append(_ key: Key) -> Int {
         keys.append(key)
-        slots.append(.some(value))
+        slots.append(nil)
         if !positions.isEmpty {
             positions[key] = count - 1
         } else if count > Self.few {
             positions = Dictionary(uniqueKeysWithValues: zip(keys, 0...))
         }
+        return count - 1
     }
 
+    @inline(never)
     private mutating func remove(at index: Int) {
         let last = count - 1
         if !positions.isEmpty {

@@ -64,7 +64,7 @@ extension ClusterObserver {
 
     /// Notes that a node sends data of a capability which it has called not synced.
     private mutating func noteChange(of capability: String, _ context: Context) {
-        guard nodes[context.node]?.capabilities[capability]?.wasWithdrawn == true else { return }
+        guard hasUnsynced, nodes[context.node]?.capabilities[capability]?.wasWithdrawn == true else { return }
         nodes[context.node]?.lastChanges[capability] = context.time
     }
 

@@ -167,6 +167,7 @@ extension ClusterObserver {
                         isSynced: isSynced, since: context.time, wasWithdrawn: isRunning && !isSynced)
                 }
             }
+            if capabilities.contains(where: { !$0.isSynced }) { hasUnsynced = true }
             // The sync itself may have gone over a link that is not recorded.
             for name in synced { broadcasts.noteSync(of: name, to: context.node, at: context.time) }
         }

@@ -74,6 +74,8 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var listeningPorts: [IPAddress: UInt16] = [:]
     /// The nodes with their announcements and data, by id. Addresses, releases and times are added by ``cluster()``.
     var nodes = SmallTable<Int32, ObservedCluster.Node>()
+    /// Whether any node has called a capability not synced.
+    var hasUnsynced = false
     var roles = SmallTable<Int32, ObservedCluster.Role>()
     /// The layout in which each message was read first, as a raw value.
     var layouts = SmallTable<ObjectIdentifier, UInt8>()
@@ -201,7 +203,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     private mutating func isBesideLink(_ key: ClusterRoute, _ kind: MessageKind, _ origin: PacketOrigin) -> Bool {
         guard origin.destination.port < origin.source.port else { return false }
         if kind == .ping { return links[key]?.port.map { $0 != origin.destination.port } ?? false }
-        if kind != .pong, links[key]?.data != nil { links[key]?.port = origin.destination.port }
+        if kind != .pong { links[key]?.notePort(origin.destination.port) }
         return false
     }
 
@@ -213,30 +215,15 @@ public struct ClusterObserver: CollectingSink, Sendable {
         // New bytes show that the destination acknowledges.
         let data = Service(route: key.route, port: 0)
         if connections[data]?.unacknowledged != nil { connections[data]?.unacknowledged = nil }
-        let known = links[key]
-        guard known != nil || links.count < ClusterObserver.limit else { return }
-        if known == nil, clusterIDs.count < 64 { clusterIDs.insert(key.cluster) }
-        var link = known ?? ObservedLink(at: time)
-        link.lastPacket = time
-        link.packets += 1
-        if origin.isAcknowledged { link.hasReturnFrames = true }
-        if kind == .pong {
-            link.onlyAnswers.add(time)
-        } else {
-            link.lastInitiative = time
-            link.onlyAnswers = nil
+        if !links.has(key) {
+            guard links.count < ClusterObserver.limit else { return }
+            if clusterIDs.count < 64 { clusterIDs.insert(key.cluster) }
         }
-        switch kind {
-        case .pong: noteAnswer(ClusterRoute(cluster: key.cluster, route: key.route.reversed), at: time)
-        case .ping:
-            link.unanswered.add(time)
-            link.idleSincePong = nil
-        case .fullTopologyUpdate:
-            link.idleSincePong = nil
-            link.lastTopology = time
-        default: link.idleSincePong = nil
+        links[key, default: ObservedLink(at: time)].note(kind, origin)
+        // Nodes at the same address cannot be told apart, so a PONG may answer any of them.
+        if kind == .pong, key.route.from != key.route.to {
+            noteAnswer(ClusterRoute(cluster: key.cluster, route: key.route.reversed), at: time)
         }
-        links[key] = link
     }
 
     /// Notes whether a node reaches the destination of its packet directly or through a third node.
@@ -263,6 +250,26 @@ public struct ClusterObserver: CollectingSink, Sendable {
         link.asksForList = false
         link.unanswered = nil
         links[key] = link
+    }
+}
+
+extension ObservedLink {
+    /// Notes the port to which data go.
+    fileprivate mutating func notePort(_ number: UInt16) {
+        if data != nil { port = number }
+    }
+
+    /// Notes a packet that was sent on this link.
+    fileprivate mutating func note(_ kind: MessageKind, _ origin: PacketOrigin) {
+        lastPacket = origin.time
+        packets += 1
+        if origin.isAcknowledged { hasReturnFrames = true }
+        guard kind != .pong else { return onlyAnswers.add(origin.time) }
+        lastInitiative = origin.time
+        onlyAnswers = nil
+        idleSincePong = nil
+        if kind == .ping { unanswered.add(origin.time) }
+        if kind == .fullTopologyUpdate { lastTopology = origin.time }
     }
 }
 

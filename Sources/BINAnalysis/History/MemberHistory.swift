@@ -185,7 +185,7 @@ struct MemberData: CollectingSink, Sendable {
     private static let changeLimit = 4096
 
     init(release: Release?) {
-        nodes = CaptureNodes(release: release)
+        nodes = CaptureNodes(release: release, listsFields: true)
         counters = Replica(MemberData.rules(release ?? .newest))
     }
 
