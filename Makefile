@@ -129,10 +129,12 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	$(SWIFT) build $(DEBUGGING) -c release --package-path Benchmarks
 	@built=$$($(SWIFT) build -c release --package-path Benchmarks --show-bin-path); \
 	tool=$$($(SWIFT) build -c release --show-bin-path)/opensips-bin; set -ex; \
-	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark; \
+	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark; \
 	else echo "counting instructions needs valgrind"; fi; \
-	$$built/contact-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; $$built/console-benchmark; \
-	$$built/library-benchmark; ./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; ./Benchmarks/questions $$tool; \
+	$$built/contact-benchmark; $$built/counter-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; \
+	$$built/console-benchmark; $$built/library-benchmark; \
+	if command -v tshark >/dev/null; then ./Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
+	./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; ./Benchmarks/questions $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \
 	else echo "gossip-benchmark compares with Redis: install redis-server"; fi
 	@mkdir -p dist && ./Benchmarks/compare $(BENCHMARK_RATIOS) dist/benchmarks.json

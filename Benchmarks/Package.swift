@@ -25,6 +25,11 @@ let package = Package(
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
         .executableTarget(
+            name: "counter-benchmark",
+            dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages", "BINReplica"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
             name: "bin-benchmarks",
             dependencies: ["CReference", "Measuring"]
                 + products("BINWire", "BINMessages", "BINCluster", "BINCapture", "BINTransport"),

@@ -1,4 +1,5 @@
 #include "creference.h"
+#include "text.h"
 
 #include <malloc.h>
 #include <stdlib.h>
@@ -34,33 +35,13 @@ c_store *c_store_new(size_t slots) {
     return store;
 }
 
-static size_t hash(const c_text *text) {
-    size_t hash = 14695981039346656037u;
-    for (int i = 0; i < text->length; i++) hash = (hash ^ (unsigned char)text->start[i]) * 1099511628211u;
-    return hash ^ (hash >> 32);
-}
-
-static c_text copy(const c_text *text) {
-    c_text result = {NULL, text->length};
-    if (text->length > 0) {
-        char *bytes = malloc((size_t)text->length);
-        memcpy(bytes, text->start, (size_t)text->length);
-        result.start = bytes;
-    }
-    return result;
-}
-
-static int same(const c_text *left, const c_text *right) {
-    return left->length == right->length && memcmp(left->start, right->start, (size_t)left->length) == 0;
-}
-
 static stored_aor *find(c_store *store, const c_text *aor, int adds) {
-    stored_aor **slot = &store->slots[hash(aor) & store->mask];
+    stored_aor **slot = &store->slots[c_hash_text(aor) & store->mask];
     for (stored_aor *known = *slot; known; known = known->next)
-        if (same(&known->aor, aor)) return known;
+        if (c_same_text(&known->aor, aor)) return known;
     if (!adds) return NULL;
     stored_aor *added = calloc(1, sizeof *added);
-    added->aor = copy(aor);
+    added->aor = c_copy_text(aor);
     added->next = *slot;
     *slot = added;
     return added;
@@ -84,18 +65,18 @@ int c_store_apply(c_store *store, const char *bytes, int size) {
     if (c_decode_contact(bytes, size, &contact) < 0) return -1;
     stored_aor *record = find(store, &contact.aor, 1);
     for (stored_contact *known = record->contacts; known; known = known->next)
-        if (same(&known->contact, &contact.contact) && same(&known->callid, &contact.callid)) return 0;
+        if (c_same_text(&known->contact, &contact.contact) && c_same_text(&known->callid, &contact.callid)) return 0;
     stored_contact *added = malloc(sizeof *added);
-    added->contact = copy(&contact.contact);
-    added->callid = copy(&contact.callid);
-    added->user_agent = copy(&contact.user_agent);
-    added->path = copy(&contact.path);
-    added->attr = copy(&contact.attr);
-    added->received = copy(&contact.received);
-    added->instance = copy(&contact.instance);
-    added->sock = copy(&contact.sock);
-    added->cflags = copy(&contact.cflags);
-    added->kv = copy(&contact.kv);
+    added->contact = c_copy_text(&contact.contact);
+    added->callid = c_copy_text(&contact.callid);
+    added->user_agent = c_copy_text(&contact.user_agent);
+    added->path = c_copy_text(&contact.path);
+    added->attr = c_copy_text(&contact.attr);
+    added->received = c_copy_text(&contact.received);
+    added->instance = c_copy_text(&contact.instance);
+    added->sock = c_copy_text(&contact.sock);
+    added->cflags = c_copy_text(&contact.cflags);
+    added->kv = c_copy_text(&contact.kv);
     memcpy(&added->id, contact.contact_id.start, 8);
     memcpy(&added->expires, contact.expires.start, 8);
     memcpy(&added->last_modified, contact.last_modified.start, 8);

@@ -46,6 +46,15 @@ int c_decode_contact(const char *bytes, int size, c_contact *contact);
 uint64_t c_decode_rounds(const char *bytes, int size, size_t rounds);
 uint64_t c_encode_rounds(const char *bytes, int size, size_t rounds);
 
+/* counters.c: decodes, encodes or stores a packet of profile counters or pipes, `rounds` times. C_PEERS nodes take turns as its
+ * sender. */
+
+enum { C_PEERS = 3 };
+
+uint64_t c_decode_counters(const char *bytes, int size, int is_pipe, size_t rounds);
+uint64_t c_encode_counters(const char *bytes, int size, int is_pipe, size_t rounds);
+uint64_t c_apply_counters(const char *bytes, int size, int is_pipe, size_t rounds);
+
 /* Gives free memory back to the system, so that resident memory is used memory. */
 void c_return_free_memory(void);
 
