@@ -41,6 +41,7 @@ public struct Recording: Sendable {
     /// Reads the files, and finds links, syncs and coverage along with the nodes. That saves a pass.
     package init(observing capture: CaptureSet, release: Release?, progress: Progress?) throws(RecordingError) {
         var observer = ClusterObserver(release: release)
+        observer.registrations = nil
         try Recording.read(capture, into: &observer, progress)
         (files, self.capture, self.release) = (capture.paths, capture, release)
         (nodes, self.observer) = (observer.capture, observer)

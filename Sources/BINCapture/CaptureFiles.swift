@@ -18,6 +18,10 @@ package struct CaptureFiles: ~Copyable, Sendable {
             reader = try file.open()
         }
 
+        /// Lends the reader. Passing the property of a class would copy it.
+        @inline(__always)
+        func withReader(_ body: (inout CaptureFileReader) -> Void) { body(&reader) }
+
         /// The share of ``CaptureFiles/capacity`` that the buffers of the file take.
         var weight: Int { reader.compression == nil || reader.compression == .gzip ? 1 : 16 }
     }
@@ -81,7 +85,8 @@ package struct CaptureFiles: ~Copyable, Sendable {
         if file.file.standsAlone {
             file.assembler?.receive(frame, of: file.reader, at: file.time, into: &sink)
         } else {
-            assembler.receive(frame, of: file.reader, at: file.time, into: &sink)
+            let time = file.time
+            file.withReader { assembler.receive(frame, of: $0, at: time, into: &sink) }
         }
         return true
     }

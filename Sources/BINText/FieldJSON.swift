@@ -82,7 +82,7 @@ package struct FieldJSON {
         switch node.kind {
         case .integer, .value32, .count:
             if let names = node.meaning.flagNames {
-                strings(names.names(in: Int32(truncatingIfNeeded: node.value)))
+                flags(Int32(truncatingIfNeeded: node.value), names)
             } else {
                 output.append(node.value)
             }
@@ -138,17 +138,20 @@ package struct FieldJSON {
         output.append(UInt8(ascii: "}"))
     }
 
-    private func strings(_ strings: [String]) {
+    private func flags(_ value: Int32, _ names: FlagNames) {
         output.append(UInt8(ascii: "["))
-        for (index, string) in strings.enumerated() {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
-            json.string(string)
+        var needsComma = false
+        names.forEachName(in: value) { name in
+            comma(&needsComma)
+            json.string(name)
+            needsComma = true
         }
         output.append(UInt8(ascii: "]"))
     }
 
     /// Writes names that are separated by single spaces as a list, and any other text unchanged.
     private func flagNames(_ text: RawSpan) {
+        if text.isEmpty { return output.append("[]" as StaticString) }
         guard text.needsNoEscapeInJSON || text.isUTF8, text.isWordList else { return json.text(text) }
         output.append(UInt8(ascii: "["))
         var start = 0

@@ -34,7 +34,7 @@ extension ClusterObserver {
         guard !aor.isEmpty, aor.length <= 1024, let name = try? aor.bytes(in: packet.bytes) else { return }
         let subject = name.hash
         noteChange(of: CapabilityName.contacts, context)
-        registrations.note(kind, of: subject, by: context.node, at: context.time) { name.validatedString() ?? "?" }
+        registrations?.note(kind, of: subject, by: context.node, at: context.time) { name.validatedString() ?? "?" }
         switch kind {
         case .aorInsert, .contactUpdate: noteFormat(of: name, context)
         case .aorDelete: return

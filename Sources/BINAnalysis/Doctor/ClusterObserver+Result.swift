@@ -27,7 +27,7 @@ extension ClusterObserver {
             .map(\.value)
         cluster.tags = tags
         cluster.pipes = pipes
-        cluster.prematureRemovals = registrations.removals
+        cluster.prematureRemovals = registrations?.removals ?? []
         cluster.missedChanges = broadcasts.missedChanges
         cluster.misreadings = misreadings
         cluster.isCaptured = true

@@ -84,7 +84,8 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var syncs: [SyncKey: ObservedCluster.Sync] = [:]
     var tags: [String: [ObservedCluster.TagAnnouncement]] = [:]
     var pipes: [String: [Int32: ObservedCluster.PipeLimit]] = [:]
-    var registrations = RecentRegistrations()
+    /// Nil if removals of new registrations are of no interest.
+    var registrations: RecentRegistrations? = RecentRegistrations()
     var broadcasts = BroadcastTracker()
     var claims = IDClaims()
     var calls = CallCounts()

@@ -22,9 +22,11 @@ public final class MessageCandidate: Sendable {
     /// The releases that a sender of this message may run; all releases for an extension.
     let senderReleases: ReleaseSet
 
+    package typealias Describing = @Sendable (RawSpan, Range<Int>, inout [FieldNode]) -> DescribedPart
+
     package let check: @Sendable (RawSpan, Range<Int>) -> Verdict
     let end: @Sendable (RawSpan, Range<Int>) throws(WireError) -> Int
-    package let describe: @Sendable (RawSpan, Range<Int>, inout [FieldNode]) -> DescribedPart
+    package let describe: Describing
     package let reencode: @Sendable (RawSpan, Range<Int>, inout PacketWriter) throws(WireError) -> Void
     let compose: @Sendable (any FieldSource, inout PacketWriter) throws(CompositionFailure) -> Void
     /// Appends a message with generated values to the packet that the writer has begun.

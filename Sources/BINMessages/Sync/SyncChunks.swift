@@ -23,6 +23,8 @@ public struct SyncChunks: Sendable {
         end: (Range<Int>) throws(WireError) -> Int = { $0.upperBound }
     ) {
         var cursor = FieldCursor(bytes, range: range, framing: .v2_3)
+        // An AoR and its contact together take about 200 bytes.
+        contents.reserveCapacity(range.count / 100)
         do throws(WireError) {
             while !cursor.isAtEnd {
                 let start = cursor.offset

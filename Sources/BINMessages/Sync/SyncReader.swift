@@ -50,6 +50,8 @@ struct SyncReader {
         defer { nodes.append(FieldNode(.endRecords, "chunks")) }
         let chunks = chunks(bytes, in: candidate)
         var failures: [Failure] = []
+        // Several threads describe chunks. Each access to their common candidate would change its reference count.
+        let describer = candidate?.describe
         for content in chunks.contents {
             let marker = content.lowerBound - 4
             nodes.append(FieldNode(.beginRecord, "chunks"))
@@ -59,7 +61,9 @@ struct SyncReader {
             nodes.append(
                 FieldNode(
                     .integer, "marker", .chunkMarker, offset: marker, end: marker + 4, value: Int64(SyncChunks.marker)))
-            if !content.isEmpty, let failure = describe(bytes, content, &nodes) { failures.append(failure) }
+            if !content.isEmpty, let failure = describe(bytes, content, with: describer, &nodes) {
+                failures.append(failure)
+            }
             nodes.append(FieldNode(.endRecord, "chunks"))
         }
         if let error = chunks.failure {
@@ -73,12 +77,15 @@ struct SyncReader {
     }
 
     /// Appends the description of one chunk's content to `nodes`.
-    private func describe(_ bytes: RawSpan, _ content: Range<Int>, _ nodes: inout [FieldNode]) -> Failure? {
-        guard let candidate else {
+    private func describe(
+        _ bytes: RawSpan, _ content: Range<Int>, with describer: MessageCandidate.Describing?,
+        _ nodes: inout [FieldNode]
+    ) -> Failure? {
+        guard let describer else {
             nodes.append(FieldNode(body: content))
             return Failure(reason: refusal, offset: content.lowerBound)
         }
-        let part = candidate.describe(bytes, content, &nodes)
+        let part = describer(bytes, content, &nodes)
         guard let error = part.error ?? (part.end < content.upperBound ? WireError(.trailingBytes, at: part.end) : nil)
         else { return nil }
         return Failure(

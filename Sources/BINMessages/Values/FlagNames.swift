@@ -7,15 +7,20 @@ public struct FlagNames: Hashable, Sendable {
 
     /// Returns the names of the bits in `value`, lowest first. Bit 7, for example, is `bit7` if it has no name.
     public func names(in value: Int32) -> [String] {
-        if value == -1, let nameOfAll { return [nameOfAll] }
         var result: [String] = []
+        forEachName(in: value) { result.append($0) }
+        return result
+    }
+
+    /// Calls `body` with each name that ``names(in:)`` would return.
+    package func forEachName(in value: Int32, _ body: (String) -> Void) {
+        if value == -1, let nameOfAll { return body(nameOfAll) }
         var bits = UInt32(bitPattern: value)
         while bits != 0 {
             let bit = bits.trailingZeroBitCount
-            result.append(bit < names.count && !names[bit].isEmpty ? names[bit] : "bit\(bit)")
+            body(bit < names.count && !names[bit].isEmpty ? names[bit] : "bit\(bit)")
             bits &= bits - 1
         }
-        return result
     }
 
     /// Returns the number whose bits have the given names, or nil if a name is unknown.

@@ -269,7 +269,7 @@ public struct LiveClusterObserver: Sendable {
         cluster.pipes = packets.pipes.mapValues { $0.filter { $0.key != node } }
         (cluster.pipeLoads, cluster.gateways) = (packets.pipeLoads, packets.gateways)
         cluster.calls = packets.calls
-        cluster.prematureRemovals = packets.registrations.removals
+        cluster.prematureRemovals = packets.registrations?.removals ?? []
         cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
         cluster.live = live
         for id in Set(live.servers.keys).union(live.silences.keys) { cluster.roles[id] = .server }
