@@ -30,16 +30,8 @@ extension String {
     @inlinable @inline(__always)
     package init(ascii bytes: RawSpan) {
         assert((0..<bytes.byteCount).allSatisfy { bytes.uint8(uncheckedAt: $0) < 0x80 })
-        let count = bytes.byteCount
-        if count > 15 {
-            self.init(copying: unsafe UTF8Span(unchecked: bytes._unsafeView(as: UInt8.self), isKnownASCII: true))
-        } else {
-            // Such a short text fits into the string value itself. The other initializer would move it there byte by byte.
-            unsafe self.init(unsafeUninitializedCapacity: count) { buffer in
-                if let start = buffer.baseAddress { unsafe UnsafeMutableRawPointer(start).copy(bytes) }
-                return count
-            }
-        }
+        let units = unsafe bytes._unsafeView(as: UInt8.self)
+        self.init(copying: unsafe UTF8Span(unchecked: units, isKnownASCII: true))
     }
 
     /// Calls `body` with the UTF-8 form of the string. Unlike `utf8.span`, this needs no call into the standard library.
