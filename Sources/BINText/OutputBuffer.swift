@@ -1,5 +1,6 @@
 import BINWire
-import LibC
+package import LibC
+import Synchronization
 
 /// A text buffer for standard output, another file or memory.
 ///
@@ -13,6 +14,10 @@ package final class OutputBuffer {
     private let flushThreshold: Int
     /// True after writing failed, for example because the reader closed the pipe. Further output is discarded.
     package private(set) var isClosed = false
+
+    /// The error with which standard output could not be written, such as a full disk. A reader that closes its pipe wants no more, and does not count.
+    package static var standardOutputFailure: SystemError? { failure.withLock { $0 } }
+    private static let failure = Mutex<SystemError?>(nil)
 
     /// Output stays in memory if `descriptor` is -1. Otherwise, ``flushIfFull()`` writes it to the file when at least
     /// `flushThreshold` bytes are buffered.
@@ -149,7 +154,14 @@ package final class OutputBuffer {
         while written < count {
             let result = write(descriptor, base + written, count - written)
             if result < 0 {
-                if errno == EINTR { continue }
+                let error = SystemError.last
+                if error.code == EAGAIN {
+                    // The parent process has made the pipe non-blocking.
+                    var file = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+                    _ = poll(&file, 1, -1)
+                }
+                if error.code == EINTR || error.code == EAGAIN { continue }
+                if descriptor == 1, error.code != EPIPE { Self.failure.withLock { $0 = error } }
                 isClosed = true
                 return
             }

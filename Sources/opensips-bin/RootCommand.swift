@@ -94,9 +94,18 @@ struct RootCommand: AsyncParsableCommand {
             case .failure where !(error is ExitCode):
                 Terminal.complain(withoutLogins(message(for: error)))
                 endProcess(1)
-            default: exit(withError: error)
+            default:
+                endIfOutputIsLost()
+                exit(withError: error)
             }
         }
+        endIfOutputIsLost()
+    }
+
+    private static func endIfOutputIsLost() {
+        guard let failure = OutputBuffer.standardOutputFailure else { return }
+        Terminal.complain("cannot write to standard output: \(failure)")
+        endProcess(1)
     }
 }
 

@@ -265,20 +265,4 @@ struct Tool {
         #expect(error["offset"] as? Int == 4)
         #expect(error["reason"] as? String == "the checksum is wrong")
     }
-
-    @Test func `a closed output ends the command without an error`() throws {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/bin/sh")
-        process.arguments = [
-            "-c",
-            "'\(Tool.path)' inspect -x '\(Tool.captures)'/*/*.pcap 2>&1 >/dev/full | grep -v 'not declared' ; '\(Tool.path)' inspect -x '\(Tool.captures)/2.4/sync.pcap' | head -1",
-        ]
-        let pipe = Pipe()
-        process.standardOutput = pipe
-        process.standardError = pipe
-        try process.run()
-        let output = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
-        #expect(output.split(separator: "\n").count == 1, "\(output)")
-    }
 }

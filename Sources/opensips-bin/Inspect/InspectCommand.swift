@@ -114,9 +114,25 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             isReadable = capture(interface, output, &sink)
         } else {
             let progress = Progress(besideOutput: stats)
-            for (index, part) in CaptureSet(files, for: .streaming, showing: progress).unrelatedParts.enumerated() {
+            // Other threads print the JSON, so a warning could appear before its packets, or inside a line.
+            let warnings = Mutex<[String]>([])
+            let set =
+                json && !stats
+                ? CaptureSet(files, for: .streaming, progress: progress.update) { text in
+                    warnings.withLock { $0.append(text) }
+                }
+                : CaptureSet(files, for: .streaming, showing: progress)
+            func warn() {
+                for text in warnings.withLock({ exchange(&$0, with: []) }) {
+                    progress.finish()
+                    sink.complain("warning: \(text)")
+                }
+            }
+            warn()
+            for (index, part) in set.unrelatedParts.enumerated() {
                 if index > 0 { sink.beginNextCapture() }
                 if !read(part, &sink, progress) { isReadable = false }
+                warn()
                 if sink.isClosed() { break }
             }
         }

@@ -131,7 +131,7 @@ struct InspectSink: PacketSink {
     }
 
     /// Writes a sentence to standard error, after the packets before it.
-    private func complain(_ sentence: String) {
+    func complain(_ sentence: String) {
         if case .jsonThreads(let json) = style { json.finish() }
         Terminal.complain(sentence)
     }

@@ -44,7 +44,8 @@ struct ResultPrinter {
 
     /// Returns how many results were printed, or that none of those that were looked at matches.
     func summary(_ noun: String, of total: Int) -> String {
-        count == 0 && total > 0 ? "none of \(total.counted(noun)) matches" : count.counted(noun)
+        if output.isClosed { return "the output ended before the last \(noun)" }
+        return count == 0 && total > 0 ? "none of \(total.counted(noun)) matches" : count.counted(noun)
     }
 
     /// Prints the table, or the last JSON lines. Must be called after the last result.

@@ -9,7 +9,10 @@ struct CaptureArguments: ParsableArguments {
     @Argument(help: CaptureSet.help)
     var capture: [String] = []
 
-    @Option(help: "The id of the node or, in captures of 2.1 and 2.2, its address (default: all nodes).")
+    @Option(
+        help:
+            "The id of the node or, in captures of 2.1 and 2.2, its address (default for contacts and dialogs: all nodes)."
+    )
     var node: String?
 
     @Option(
