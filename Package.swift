@@ -204,7 +204,8 @@ let package = Package(
                 .product(name: "Subprocess", package: "swift-subprocess"),
                 .product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux])),
             ],
-            // The cases wait for their target. No library product imports this module, so the flag concerns no other package.
+            // Optimising would only slow the build, because the cases mostly wait for the network.
+            // No library product imports this module, so the flag does not affect other packages.
             swiftSettings: commonSettings + [.unsafeFlags(["-Onone"])]
         ),
         .target(

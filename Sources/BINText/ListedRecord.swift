@@ -99,7 +99,7 @@ package struct ListedRecord: Sendable {
         return field.meaning.name(of: field.value) ?? String(field.value)
     }
 
-    /// Appends the row that ``cell(_:)`` gives for these names, but makes no strings of texts.
+    /// Appends a row with the same cells as ``cell(_:)``. Texts are copied as bytes, which is faster than making strings.
     package func appendRow(_ names: [String], to table: inout TextTable) {
         let source = bytes.span.bytes
         for name in names {

@@ -15,7 +15,7 @@ package final class OutputBuffer {
     /// True after writing failed, for example because the reader closed the pipe. Further output is discarded.
     package private(set) var isClosed = false
 
-    /// The error with which standard output could not be written, such as a full disk. A reader that closes its pipe wants no more, and does not count.
+    /// The reason why writing to standard output failed, such as a full disk. It stays nil if the reader only closed its pipe.
     package static var standardOutputFailure: SystemError? { failure.withLock { $0 } }
     private static let failure = Mutex<SystemError?>(nil)
 
@@ -109,7 +109,7 @@ package final class OutputBuffer {
         }
         let start = base + count
         var (rest, index) = (value, length)
-        // Each division waits for the one before it, so it yields two digits.
+        // Two digits per step halve the number of divisions that must wait for each other.
         while index >= 2 {
             let pair = UInt8(truncatingIfNeeded: rest % 100)
             (start[index &- 2], start[index &- 1]) = (UInt8(ascii: "0") &+ pair / 10, UInt8(ascii: "0") &+ pair % 10)

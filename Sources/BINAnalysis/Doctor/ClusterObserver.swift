@@ -74,7 +74,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var listeningPorts: [IPAddress: UInt16] = [:]
     /// The nodes with their announcements and data, by id. Addresses, releases and times are added by ``cluster()``.
     var nodes = SmallTable<Int32, ObservedCluster.Node>()
-    /// Whether any node has called a capability not synced.
+    /// Whether any node has announced that a capability is not synced. Until then, changes need no look-up of their node.
     var hasUnsynced = false
     var roles = SmallTable<Int32, ObservedCluster.Role>()
     /// The layout in which each message was read first, as a raw value.
@@ -84,7 +84,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var syncs: [SyncKey: ObservedCluster.Sync] = [:]
     var tags: [String: [ObservedCluster.TagAnnouncement]] = [:]
     var pipes: [String: [Int32: ObservedCluster.PipeLimit]] = [:]
-    /// Nil if removals of new registrations are of no interest.
+    /// The tracker of premature removals; nil if the caller does not report them.
     var registrations: RecentRegistrations? = RecentRegistrations()
     var broadcasts = BroadcastTracker()
     var claims = IDClaims()

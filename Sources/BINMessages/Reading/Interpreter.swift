@@ -36,7 +36,8 @@ public struct Interpreter: Sendable {
 
     /// - Parameters:
     ///   - releases: the releases that the sender may run; nil to derive them from its earlier packets.
-    ///   - listsFields: false to leave fields without errors to ``PacketDescription/listFields(of:into:)``, which is faster.
+    ///   - listsFields: false to save time by not listing fields that have no errors.
+    ///     ``PacketDescription/listFields(of:into:)`` can list them later.
     package mutating func interpret(
         _ bytes: RawSpan, _ header: PacketHeader, from address: IPAddress, knowing releases: ReleaseSet? = nil,
         listsFields: Bool, into description: inout PacketDescription

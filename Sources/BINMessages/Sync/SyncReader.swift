@@ -50,7 +50,7 @@ struct SyncReader {
         defer { nodes.append(FieldNode(.endRecords, "chunks")) }
         let chunks = chunks(bytes, in: candidate)
         var failures: [Failure] = []
-        // Several threads describe chunks. Each access to their common candidate would change its reference count.
+        // Threads share the candidate. Taking its function once keeps them from competing for its reference count.
         let describer = candidate?.describe
         for content in chunks.contents {
             let marker = content.lowerBound - 4

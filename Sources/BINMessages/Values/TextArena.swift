@@ -2,7 +2,7 @@ package import BINWire
 
 /// The texts of a message that is being built. The message refers to them by offset and length.
 package struct TextArena: Sendable {
-    /// The texts, followed by room for more. Writing into an array takes half as long as appending to it.
+    /// The texts, followed by room for more. Writing into that room is faster than appending to the array.
     private var storage: [UInt8] = []
     /// The number of bytes of all texts.
     package private(set) var count = 0

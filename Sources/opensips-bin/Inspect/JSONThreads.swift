@@ -7,7 +7,7 @@ import Synchronization
 
 /// Prints packets as lines of JSON on other threads, while the caller reads the next packets.
 ///
-/// Each thread formats every other batch, and writes it after the batch before it.
+/// Two threads format the batches in turn, and write them in their original order.
 final class JSONThreads {
     private struct Line: Sendable {
         /// The position of the packet in the bytes of the batch.

@@ -51,7 +51,7 @@ public struct Contact: Sendable {
         if !isNormal { self = normalized() }
     }
 
-    /// Senders can write the same map or names in other forms. One form makes contacts comparable.
+    /// Returns the contact with its key/values and flag names in their usual form, so that equal contacts compare as equal.
     @inline(never)
     private func normalized() -> Contact {
         var contact = self
