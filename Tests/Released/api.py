@@ -12,7 +12,7 @@ from promise import HERE, Promise, finish
 def visible(module):
     """Returns what an import of the module gives, including what it exports from others."""
     lines = set(symbols.declarations(module))
-    for file in (symbols.ROOT / "Sources" / module).rglob("*.swift"):
+    for file in symbols.ROOT.glob(f"Sources/*/{module}/**/*.swift"):
         for other, name in re.findall(r"^@_exported public import (?:\w+ )?(\w+)\.?(\w*)", file.read_text(), re.M):
             lines |= {line for line in visible(other) if not name or re.match(rf"(-: \w+ )?{name}\b", line)}
     return lines

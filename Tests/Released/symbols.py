@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 def module_options() -> list[str]:
     """Returns the options with which the compiler finds the built modules, including those in C."""
     options = ["-I", str(ROOT / ".build/debug/Modules")]
-    for pattern in ("Sources/*", ".build/checkouts/*/Sources/*/include", ".build/debug/*.build"):
+    for pattern in ("Sources/Support/*", ".build/checkouts/*/Sources/*/include", ".build/debug/*.build"):
         for file in ROOT.glob(f"{pattern}/module.modulemap"):
             options += ["-Xcc", f"-fmodule-map-file={file}"]
     return options
