@@ -15,7 +15,7 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := OpenSIPSBINTests|CopyTests|BINNodeTests|BINLiveTests|BINEtcdTests|BINTagCommandsTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
+CLUSTERS := OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.
@@ -110,7 +110,7 @@ format-check: ## fail when code is not laid out
 
 coverage: setup ## how much of BINWire, BINMessages, BINCluster and BINGossip the tests reach, and the fuzz corpus alone
 	./.ci/coverage 95 'BINWireTests|BINMessagesTests|CorpusTests'
-	./.ci/coverage 90 '$(CLUSTER_TESTS)' BINCluster BINGossip
+	./.ci/coverage 90 '$(CLUSTER_TESTS)' ClusterProtocol BINGossip
 	./.ci/coverage 0 FuzzReplayTests
 
 screenshots: release ## make the images of the console in Guides/images; needs Chromium

@@ -53,7 +53,8 @@ extension Target.Dependency {
 let core = [
     module("Core/BINWire", ["CZlib"], settings: wireSettings),
     module("Core/BINMessages", ["BINWire"], settings: wireSettings),
-    module("Core/BINCluster", ["BINMessages", "BINGossip"], settings: wireSettings),
+    module("Core/ClusterProtocol", ["BINMessages"], settings: wireSettings),
+    module("Core/BINCluster", ["ClusterProtocol", "BINGossip"], settings: wireSettings),
     module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
     module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
     module(
@@ -64,7 +65,7 @@ let core = [
 
 let access = [
     module("Access/BINCapture", ["BINWire", "LibC"], settings: wireSettings),
-    module("Access/BINText", ["BINMessages", "BINCapture"]),
+    module("Access/BINFormats", ["BINMessages", "BINCapture"]),
     module(
         "Access/BINTransport",
         [
@@ -74,59 +75,57 @@ let access = [
             .target(name: "CSHA256", condition: .when(traits: ["TLS"])),
             .logging, .metrics, .lifecycle,
         ]),
-    module("Access/BINHTTPClient", ["BINText", "BINTransport", .nio("NIOHTTP1")]),
-    module("Access/ManagementProtocol", ["BINReplica", "BINText"]),
+    module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
+    module("Access/ManagementProtocol", ["BINReplica", "BINFormats"]),
     module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
     module(
         "Access/BINStore",
         [
-            "BINReplica", "BINText", "BINTransport", .sqlite,
+            "BINReplica", "BINFormats", "BINTransport", .sqlite,
             .target(name: "CHiredis", condition: .when(traits: ["Redis"])),
         ], embeds: ["Redis/put.lua", "Redis/delete.lua"]),
-    module("Access/BINProvisioning", ["BINCluster", "BINGossip", "ManagementProtocol", "CYAML", .sqlite]),
+    module("Access/BINProvisioning", ["ClusterProtocol", "BINGossip", "ManagementProtocol", "CYAML", .sqlite]),
 ]
 
 let library = [
-    module("Library/OpenSIPSBIN", ["BINNode"]),
-    module("Library/BINNode", ["BINCluster", "BINGossip", "BINRelay", "BINFailover", "BINManagement"]),
+    module("Library/BINMember", ["ClusterProtocol", "BINReplica", "BINTransport"]),
+    module("Library/BINSources", ["BINMember", "BINManagement"]),
+    module("Library/OpenSIPSBIN", ["BINSources"]),
+    module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
     module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture"]),
-    module("Library/BINLive", ["BINNode", "BINAnalysis"]),
+    module("Library/BINQuestions", ["BINSources", "BINAnalysis"]),
     .target(
         name: "Bindings", dependencies: ["OpenSIPSBIN", "BINStore"], path: "Bindings/Sources",
         swiftSettings: commonSettings),
 ]
 
 let services = [
-    module("Services/BINEvents", ["BINNode"]),
-    module("Services/BINMirror", ["BINEvents", "BINStore"]),
-    module("Services/BINTagCommands", ["BINEvents", "BINProvisioning", .subprocess, .system]),
+    module("Services/BINMirror", ["OpenSIPSBIN", "BINStore"]),
+    module("Services/BINReports", ["BINNode"]),
     module(
         "Services/BINWeb",
         [
-            "BINLive", "BINEvents", "BINEtcd", "BINStore",
+            "BINQuestions", "BINReports", "BINEtcd", "BINStore",
             .product(name: "HTTPTypes", package: "swift-http-types"),
             .product(name: "HummingbirdCore", package: "hummingbird"),
-        ],
-        embeds: [
-            "GossipPage.html", "Console/console.html", "Console/console.css", "Console/console.js",
-            "Console/openapi.json",
-        ]),
+        ], embeds: ["GossipPage.html"]),
     module("Services/BINHTTP", ["BINWeb"]),
+    module(
+        "Services/BINServices", ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
+        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
 ]
 
 let tools = [
-    executable(
-        "Sources/Tools/opensips-bin",
-        ["BINWeb", "BINMirror", "BINTagCommands", "BINConformance", "OpenSIPSBIN", .arguments, .signals]),
+    executable("Sources/Tools/opensips-bin", ["BINServices", "BINConformance", .arguments]),
     executable("Sources/Tools/bin-dev", ["BINSimulation", "BINConformance", "BINWeb", .arguments, .signals]),
     // Optimising would only slow the build, because the cases mostly wait for the network.
     // No library product imports this module, so the flag does not affect other packages.
     module(
-        "Tools/BINConformance", ["BINText", "BINTransport", .subprocess, .system],
+        "Tools/BINConformance", ["BINFormats", "BINTransport", .subprocess, .system],
         settings: commonSettings + [.unsafeFlags(["-Onone"])]),
     module("Tools/BINSimulation", ["BINGossip"]),
-    executable("Examples/Demo", as: "demo", ["BINText", "BINAnalysis"]),
+    executable("Examples/Demo", as: "demo", ["BINFormats", "BINAnalysis"]),
 ]
 
 let support =
@@ -159,10 +158,10 @@ let checks = [
     tests("Library/BINNodeTests", ["BINNode"]),
     tests("Library/BINEtcdTests", ["BINEtcd"]),
     tests("Library/BINAnalysisTests", ["BINAnalysis"]),
-    tests("Library/BINLiveTests", ["BINLive", "BINWeb"]),
-    tests("Services/BINTagCommandsTests", ["BINTagCommands", "opensips-bin"]),
+    tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb"]),
+    tests("Services/BINServicesTests", ["BINServices", "opensips-bin"]),
     tests("Services/BINWebTests", ["BINWeb", "opensips-bin"]),
-    tests("Services/CopyTests", ["OpenSIPSBIN", "BINMirror"]),
+    tests("Services/CopyTests", ["BINServices"]),
     tests("Services/DeprecatedTests", ["BINHTTP"]),
     tests("Services/TutorialTests", ["BINWeb", "OpenSIPSBIN"]),
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev"]),

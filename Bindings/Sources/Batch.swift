@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 
 /// Some records, as lines of JSON.
 struct Batch: Sendable {

@@ -1,7 +1,7 @@
 import BINCapture
+import BINFormats
 import BINManagement
 import BINMessages
-import BINText
 import BINWire
 import Synchronization
 

@@ -1,6 +1,6 @@
+import BINFormats
 import BINMessages
 import BINReplica
-import BINText
 import OpenSIPSBIN
 
 // The functions of opensips-bin.h for clusters.

@@ -1,6 +1,6 @@
 import BINCapture
+import BINFormats
 import BINReplica
-import BINText
 import BINWire
 import OpenSIPSBIN
 

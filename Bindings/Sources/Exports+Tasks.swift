@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import BINWire
 
 // The functions of opensips-bin.h for tasks and records. They are public only so that the linker sees them.

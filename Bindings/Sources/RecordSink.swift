@@ -1,6 +1,6 @@
 import BINCapture
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 
 /// Writes captured packets as records, or only some of their fields.

@@ -1,6 +1,6 @@
+import BINFormats
 import BINReplica
 import BINStore
-import BINText
 import OpenSIPSBIN
 import Synchronization
 

@@ -1,5 +1,5 @@
+import BINFormats
 import BINMessages
-import BINText
 import BINTransport
 import BINWire
 import OpenSIPSBIN

@@ -1,5 +1,5 @@
+import BINFormats
 public import BINMessages
-import BINText
 package import BINWire
 package import ManagementProtocol
 

@@ -1,7 +1,7 @@
 import BINCapture
+import BINFormats
 public import BINMessages
 package import BINReplica
-import BINText
 package import ManagementProtocol
 
 extension ManagementClient {

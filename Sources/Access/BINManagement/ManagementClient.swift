@@ -1,5 +1,5 @@
+import BINFormats
 public import BINMessages
-import BINText
 public import BINWire
 package import ManagementProtocol
 import Synchronization

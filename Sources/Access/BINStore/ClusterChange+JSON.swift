@@ -1,6 +1,6 @@
+package import BINFormats
 import BINMessages
 package import BINReplica
-package import BINText
 import BINWire
 
 package typealias JSONMembers = [(name: String, value: JSONValue)]

@@ -1,5 +1,5 @@
+import BINFormats
 import BINMessages
-import BINText
 
 extension ListedRecord {
     /// The fields of a stored JSON object that listings show and filters can search.

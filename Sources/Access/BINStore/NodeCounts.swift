@@ -1,5 +1,5 @@
 #if SQLite || Redis
-    import BINText
+    import BINFormats
 
     /// Converts counts per node to JSON and back. `{"1":5,"3":2}` means 5 for node 1 and 2 for node 3.
     enum NodeCounts {

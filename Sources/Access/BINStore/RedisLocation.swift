@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 public import BINWire
 
 /// The credentials and TLS settings for connections to Redis.

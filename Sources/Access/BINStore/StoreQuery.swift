@@ -1,4 +1,4 @@
-package import BINText
+package import BINFormats
 
 /// Selects records of a store, in pages.
 package struct StoreQuery: Sendable {

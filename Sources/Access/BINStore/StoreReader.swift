@@ -1,6 +1,6 @@
+package import BINFormats
 import BINMessages
 package import BINReplica
-package import BINText
 
 /// Reads the records that a mirror wrote, or that an OpenSIPS server wrote into its SQLite database.
 package enum StoreReader: Sendable {

@@ -1,4 +1,4 @@
-package import BINText
+package import BINFormats
 
 /// Parses an answer of the management interface piece by piece.
 ///

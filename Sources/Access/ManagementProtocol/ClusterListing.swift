@@ -1,5 +1,5 @@
+package import BINFormats
 package import BINMessages
-package import BINText
 package import BINWire
 
 /// One cluster, as a server lists it.

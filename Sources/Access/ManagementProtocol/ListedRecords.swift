@@ -1,6 +1,6 @@
+package import BINFormats
 package import BINMessages
 package import BINReplica
-package import BINText
 import BINWire
 
 // The records of a server, from the objects that its management interface lists.

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 package import BINWire
 
 /// The address of a management interface (MI). Neither its description nor its errors contain the password.

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 
 /// A command of the management interface, with its names in all releases from 3.0 on (MI-1).
 package struct ManagementRequest: Sendable {

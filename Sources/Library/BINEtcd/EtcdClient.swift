@@ -1,5 +1,5 @@
+import BINFormats
 import BINHTTPClient
-import BINText
 import BINWire
 import NIOHTTP1
 

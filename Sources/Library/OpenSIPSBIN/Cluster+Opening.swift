@@ -1,10 +1,11 @@
-import BINCluster
 package import BINManagement
+package import BINMember
 import BINMessages
-package import BINNode
 import BINReplica
+import BINSources
 import BINTransport
 import BINWire
+import ClusterProtocol
 import Logging
 
 extension Cluster {

@@ -1,6 +1,7 @@
+import BINMember
 public import BINMessages
-import BINNode
 import BINReplica
+import BINSources
 
 extension Cluster {
     /// Inserts or updates a contact on all servers, and returns when they have confirmed it.

@@ -1,7 +1,8 @@
 import BINCapture
+import BINMember
 public import BINMessages
-import BINNode
 public import BINReplica
+import BINSources
 
 /// The contacts, calls and counters that OpenSIPS servers share.
 ///

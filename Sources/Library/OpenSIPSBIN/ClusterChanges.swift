@@ -1,5 +1,6 @@
-import BINNode
+import BINMember
 public import BINReplica
+import BINSources
 
 /// The changes of a ``Cluster``. It ends when the task is cancelled or the cluster is left.
 public struct ClusterChanges: AsyncSequence, Sendable {

@@ -1,5 +1,5 @@
+import BINMember
 public import BINMessages
-import BINNode
 import BINWire
 
 extension Contact {

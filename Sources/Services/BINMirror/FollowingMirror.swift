@@ -1,6 +1,7 @@
+package import BINMember
 import BINMessages
-package import BINNode
 package import BINReplica
+package import BINSources
 package import BINStore
 import Metrics
 
@@ -247,4 +248,11 @@ package final class FollowingMirror: Sendable {
         defer { state.act { $0.busySince = nil } }
         return try await call()
     }
+}
+
+/// Something that the operator of a mirror must know.
+package enum MirrorNotice: Hashable, Sendable {
+    /// A sync lacked stored records that have not expired.
+    case swept(Int, RecordKind)
+    case remark(String)
 }

@@ -1,5 +1,5 @@
 import BINMessages
-import BINReplica
+package import BINReplica
 import BINStore
 
 extension RecordChange {
@@ -57,7 +57,7 @@ extension RecordKind {
         self = kind == .contact ? .contacts : .dialogs
     }
 
-    var followed: ClusterRecord.Kind { self == .contacts ? .contact : .dialog }
+    package var followed: ClusterRecord.Kind { self == .contacts ? .contact : .dialog }
 }
 
 extension Replica {

@@ -1,6 +1,6 @@
-import BINCluster
+import BINFormats
 public import BINNode
-import BINText
+import ClusterProtocol
 import NIOHTTP1
 
 /// The HTTP API of a cluster member.

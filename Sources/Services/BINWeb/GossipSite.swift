@@ -1,10 +1,10 @@
-import BINCluster
-import BINEvents
+import BINFormats
 public import BINGossip
 import BINMessages
 public import BINNode
-import BINText
+import BINReports
 import BINWire
+import ClusterProtocol
 import NIOCore
 import NIOHTTP1
 

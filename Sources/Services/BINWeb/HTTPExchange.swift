@@ -1,4 +1,5 @@
-package import BINText
+package import BINFormats
+import BINWire
 public import NIOCore
 public import NIOHTTP1
 
@@ -50,7 +51,7 @@ public struct HTTPResponse: Sendable {
     }
 
     /// Returns a response with status 200 and one line of JSON.
-    static func json(_ text: String) -> HTTPResponse {
+    package static func json(_ text: String) -> HTTPResponse {
         HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((text + "\n").utf8)))
     }
 
@@ -82,7 +83,7 @@ public struct HTTPResponse: Sendable {
     }
 
     /// The response to other methods than GET where nothing can be changed.
-    static let onlyGET: HTTPResponse = {
+    package static let onlyGET: HTTPResponse = {
         var response = HTTPResponse.text(.methodNotAllowed, "only GET requests are supported here")
         response.headers = [("allow", "GET, HEAD")]
         return response

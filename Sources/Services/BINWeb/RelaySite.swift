@@ -1,6 +1,6 @@
-import BINEvents
+import BINFormats
 public import BINNode
-import BINText
+import BINReports
 import NIOHTTP1
 
 /// The HTTP API of a relay: that of ``ClusterSite``, and `GET /relay` with the current ``BINRelay/RelayStatus``.

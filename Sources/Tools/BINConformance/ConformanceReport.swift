@@ -1,4 +1,4 @@
-package import BINText
+package import BINFormats
 
 /// The results of a conformance run, as text, JSON lines and JUnit XML.
 package struct ConformanceReport: Sendable {

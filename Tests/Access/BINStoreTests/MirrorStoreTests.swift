@@ -1,7 +1,7 @@
 #if SQLite && Redis
     import BINMessages
     import BINReplica
-    import BINText
+    import BINFormats
     import BINWire
     import Foundation
     import SQLiteFile

@@ -1,6 +1,6 @@
+import BINFormats
 import BINMessages
 import BINReplica
-import BINText
 import Testing
 
 @testable import BINStore

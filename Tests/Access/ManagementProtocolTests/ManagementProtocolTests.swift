@@ -1,5 +1,5 @@
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 import ManagementProtocol
 import Testing

@@ -1,7 +1,7 @@
 import BINMessages
 import Testing
 
-@testable import BINCluster
+@testable import ClusterProtocol
 
 /// The state table of a link (Spec/clusterer.md, links).
 @Suite struct LinkTests {

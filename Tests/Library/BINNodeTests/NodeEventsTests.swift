@@ -1,6 +1,7 @@
 import Synchronization
 import Testing
 
+@testable import BINMember
 @testable import BINNode
 
 /// Event readers that come and go while events are posted.

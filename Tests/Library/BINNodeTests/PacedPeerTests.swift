@@ -1,5 +1,6 @@
 import Testing
 
+@testable import BINMember
 @testable import BINNode
 
 @Suite struct PacedPeerTests {

@@ -3,6 +3,7 @@ import BINWire
 import Synchronization
 import Testing
 
+@testable import BINMember
 @testable import BINNode
 
 @Suite(.timeLimit(.minutes(1))) struct PeerConnectionsTests {

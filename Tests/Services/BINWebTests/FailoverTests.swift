@@ -1,11 +1,11 @@
-import BINCluster
 import BINFailover
+import BINFormats
 import BINGossip
 import BINMessages
 import BINNode
-import BINText
 import BINTransport
 import BINWire
+import ClusterProtocol
 import Logging
 import NIOHTTP1
 import ServiceLifecycle

@@ -1,10 +1,10 @@
-import BINCluster
+import BINFormats
 import BINGossip
 import BINMessages
 import BINNode
-import BINText
 import BINWeb
 import BINWire
+import ClusterProtocol
 import CoreMetrics
 import Foundation
 import Logging

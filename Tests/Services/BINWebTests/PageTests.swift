@@ -1,10 +1,10 @@
 import BINAnalysis
 import BINCapture
-import BINCluster
 import BINGossip
 import BINMessages
 import BINNode
 import BINWire
+import ClusterProtocol
 import Foundation
 import Logging
 import NIOCore
@@ -12,6 +12,7 @@ import NIOHTTP1
 import TestSupport
 import Testing
 
+@testable import BINServices
 @testable import BINWeb
 
 /// The page in a real browser, if Chromium is installed.

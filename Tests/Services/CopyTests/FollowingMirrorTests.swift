@@ -1,7 +1,8 @@
 #if SQLite
     import BINMirror
-    import BINNode
+    import BINMember
     import BINReplica
+    import BINSources
     import BINStore
     import Foundation
     import OpenSIPSBIN

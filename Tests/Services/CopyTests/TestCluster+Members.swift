@@ -1,7 +1,7 @@
-import BINCluster
 import BINMessages
 import BINNode
 import BINWire
+import ClusterProtocol
 import Logging
 import OpenSIPSBIN
 import Testing

@@ -1,10 +1,10 @@
-import BINCluster
 import BINConformance
 import BINMessages
 import BINNode
 import BINReplica
 import BINTransport
 import BINWire
+import ClusterProtocol
 import Foundation
 import Logging
 import Synchronization

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import Foundation
 import TestSupport
 import Testing

@@ -1,5 +1,5 @@
 import BINCapture
-import BINText
+import BINFormats
 import BINWire
 import Foundation
 import FoundationNetworking

@@ -1,5 +1,5 @@
 import BINConformance
-import BINText
+import BINFormats
 import Foundation
 import Testing
 

@@ -1,6 +1,6 @@
 import BINConformance
+import BINFormats
 import BINMessages
-import BINText
 import Foundation
 import TestSupport
 import Testing

@@ -1,7 +1,7 @@
 #if Redis
     import BINMessages
     public import BINReplica
-    import BINText
+    import BINFormats
 
     /// Profile counters and rate-limit pipes in Redis.
     ///

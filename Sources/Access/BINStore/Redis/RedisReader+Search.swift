@@ -1,6 +1,6 @@
 #if Redis
     import BINReplica
-    import BINText
+    import BINFormats
     import BINWire
 
     extension RedisReader {

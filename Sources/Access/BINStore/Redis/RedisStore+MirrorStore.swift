@@ -1,7 +1,7 @@
 #if Redis
     package import BINMessages
     import BINReplica
-    import BINText
+    import BINFormats
 
     extension RedisStore: MirrorStore {
         package var warnings: [String] { [] }

@@ -1,7 +1,7 @@
 #if Redis
     public import BINMessages
     public import BINReplica
-    import BINText
+    import BINFormats
     import BINWire
     import LibC
 

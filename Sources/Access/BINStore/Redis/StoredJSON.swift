@@ -1,7 +1,7 @@
 #if Redis
     import BINMessages
     import BINReplica
-    import BINText
+    import BINFormats
     import BINWire
 
     extension Contact {

@@ -1,7 +1,7 @@
 #if SQLite
     import BINMessages
     import BINReplica
-    import BINText
+    import BINFormats
     import SQLiteFile
 
     /// Profile counters and rate-limit pipes in the tables `bin_profiles` and `bin_pipes`, which OpenSIPS ignores.

@@ -1,7 +1,7 @@
 #if SQLite
     import BINMessages
     import BINReplica
-    import BINText
+    import BINFormats
     import SQLiteFile
 
     extension SQLiteStore {

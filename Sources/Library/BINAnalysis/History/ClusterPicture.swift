@@ -1,7 +1,7 @@
 public import BINCapture
-public import BINCluster
 public import BINMessages
 import BINWire
+public import ClusterProtocol
 
 /// The nodes of a cluster at one moment, with their links, sharing tags and findings.
 public struct ClusterPicture: Sendable {

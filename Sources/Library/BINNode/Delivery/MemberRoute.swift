@@ -1,7 +1,7 @@
-import BINCluster
 import BINMessages
 import BINTransport
 import BINWire
+import ClusterProtocol
 import Synchronization
 
 /// Sends packets as a member of the receiver's cluster. Each packet gets a new routing trailer.

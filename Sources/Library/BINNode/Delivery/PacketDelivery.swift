@@ -1,6 +1,6 @@
-package import BINCluster
 package import BINTransport
 package import BINWire
+package import ClusterProtocol
 package import Logging
 package import NIOCore
 import Synchronization

@@ -1,8 +1,8 @@
-import BINCluster
 public import BINFailover
 import BINGossip
 public import BINMessages
 package import BINWire
+import ClusterProtocol
 public import Logging
 public import ServiceLifecycle
 

@@ -1,8 +1,8 @@
-import BINCluster
 import BINGossip
 import BINMessages
 import BINTransport
 import BINWire
+import ClusterProtocol
 public import ServiceLifecycle
 
 /// A member of both an OpenSIPS cluster and the gossip, at the same address (Spec/extensions/gossip.md, coexistence).

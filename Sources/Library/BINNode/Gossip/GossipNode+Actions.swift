@@ -1,6 +1,6 @@
 import BINGossip
-import BINMessages
-import BINTransport
+package import BINMessages
+package import BINTransport
 import BINWire
 import Logging
 import NIOCore
@@ -31,7 +31,7 @@ extension GossipNode {
     }
 
     /// Performs the requested actions, or adds them to ``waiting`` if the memory file must be written first.
-    func perform(at now: Instant, answering connection: PacketConnection?) {
+    package func perform(at now: Instant, answering connection: PacketConnection?) {
         awaitPush()
         guard !member.actions.isEmpty else { return }
         let step = GossipStep(actions: takeActions(), time: now, connection: connection)

@@ -1,8 +1,8 @@
-import BINCluster
 public import BINGossip
 public import BINMessages
 public import BINTransport
 import BINWire
+import ClusterProtocol
 public import Logging
 import NIOCore
 public import ServiceLifecycle
@@ -80,7 +80,7 @@ public actor GossipNode: Service, MemberNode {
     }
 
     let configuration: Configuration
-    let clock = NodeClock()
+    package let clock = NodeClock()
     let tasks = NodeTasks()
     let hub = NodeEvents<GossipNodeEvent>()
     let changes = NodeEvents<GossipStateChange>()
@@ -88,8 +88,8 @@ public actor GossipNode: Service, MemberNode {
     let metrics: GossipMetrics
     let memory: GossipMemoryFile?
     let connections: PeerConnections
-    let inbox = PacketInbox()
-    var member: GossipMember
+    package let inbox = PacketInbox()
+    package var member: GossipMember
     #if Sodium
         var seal: GossipSeal?
         /// The nodes whose last packet was encrypted. Tracked only if ``Configuration/acceptsUnencrypted`` is true.
@@ -105,7 +105,7 @@ public actor GossipNode: Service, MemberNode {
     var isMemoryStale = false
     /// Whether a task waits until the next push is due.
     var isPushAwaited = false
-    var isStopped = false
+    package var isStopped = false
     private let handed: AsyncStream<(Delivery, PacketConnection)>
     private let hand: AsyncStream<(Delivery, PacketConnection)>.Continuation
 
@@ -220,9 +220,9 @@ public actor GossipNode: Service, MemberNode {
         hand.finish()
     }
 
-    func timePassed() { connections.closeIdle(after: .seconds(10)) }
+    package func timePassed() { connections.closeIdle(after: .seconds(10)) }
 
-    func receive(
+    package func receive(
         _ bytes: RawSpan, _ header: PacketHeader, from source: PacketSource, at now: Instant,
         on connection: PacketConnection
     ) {

@@ -1,8 +1,9 @@
-import BINCluster
+import BINMember
 import BINMessages
-import BINNode
 import BINReplica
+import BINSources
 import BINWire
+import ClusterProtocol
 
 extension Outlet {
     func set(_ count: OwnCount) async throws(ClusterError) {

@@ -1,8 +1,9 @@
-import BINCluster
+import BINMember
 import BINMessages
-import BINNode
 import BINReplica
+import BINSources
 import BINWire
+import ClusterProtocol
 
 /// The member through which a program publishes, and the nodes that it sends to.
 final class Outlet: Sendable {

@@ -1,8 +1,8 @@
-import BINCluster
+import BINMember
 public import BINMessages
-import BINNode
 public import BINReplica
 import BINWire
+import ClusterProtocol
 
 /// Stand-ins for OpenSIPS servers, for the tests of a program. They speak the real protocol on loopback addresses.
 ///

@@ -1,8 +1,8 @@
-import BINCluster
+import BINMember
 import BINMessages
-import BINNode
 import BINReplica
 import BINWire
+import ClusterProtocol
 import Logging
 
 /// One stand-in for a server: a member that keeps, serves and broadcasts all kinds of records.

@@ -1,6 +1,6 @@
 public import BINAnalysis
 import BINCapture
-import BINText
+import BINFormats
 import Metrics
 import NIOHTTP1
 import Synchronization

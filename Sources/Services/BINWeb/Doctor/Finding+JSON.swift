@@ -1,5 +1,5 @@
 package import BINAnalysis
-package import BINText
+package import BINFormats
 
 extension Finding {
     package var json: JSONValue {

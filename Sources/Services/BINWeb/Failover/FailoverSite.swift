@@ -1,8 +1,8 @@
 import BINFailover
+import BINFormats
 import BINGossip
 import BINMessages
 public import BINNode
-import BINText
 import NIOHTTP1
 
 /// The HTTP API of a failover node or a witness.

@@ -1,9 +1,9 @@
-import BINEvents
 import BINFailover
+import BINFormats
 import BINGossip
 import BINMessages
 import BINNode
-import BINText
+import BINReports
 import Metrics
 
 /// The tags and nodes of one cluster, as a failover node sees them now.

@@ -1,5 +1,5 @@
+package import BINFormats
 import BINMessages
-package import BINText
 import BINWire
 
 /// The result of checking this library against all vectors of a file.

@@ -1,4 +1,4 @@
-package import BINText
+package import BINFormats
 import LibC
 
 /// The reason why vectors cannot be read, or why a program cannot be tested with them.

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 
 /// A test vector as a question to another implementation. Also checks the answer.
 struct VectorQuestion {

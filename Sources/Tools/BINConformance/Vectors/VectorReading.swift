@@ -1,5 +1,5 @@
+package import BINFormats
 package import BINMessages
-package import BINText
 package import BINWire
 
 /// The result of reading a packet with this library, for comparison with a test vector.

@@ -1,4 +1,4 @@
-package import BINText
+package import BINFormats
 
 /// Counts the test vectors that another implementation passed, failed or skipped.
 package struct VectorTally {

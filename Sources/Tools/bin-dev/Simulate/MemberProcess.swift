@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import BINWeb
 import BINWire
 import Foundation

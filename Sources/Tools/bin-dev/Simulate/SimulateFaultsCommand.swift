@@ -1,6 +1,6 @@
 import ArgumentParser
+import BINFormats
 import BINSimulation
-import BINText
 
 struct SimulateFaultsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINFormats
 import BINGossip
 import BINSimulation
-import BINText
 
 struct SimulateGossipCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,6 +1,6 @@
 import ArgumentParser
+import BINFormats
 import BINSimulation
-import BINText
 import Foundation
 
 struct SimulateTableCommand: ParsableCommand {

@@ -1,5 +1,5 @@
 import BINAnalysis
-import BINText
+import BINFormats
 
 /// Generates the list of rules in the guide of `opensips-bin doctor`.
 enum DiagnosisExport {

@@ -1,5 +1,5 @@
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 
 /// Generates `Spec/layouts.json`, which contains every layout of every message.

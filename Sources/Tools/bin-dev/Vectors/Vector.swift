@@ -1,6 +1,6 @@
 import BINConformance
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 
 /// A test packet, with the result that a receiver must return.

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 
 /// The property that a vector tests. Each vector file explains the flags that it uses.
 enum VectorFlag: String, CaseIterable {

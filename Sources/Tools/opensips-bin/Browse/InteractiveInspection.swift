@@ -1,5 +1,5 @@
 import BINCapture
-import BINText
+import BINFormats
 import BINWire
 
 /// Shows packets in the terminal until the user quits.

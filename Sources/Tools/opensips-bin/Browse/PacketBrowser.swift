@@ -1,7 +1,7 @@
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 
 /// The state of the interactive view: keys and packets change it, and ``screen()`` shows it.

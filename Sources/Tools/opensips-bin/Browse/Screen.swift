@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import BINWire
 
 /// The contents of a terminal: a grid of characters with styles.

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import LibC
 
 /// A terminal that shows a full screen and passes each key at once. It gets its former state back at the end, also if a

@@ -1,9 +1,9 @@
 import ArgumentParser
-import BINCluster
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINWire
+import ClusterProtocol
 
 struct TimeoutArguments: ParsableArguments {
     @Option(

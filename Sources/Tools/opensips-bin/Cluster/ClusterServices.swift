@@ -1,8 +1,8 @@
-import BINCluster
-import BINEvents
 import BINMessages
 import BINNode
+import BINReports
 import BINWeb
+import ClusterProtocol
 import ServiceLifecycle
 import UnixSignals
 

@@ -1,14 +1,14 @@
 public import ArgumentParser
 public import BINAnalysis
-import BINCluster
-import BINLive
+import BINFormats
 import BINManagement
 import BINMessages
 import BINNode
 import BINProvisioning
+import BINQuestions
 import BINReplica
-import BINText
 import BINWire
+import ClusterProtocol
 import ManagementProtocol
 
 struct DiffCommand: AsyncParsableCommand, JoinsBriefly {

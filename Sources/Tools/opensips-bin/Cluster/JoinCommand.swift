@@ -1,12 +1,13 @@
 import ArgumentParser
-import BINCluster
-import BINEvents
+import BINFormats
 import BINMessages
 import BINNode
 import BINReplica
-import BINText
+import BINReports
+import BINSources
 import BINTransport
 import BINWeb
+import ClusterProtocol
 import Metrics
 import ServiceLifecycle
 

@@ -1,5 +1,5 @@
+import BINFormats
 import BINProvisioning
-import BINText
 import Synchronization
 
 /// The warning before a command joins a cluster (DL-35).

@@ -1,12 +1,12 @@
 import ArgumentParser
-import BINCluster
+import BINFormats
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINStore
-import BINText
 import BINTransport
 import BINWire
+import ClusterProtocol
 import NIOPosix
 import ServiceLifecycle
 import UnixSignals

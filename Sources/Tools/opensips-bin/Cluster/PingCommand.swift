@@ -1,7 +1,7 @@
 import ArgumentParser
-import BINCluster
+import BINFormats
 import BINNode
-import BINText
+import ClusterProtocol
 
 struct PingCommand: AsyncParsableCommand, JoinsBriefly {
     static let configuration = CommandConfiguration(

@@ -1,12 +1,12 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
-import BINCluster
-import BINLive
+import BINFormats
 import BINManagement
 import BINMessages
 import BINNode
-import BINText
+import BINQuestions
+import ClusterProtocol
 import LibC
 
 struct TagCommand: AsyncParsableCommand {

@@ -1,12 +1,12 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
-import BINCluster
-import BINLive
+import BINFormats
 import BINMessages
 import BINNode
-import BINText
+import BINQuestions
 import BINWire
+import ClusterProtocol
 import Synchronization
 
 struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINFormats
 import BINMessages
 import BINRelay
-import BINText
 
 struct CompatCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

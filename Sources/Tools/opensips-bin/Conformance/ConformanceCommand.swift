@@ -1,7 +1,7 @@
 import ArgumentParser
 import BINConformance
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 import LibC
 import Synchronization

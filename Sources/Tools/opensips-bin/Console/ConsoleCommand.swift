@@ -1,8 +1,9 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
+import BINFormats
+import BINServices
 import BINStore
-import BINText
 import BINTransport
 import BINWeb
 import BINWire

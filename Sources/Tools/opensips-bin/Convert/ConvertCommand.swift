@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINCapture
-import BINText
+import BINFormats
 import BINWire
 import LibC
 

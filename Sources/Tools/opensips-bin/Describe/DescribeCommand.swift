@@ -1,7 +1,7 @@
 import ArgumentParser
 import BINAnalysis
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 
 struct DescribeCommand: ParsableCommand {

@@ -1,9 +1,9 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
 import BINProvisioning
-import BINText
 import BINWeb
 import BINWire
 import Metrics

@@ -1,6 +1,6 @@
 import BINAnalysis
 import BINCapture
-import BINText
+import BINFormats
 import BINWire
 
 extension Finding {

@@ -1,8 +1,8 @@
 import BINAnalysis
-import BINLive
+import BINFormats
 import BINNode
 import BINProvisioning
-import BINText
+import BINQuestions
 import BINWeb
 import BINWire
 

@@ -1,10 +1,10 @@
 import ArgumentParser
-import BINCluster
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINWeb
 import BINWire
+import ClusterProtocol
 
 /// The options that identify the server of a failover node.
 struct FailoverArguments: ParsableArguments {

@@ -1,8 +1,8 @@
 import ArgumentParser
+import BINFormats
 import BINManagement
 import BINNode
 import BINProvisioning
-import BINText
 import BINTransport
 import BINWire
 import ManagementProtocol

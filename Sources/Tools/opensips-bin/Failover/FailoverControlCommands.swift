@@ -1,5 +1,5 @@
 import ArgumentParser
-import BINText
+import BINFormats
 import BINWeb
 import BINWire
 

@@ -2,7 +2,7 @@ import ArgumentParser
 import BINGossip
 import BINNode
 import BINProvisioning
-import BINTagCommands
+import BINServices
 import BINTransport
 import BINWeb
 import BINWire

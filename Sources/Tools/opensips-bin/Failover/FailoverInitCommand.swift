@@ -1,8 +1,8 @@
 import ArgumentParser
+import BINFormats
 import BINManagement
 import BINMessages
 import BINProvisioning
-import BINText
 import BINWire
 import ManagementProtocol
 

@@ -1,11 +1,11 @@
 import ArgumentParser
-import BINEvents
+import BINFormats
 import BINGossip
 import BINMessages
 import BINNode
 import BINProvisioning
-import BINTagCommands
-import BINText
+import BINReports
+import BINServices
 import BINTransport
 import BINWeb
 import BINWire

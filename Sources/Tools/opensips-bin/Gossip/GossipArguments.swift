@@ -1,9 +1,9 @@
 import ArgumentParser
-import BINCluster
 import BINGossip
 import BINNode
 import BINProvisioning
 import BINWire
+import ClusterProtocol
 
 struct GossipArguments: ParsableArguments {
     @Option(help: "The id of the cluster.")

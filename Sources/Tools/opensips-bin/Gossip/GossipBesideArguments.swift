@@ -1,9 +1,9 @@
 import ArgumentParser
-import BINCluster
 import BINGossip
 import BINNode
 import BINWeb
 import BINWire
+import ClusterProtocol
 
 /// The options that let the command `join` also take part in the gossip.
 struct GossipBesideArguments: ParsableArguments {

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINFormats
 import BINGossip
 import BINNode
-import BINText
 import BINWire
 import LibC
 import ServiceLifecycle

@@ -1,7 +1,7 @@
-import BINEvents
+import BINFormats
 import BINGossip
 import BINNode
-import BINText
+import BINReports
 import BINWeb
 import BINWire
 import ServiceLifecycle

@@ -1,6 +1,7 @@
 import ArgumentParser
-import BINText
+import BINFormats
 import BINWeb
+import BINWire
 
 struct StateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

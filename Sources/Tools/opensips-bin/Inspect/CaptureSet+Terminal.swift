@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINCapture
-import BINText
+import BINFormats
 
 extension CaptureSet {
     /// The help for the argument that names the files.

@@ -1,8 +1,8 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 import Synchronization
 

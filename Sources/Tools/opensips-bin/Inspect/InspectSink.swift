@@ -1,7 +1,7 @@
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 
 struct InspectSink: PacketSink {

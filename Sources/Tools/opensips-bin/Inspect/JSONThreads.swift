@@ -1,6 +1,6 @@
 import BINCapture
+import BINFormats
 import BINMessages
-import BINText
 import BINWire
 import Dispatch
 import Synchronization

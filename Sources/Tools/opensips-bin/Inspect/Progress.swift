@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import Synchronization
 
 /// A progress bar on standard error, shown while large files are read.

@@ -1,6 +1,6 @@
 import BINAnalysis
+import BINFormats
 import BINMessages
-import BINText
 
 extension TrafficStatistics {
     private func sorted(_ tally: Tally) -> [(kind: Kind, count: Count)] {

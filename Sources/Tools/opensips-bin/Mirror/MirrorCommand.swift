@@ -1,15 +1,17 @@
 import ArgumentParser
-import BINCluster
+import BINFormats
 import BINManagement
 import BINMessages
 import BINMirror
 import BINNode
 import BINProvisioning
 import BINReplica
+import BINServices
+import BINSources
 import BINStore
-import BINText
 import BINWeb
 import BINWire
+import ClusterProtocol
 import Metrics
 import ServiceLifecycle
 

@@ -1,5 +1,5 @@
 import ArgumentParser
-import BINText
+import BINFormats
 
 /// The options of commands that print packets as lines.
 struct DisplayArguments: ParsableArguments {

@@ -1,13 +1,13 @@
 import BINAnalysis
 import BINCapture
-import BINCluster
-import BINEvents
+import BINFormats
 import BINMessages
 import BINNode
-import BINText
+import BINReports
 import BINTransport
 import BINWeb
 import BINWire
+import ClusterProtocol
 import Synchronization
 
 /// Prints events and received packets immediately. Several tasks can use one printer at the same time.

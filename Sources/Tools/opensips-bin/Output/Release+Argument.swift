@@ -1,6 +1,6 @@
 import ArgumentParser
+import BINFormats
 import BINMessages
-import BINText
 
 extension Release {
     /// Parses the value of an option or argument. Use it as `@Option(transform: Release.init(argument:))`.

@@ -1,5 +1,5 @@
 import BINAnalysis
-import BINText
+import BINFormats
 import BINWire
 
 struct ResultPrinter {

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import BINWire
 import LibC
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
-import BINText
+import BINFormats
 import BINWire
 
 struct RecordCommand: ParsableCommand, CapturesLocally {

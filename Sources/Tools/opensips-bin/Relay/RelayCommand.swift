@@ -1,13 +1,13 @@
 import ArgumentParser
-import BINCluster
-import BINEvents
+import BINFormats
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINRelay
-import BINText
+import BINReports
 import BINWeb
 import BINWire
+import ClusterProtocol
 import Metrics
 import ServiceLifecycle
 

@@ -1,10 +1,10 @@
 import ArgumentParser
-import BINCluster
+import BINFormats
 import BINMessages
 import BINProvisioning
 import BINRelay
-import BINText
 import BINWire
+import ClusterProtocol
 
 struct RelayPlanCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
 import BINNode
-import BINText
 import BINWire
 
 /// The packets of capture files, with the node and cluster ids from the command line.

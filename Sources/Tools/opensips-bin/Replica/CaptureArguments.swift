@@ -1,9 +1,9 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
 import BINReplica
-import BINText
 
 struct CaptureArguments: ParsableArguments {
     @Argument(help: CaptureSet.help)

@@ -1,9 +1,9 @@
 import ArgumentParser
 import BINAnalysis
-import BINLive
+import BINFormats
 import BINManagement
+import BINQuestions
 import BINReplica
-import BINText
 
 struct ContactsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

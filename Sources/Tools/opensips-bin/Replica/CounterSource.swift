@@ -1,13 +1,13 @@
 import ArgumentParser
 import BINAnalysis
-import BINCluster
-import BINLive
+import BINFormats
 import BINManagement
 import BINMessages
 import BINNode
+import BINQuestions
 import BINReplica
 import BINStore
-import BINText
+import ClusterProtocol
 
 struct CounterArguments: ParsableArguments {
     @Option(

@@ -1,10 +1,10 @@
 import ArgumentParser
-import BINLive
+import BINFormats
 import BINManagement
 import BINMessages
+import BINQuestions
 import BINReplica
 import BINStore
-import BINText
 
 struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
     static let configuration = CommandConfiguration(

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 
 /// The records of several nodes. Each is listed once, with the nodes that have it.
 struct MergedRecords {

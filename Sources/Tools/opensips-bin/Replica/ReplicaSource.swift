@@ -1,12 +1,12 @@
 import ArgumentParser
 import BINAnalysis
-import BINLive
+import BINFormats
 import BINManagement
 import BINMessages
 import BINNode
+import BINQuestions
 import BINReplica
 import BINStore
-import BINText
 
 struct ReplicaSource: ParsableArguments, JoinsBriefly {
     @OptionGroup(title: "From a capture") var capture: CaptureArguments

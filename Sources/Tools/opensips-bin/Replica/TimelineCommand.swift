@@ -1,10 +1,11 @@
 import ArgumentParser
 import BINAnalysis
 import BINCapture
+import BINFormats
 import BINMessages
 import BINReplica
+import BINServices
 import BINStore
-import BINText
 import BINWeb
 
 struct TimelineCommand: ParsableCommand {

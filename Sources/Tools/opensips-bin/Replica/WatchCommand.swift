@@ -1,13 +1,13 @@
 import ArgumentParser
 import BINCapture
-import BINCluster
+import BINFormats
 import BINManagement
 import BINMessages
 import BINNode
 import BINProvisioning
 import BINReplica
 import BINStore
-import BINText
+import ClusterProtocol
 import OpenSIPSBIN
 
 struct WatchCommand: AsyncParsableCommand {

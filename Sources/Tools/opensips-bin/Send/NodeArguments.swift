@@ -1,7 +1,7 @@
 import ArgumentParser
-import BINCluster
 import BINMessages
 import BINWire
+import ClusterProtocol
 
 struct NodeArguments: ParsableArguments {
     @Option(help: "The cluster id to put into the packets.")

@@ -1,8 +1,8 @@
 import ArgumentParser
 import BINCapture
+import BINFormats
 import BINMessages
 import BINNode
-import BINText
 import BINWire
 
 struct SendCommand: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import ArgumentParser
+import BINFormats
 import BINMessages
 import BINNode
-import BINText
 import BINWire
 
 struct SendProfileCommand: AsyncParsableCommand {

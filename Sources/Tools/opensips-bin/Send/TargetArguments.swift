@@ -1,6 +1,6 @@
 import ArgumentParser
+import BINFormats
 import BINNode
-import BINText
 import BINTransport
 import BINWire
 import NIOCore

@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINAnalysis
-import BINText
+import BINFormats
 import BINWire
 
 /// A command that captures on this machine. It blocks the main thread, so it learns its ports before it runs.

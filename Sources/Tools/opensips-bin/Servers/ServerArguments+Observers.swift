@@ -1,7 +1,7 @@
-import BINCluster
-import BINLive
 import BINManagement
 import BINProvisioning
+import BINQuestions
+import ClusterProtocol
 
 extension ServerArguments {
     /// Returns the configuration for observing each live cluster. A member observes one.

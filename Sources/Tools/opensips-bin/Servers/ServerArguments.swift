@@ -1,8 +1,8 @@
 import ArgumentParser
-import BINLive
+import BINFormats
 import BINManagement
 import BINProvisioning
-import BINText
+import BINQuestions
 import BINWire
 import ManagementProtocol
 

@@ -1,7 +1,7 @@
 import BINAnalysis
-import BINLive
+import BINFormats
 import BINManagement
-import BINText
+import BINQuestions
 import BINWire
 import ManagementProtocol
 

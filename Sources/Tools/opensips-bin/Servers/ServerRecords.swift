@@ -1,9 +1,9 @@
-import BINLive
+import BINFormats
 import BINManagement
 import BINMessages
+import BINQuestions
 import BINReplica
 import BINStore
-import BINText
 import ManagementProtocol
 
 /// The contacts and dialogs of running servers, for output.

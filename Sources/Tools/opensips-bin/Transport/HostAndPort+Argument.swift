@@ -1,5 +1,5 @@
 public import ArgumentParser
-import BINText
+import BINFormats
 import BINTransport
 import BINWeb
 public import BINWire

@@ -1,4 +1,4 @@
-import BINText
+import BINFormats
 import Logging
 
 struct TerminalLog: LogHandler {

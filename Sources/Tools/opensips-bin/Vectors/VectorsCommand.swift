@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINConformance
-import BINText
+import BINFormats
 
 struct VectorsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 import BINCapture
+import BINFormats
 import BINMessages
 import BINReplica
-import BINText
 import BINWire
 import ManagementProtocol
 

@@ -1,8 +1,8 @@
 public import BINCapture
-public import BINCluster
 public import BINMessages
 import BINReplica
 public import BINWire
+public import ClusterProtocol
 
 /// Fills an ``ObservedCluster`` with the observations of a member.
 ///

@@ -1,0 +1,66 @@
+package import BINMessages
+package import BINReplica
+package import ClusterProtocol
+
+/// The part of a follower's source that a ``ClusterNode`` calls in order with the packets.
+///
+/// Packets have no sequence numbers. They are complete only while a sender keeps both its link and its connection.
+package protocol LinkObserver: Sendable {
+    /// Called about ten times a second.
+    func tick(_ member: inout ClusterMember, at now: Instant)
+
+    /// Called when packets of a node may be lost. The node may also have restarted.
+    func noteBreak(of node: Int32)
+
+    func note(_ event: ClusterEvent)
+
+    /// Called after the packets that were read together.
+    func batchEnded()
+}
+
+extension LinkObserver {
+    package func note(_ event: ClusterEvent) {}
+    package func batchEnded() {}
+}
+
+extension ClusterNode.Configuration {
+    /// Lets the node report its links, with timers that show a break within seconds.
+    package mutating func report(to observer: any LinkObserver) {
+        self.observer = observer
+        // Only the next packet of a node shows that its connection was reset, so there must always be one soon.
+        member.timing.pingInterval = .seconds(1)
+        member.timing.pingTimeout = .seconds(2)
+        member.timing.nodeTimeout = min(member.timing.nodeTimeout, .seconds(2))
+    }
+}
+
+extension ClusterEvent {
+    /// The node whose packets may be lost before this event.
+    var interruptedNode: Int32? {
+        switch self {
+        case .linkChanged(let node, .up), .linkedBack(let node), .nodeDown(let node), .nodeRemoved(let node): node
+        default: nil
+        }
+    }
+}
+
+extension Roster {
+    /// Returns why changes of a kind cannot be complete at present.
+    /// - Parameters:
+    ///   - needsDonor: whether it is an obstacle that no server has synced.
+    ///   - sends: tells the nodes that are not servers, but change records of this kind.
+    package func obstacle(
+        to kind: ClusterRecord.Kind, needsDonor: Bool = true, sends: (Int32) -> Bool = { _ in false }
+    ) -> ClusterGap? {
+        let servers = servers(of: kind.capability)
+        let producers = peers.filter { !$0.isServer && sends($0.id) }
+        if let peer = (servers + producers).first(where: { $0.isAlive && !$0.isLinked }) {
+            return ClusterGap("node \(peer.id) has no working link with this node", node: peer.id)
+        }
+        guard (servers.isEmpty ? peers.filter(\.isServer) : servers).contains(where: \.isLinked) else {
+            return ClusterGap("no server is reachable")
+        }
+        guard needsDonor, kind.subject != nil, !servers.isEmpty, donors(of: kind.capability).isEmpty else { return nil }
+        return ClusterGap("no server has synced its \(kind)s")
+    }
+}

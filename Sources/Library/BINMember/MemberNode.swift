@@ -1,0 +1,123 @@
+package import BINMessages
+package import BINTransport
+package import BINWire
+package import NIOCore
+import NIOPosix
+import ServiceLifecycle
+
+/// The code that ``ClusterNode`` and ``GossipNode`` share: running a state machine with sockets, clocks and tasks.
+package protocol MemberNode: Actor {
+    associatedtype Member: MemberStateMachine
+
+    var member: Member { get set }
+    var clock: NodeClock { get }
+    var inbox: PacketInbox { get }
+    var isStopped: Bool { get }
+
+    func receive(
+        _ bytes: RawSpan, _ header: PacketHeader, from source: PacketSource, at now: Instant,
+        on connection: PacketConnection)
+
+    /// Carries out the actions that ``member`` requested.
+    /// - Parameter connection: the connection for answers; nil if no received packet caused the actions.
+    func perform(at now: Instant, answering connection: PacketConnection?)
+
+    /// Called after the packets that were read together.
+    func batchEnded()
+
+    /// Called repeatedly while the node runs, with pauses of about 100 ms or less.
+    func timePassed()
+}
+
+extension MemberNode {
+    package func batchEnded() {}
+
+    package func act<Result, Failure: Error>(
+        _ body: (inout Member, Instant) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        let now = clock.now
+        defer { perform(at: now, answering: nil) }
+        return try body(&member, now)
+    }
+
+    /// Starts the member, and calls its `tick(at:)` whenever that is due.
+    package func keepTime() async {
+        act { $0.start(at: $1) }
+        while !isStopped {
+            // Sleeps at most 100 ms, because a packet that arrives meanwhile may make the next tick due earlier.
+            let longest = clock.now.nanoseconds + 100_000_000
+            let due = min(member.nextTick ?? longest, longest)
+            try? await Task.sleep(until: clock.moment(due), tolerance: .milliseconds(5), clock: .continuous)
+            guard !isStopped else { return }
+            // Lets the node read received packets first. Otherwise the tick could report answered PINGs as unanswered.
+            for _ in 0..<8 where inbox.unreadBytes > 0 { await Task.yield() }
+            timePassed()
+            if let next = member.nextTick, next <= clock.now.nanoseconds { act { $0.tick(at: $1) } }
+        }
+    }
+
+    package func takePackets() async {
+        for await batch in inbox {
+            if isStopped { return }
+            let connection = batch.connection
+            let source = PacketSource(connection)
+            let now = clock.now
+            batch.forEach { receive($0, $1, from: source, at: now, on: connection) }
+            batchEnded()
+            // Lets other tasks use the actor. Without this, a steady stream of packets would block them.
+            await Task.yield()
+        }
+    }
+}
+
+/// The background tasks of a node.
+package struct NodeTasks: Sendable {
+    package typealias Job = @Sendable () async -> Void
+
+    private let jobs: AsyncStream<Job>
+    private let queue: AsyncStream<Job>.Continuation
+
+    package init() { (jobs, queue) = AsyncStream.makeStream() }
+
+    package func start(_ job: @escaping Job) { queue.yield(job) }
+
+    package func stop() { queue.finish() }
+
+    /// Runs jobs as they are started, until ``stop()``, a graceful shutdown or the cancellation of the caller's task.
+    /// Then runs `end`, and waits for jobs that are still running. They are not cancelled, so `end` can send packets.
+    package func run(until end: @escaping Job) async {
+        let work = Task.detached {
+            await withDiscardingTaskGroup { group in
+                for await job in jobs { group.addTask { await job() } }
+                await end()
+            }
+        }
+        await withTaskCancellationHandler {
+            await withGracefulShutdownHandler {
+                await work.value
+            } onGracefulShutdown: {
+                stop()
+            }
+        } onCancel: {
+            stop()
+        }
+    }
+}
+
+extension PacketSource {
+    package init(_ connection: PacketConnection) {
+        self.init(
+            address: IPAddress(connection.remoteAddress), connection: connection.id,
+            isStream: connection.transport != .udp)
+    }
+}
+
+extension BINEndpoint {
+    /// Resolves the host and returns its address; nil if this fails.
+    package func resolve() async -> SocketAddress? {
+        let (host, port) = (host, port)
+        return try? await NIOThreadPool.singleton.runIfActive {
+            try SocketAddress.makeAddressResolvingHost(host, port: port)
+        }
+    }
+}

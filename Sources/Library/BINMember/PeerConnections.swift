@@ -1,0 +1,170 @@
+import BINMessages
+package import BINTransport
+package import BINWire
+import NIOCore
+import Synchronization
+
+/// The listener of a node, and one connection to each peer. A node sends its packets over connections that it opened
+/// itself. On connections that peers opened, it only answers (TR-3, TR-4 in Spec/framing.md).
+package final class PeerConnections: Sendable {
+    private struct Peer {
+        var client: TCPClient
+        var lastUse: ContinuousClock.Instant
+    }
+
+    private struct State {
+        var peers: [BINEndpoint: Peer] = [:]
+        var local: SocketAddress?
+        var server: TCPServer?
+        var isClosed = false
+    }
+
+    private let client: TCPClient.Configuration
+    private let server: TCPServer.Configuration
+    private let limit: Int
+    private let inbox: PacketInbox
+    private let state = Mutex(State())
+
+    /// - Parameter limit: the maximum number of outgoing connections.
+    package init(_ configuration: TCPClient.Configuration, limit: Int = .max, inbox: PacketInbox) {
+        var server = TCPServer.Configuration()
+        server.framing = configuration.framing
+        server.limits = configuration.limits
+        server.logger = configuration.logger
+        #if TLS
+            server.tls = configuration.tls
+        #endif
+        var client = configuration
+        // After a reconnect, the state machine creates new packets. Unsent older ones are outdated.
+        client.resendsUncertain = false
+        client.keepsQueue = false
+        client.limits.idleTimeout = nil
+        self.server = server
+        self.client = client
+        self.limit = limit
+        self.inbox = inbox
+    }
+
+    package func listen(on endpoint: BINEndpoint) async throws -> TCPServer {
+        let listener = try await TCPServer.bind(to: endpoint, configuration: server, inbox: inbox)
+        send(from: listener.localAddress.ipAddress ?? "")
+        state.withLock { $0.server = listener }
+        return listener
+    }
+
+    /// Sets the local address of outgoing connections. For a wildcard or a host name, the system chooses one.
+    package func send(from address: String) {
+        let isWildcard = ["0.0.0.0", "::"].contains(address)
+        state.withLock { $0.local = isWildcard ? nil : try? SocketAddress(ipAddress: address, port: 0) }
+    }
+
+    /// Queues one or more packets for the peer at `url`, and opens a connection if necessary.
+    /// - Parameter run: called with each new connection, whose `run()` it must start.
+    /// - Returns: false if the packets could not be queued.
+    @discardableResult
+    package func offer(_ packets: [UInt8], to url: BINEndpoint, run: (TCPClient) -> Void) -> Bool {
+        guard let client = client(to: url, run) else { return false }
+        return (try? client.offer(packets.span.bytes)) != nil
+    }
+
+    private func client(to url: BINEndpoint, _ run: (TCPClient) -> Void) -> TCPClient? {
+        state.withLock { state in
+            if state.isClosed { return nil }
+            if let place = state.peers.index(forKey: url) {
+                state.peers.values[place].lastUse = .now
+                return state.peers.values[place].client
+            }
+            var configuration = client
+            configuration.localAddress = state.local
+            guard state.peers.count < limit,
+                let client = try? TCPClient(url, configuration: configuration, inbox: inbox)
+            else { return nil }
+            state.peers[url] = Peer(client: client, lastUse: .now)
+            run(client)
+            return client
+        }
+    }
+
+    /// The answer of a peer on a new connection.
+    enum Answer: Sendable {
+        case notConnected(reason: String)
+        case node(Int32, cluster: Int32)
+        case nothing
+    }
+
+    /// Sends packets over a new connection, and waits up to half a second for the id of the node at the other end.
+    func ask(_ packets: [[UInt8]], at url: BINEndpoint) async -> Answer {
+        var configuration = client
+        configuration.localAddress = state.withLock { $0.local }
+        configuration.connectTimeout = .milliseconds(400)
+        guard let client = try? TCPClient(url, configuration: configuration) else { return .nothing }
+        for packet in packets { _ = try? client.offer(packet.span.bytes) }
+        return await withTaskGroup(of: Answer?.self) { group in
+            group.addTask {
+                try? await client.run()
+                return nil
+            }
+            group.addTask {
+                for await event in client.events {
+                    if case .connectFailed(let reason, _) = event { return .notConnected(reason: reason) }
+                }
+                return nil
+            }
+            group.addTask {
+                for await batch in client.packets {
+                    let answer = batch.withPacket(at: 0) { bytes, header -> Answer? in
+                        guard let packet = try? OpenedPacket(bytes, header), let node = packet.node,
+                            let cluster = packet.cluster
+                        else { return nil }
+                        return .node(node, cluster: cluster)
+                    }
+                    if let answer { return answer }
+                }
+                return nil
+            }
+            group.addTask {
+                try? await Task.sleep(for: .milliseconds(500))
+                return .nothing
+            }
+            defer { group.cancelAll() }
+            for await answer in group { if let answer { return answer } }
+            return .nothing
+        }
+    }
+
+    /// Returns the number of connections to a peer that ended or could not be opened.
+    func failures(of url: BINEndpoint) -> Int {
+        // The client drops its queue before it counts a failure. If the number is unchanged, no packet was dropped.
+        guard let counters = state.withLock({ $0.peers[url]?.client.counters }) else { return 0 }
+        return counters.value(.connectionsClosed) + counters.value(.connectsFailed)
+    }
+
+    /// Closes connections over which nothing was sent for `time`.
+    package func closeIdle(after time: Duration) {
+        let now = ContinuousClock.now
+        close { now - $1.lastUse > time }
+    }
+
+    /// Closes all connections except those to `urls`.
+    func keep(_ urls: [BINEndpoint]) { close { url, _ in !urls.contains(url) } }
+
+    private func close(where isUnused: (BINEndpoint, Peer) -> Bool) {
+        let unused = state.withLock { state in
+            let unused = state.peers.filter(isUnused)
+            for url in unused.keys { state.peers[url] = nil }
+            return unused.values
+        }
+        for peer in unused { peer.client.shutdown() }
+    }
+
+    /// Closes the listener and all connections. Packets that are already queued are still sent.
+    package func close() {
+        let (peers, server) = state.withLock { state in
+            state.isClosed = true
+            defer { state.peers = [:] }
+            return (state.peers, state.server)
+        }
+        for peer in peers.values { peer.client.shutdown() }
+        server?.close()
+    }
+}

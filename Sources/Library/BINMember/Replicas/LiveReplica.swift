@@ -1,0 +1,159 @@
+public import BINMessages
+public import BINReplica
+import BINTransport
+package import BINWire
+import ClusterProtocol
+public import ServiceLifecycle
+import Synchronization
+
+/// A replica of the data in a cluster, which a ``ClusterNode`` keeps up to date. It also serves syncs to other nodes.
+///
+/// ```swift
+/// let replica = LiveReplica(ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
+/// let node = try ClusterNode(.init(member: member), handlers: replica.handlers)
+/// ```
+///
+/// The node waits while the replica is read. For longer work, use `snapshot()`.
+public final class LiveReplica: Service, ReadableReplica {
+    /// Called after each applied packet and each removal of expired data. The replica does not change during the call.
+    public typealias Observer = @Sendable (borrowing Replica, borrowing ReplicaChanges) -> Void
+
+    private struct State {
+        var replica: Replica
+        var changes = ReplicaChanges()
+        /// Derives the releases of the senders; nil if they are known.
+        var detector: ReleaseDetector?
+    }
+
+    private let state: Mutex<State>
+    private let observer: Observer?
+    /// The releases of nodes whose release differs from ``release``.
+    private let releases: [Int32: Release]
+    let release: Release
+
+    /// Creates an empty replica.
+    /// - Parameter releases: the releases of nodes whose release differs from `configuration.release`.
+    public convenience init(
+        _ configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], observer: Observer? = nil
+    ) {
+        self.init(configuration, releases: releases, detectsReleases: false, observer: observer)
+    }
+
+    /// - Parameter detectsReleases: whether to derive the releases of other nodes from their packets.
+    package init(
+        _ configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], detectsReleases: Bool,
+        observer: Observer?
+    ) {
+        state = Mutex(State(replica: Replica(configuration), detector: detectsReleases ? ReleaseDetector() : nil))
+        release = configuration.release
+        self.releases = releases
+        self.observer = observer
+    }
+
+    /// The handlers for contacts, dialogs, profile counters and rate-limit pipes. Pass them to the ``ClusterNode``.
+    public var handlers: [any CapabilityHandler] {
+        let names =
+            release < Release(2, 4, 0)
+            ? ["ul", "dialog", "ratelimit"]
+            : [
+                ReplicaChunks.Subject.contacts.capability, ReplicaChunks.Subject.dialogs.capability,
+                CapabilityName.profiles, CapabilityName.pipes,
+            ]
+        return names.map { Handler(capability: $0, replica: self) }
+    }
+
+    /// Calls `body` with the replica. The node cannot apply packets until `body` returns.
+    public func read<Result, Failure: Error>(
+        _ body: (borrowing Replica) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        try state.withLock { state throws(Failure) in try body(state.replica) }
+    }
+
+    /// Changes the replica, for example the counters of this node. The node cannot apply packets until `body` returns.
+    public func change<Result, Failure: Error>(
+        _ body: (inout Replica) throws(Failure) -> sending Result
+    ) throws(Failure) -> sending Result {
+        try state.withLock { state throws(Failure) in try body(&state.replica) }
+    }
+
+    /// The current time, for functions of ``BINReplica/Replica``.
+    public var now: ReplicaTime { ReplicaTime(milliseconds: NodeClock.unixMilliseconds) }
+
+    /// Removes expired data every second, until the task is cancelled or a graceful shutdown begins.
+    public func run() async {
+        await cancelWhenGracefulShutdown {
+            while !Task.isCancelled {
+                self.advance()
+                try? await Task.sleep(for: .seconds(1))
+            }
+        }
+    }
+
+    /// Removes expired data in small steps, so that the node can apply packets in between.
+    private func advance() {
+        var isDone = false
+        while !isDone, !Task.isCancelled {
+            isDone = state.withLock { state in
+                state.changes.removeAll()
+                let done = state.replica.advance(to: now, limit: 4096, into: &state.changes)
+                observer?(state.replica, state.changes)
+                return done
+            }
+        }
+    }
+
+    package func apply(_ packet: [UInt8], _ header: PacketHeader, from node: Int32, chunks: Int?) -> Int {
+        state.withLock { state in
+            state.changes.removeAll()
+            let detected = state.detector?.release(ofSenderOf: packet.span.bytes, header)
+            state.replica.apply(
+                packet.span.bytes, header, from: node, release: detected ?? releases[node] ?? release, at: now,
+                into: &state.changes)
+            observer?(state.replica, state.changes)
+            return state.changes.appliedChunks(of: chunks)
+        }
+    }
+
+    private func chunks(_ subject: ReplicaChunks.Subject, for node: Int32) -> SyncChunkSource? {
+        let copy = snapshot()
+        guard let chunks = try? ReplicaChunks(of: subject, in: copy, for: releases[node] ?? release, at: now) else {
+            return nil
+        }
+        return SyncChunkSource(chunks)
+    }
+
+    /// Applies the packets of one capability to the replica, and serves syncs from it.
+    private struct Handler: CapabilityHandler {
+        let capability: String
+        let replica: LiveReplica
+
+        func receive(_ delivery: Delivery, on connection: PacketConnection?) {
+            _ = replica.apply(delivery.packet, delivery.header, from: delivery.source, chunks: nil)
+        }
+
+        func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
+            replica.apply(part.packet, part.header, from: part.donor, chunks: part.count)
+        }
+
+        func chunks(for node: Int32) -> SyncChunkSource? {
+            ReplicaChunks.Subject(rawValue: capability).flatMap { replica.chunks($0, for: node) }
+        }
+    }
+}
+
+extension SyncChunkSource {
+    package init(_ chunks: consuming sending ReplicaChunks) {
+        let version = chunks.dataVersion
+        let source = ChunkQueue(chunks)
+        self.init(dataVersion: version) { source.next() }
+    }
+}
+
+/// The chunks that this node sends in one sync.
+private final class ChunkQueue: Sendable {
+    private let chunks: Mutex<ReplicaChunks>
+
+    init(_ chunks: consuming sending ReplicaChunks) { self.chunks = Mutex(chunks) }
+
+    func next() -> [UInt8]? { chunks.withLock { $0.next() } }
+}

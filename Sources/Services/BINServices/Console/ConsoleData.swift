@@ -1,0 +1,50 @@
+package import BINAnalysis
+package import BINCapture
+package import BINFormats
+package import BINReplica
+import NIOPosix
+
+/// The contacts, dialogs and counters of a ``ConsoleSource`` at one moment. Contacts and dialogs are JSON objects.
+package protocol ConsoleData: Sendable {
+    var time: CaptureTime { get }
+    /// Returns the number of contacts and dialogs on each node.
+    func counts() throws -> [JSONValue]
+    func contacts(ofUser name: String) async throws -> [JSONValue]
+    func contacts(_ query: ConsoleQuery) async throws -> ConsolePage
+    func dialogs(_ query: ConsoleQuery) async throws -> ConsolePage
+    func profileCounters() async throws -> [ProfileRecord]
+    func pipeCounters() async throws -> [PipeRecord]
+}
+
+/// A part of a long list.
+package struct ConsolePage: Sendable {
+    package var records: [JSONValue]
+    /// The position to continue from; nil after the last page.
+    package var next: String?
+}
+
+// A search looks at every record, so it runs outside of the concurrency pool.
+extension ClusterData: ConsoleData {
+    package func counts() -> [JSONValue] { nodes.map { $0.counts(isComplete: !partlySeen.contains($0.id)) } }
+
+    package func contacts(ofUser name: String) async throws -> [JSONValue] {
+        try await NIOThreadPool.singleton.runIfActive { contacts(of: name).map(\.json) }
+    }
+
+    package func contacts(_ query: ConsoleQuery) async throws -> ConsolePage {
+        try await NIOThreadPool.singleton.runIfActive {
+            let page = contacts(containing: query.text, after: query.after, limit: query.limit)
+            return ConsolePage(records: page.elements.map(\.json), next: page.next)
+        }
+    }
+
+    package func dialogs(_ query: ConsoleQuery) async throws -> ConsolePage {
+        try await NIOThreadPool.singleton.runIfActive {
+            let page = dialogs(containing: query.text, after: query.after, limit: query.limit)
+            return ConsolePage(records: page.elements.map(\.json), next: page.next)
+        }
+    }
+
+    package func profileCounters() -> [ProfileRecord] { profiles }
+    package func pipeCounters() -> [PipeRecord] { pipes }
+}
