@@ -72,7 +72,6 @@ let access = [
             "BINWire", "LibC", .nio("NIOCore"), .nio("NIOPosix"), .nio("NIOConcurrencyHelpers"),
             .product(name: "NIOTLS", package: "swift-nio", condition: .when(traits: ["TLS"])),
             .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
-            .target(name: "CSHA256", condition: .when(traits: ["TLS"])),
             .logging, .metrics, .lifecycle,
         ]),
     module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
@@ -135,7 +134,7 @@ let support =
         .systemLibrary(
             name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     ]
-    + ["CHiredis", "CSHA256", "CSodium", "CSQLite", "CYAML"].map {
+    + ["CHiredis", "CSodium", "CSQLite", "CYAML"].map {
         .systemLibrary(name: $0, path: "Sources/Support/\($0)")
     }
 

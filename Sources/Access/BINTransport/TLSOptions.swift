@@ -1,5 +1,4 @@
 #if TLS
-    import CSHA256
     package import NIOCore
     import NIOSSL
 
@@ -73,11 +72,7 @@
             self.bytes = bytes
         }
 
-        public init(ofDER certificate: [UInt8]) {
-            var digest = [UInt8](repeating: 0, count: 32)
-            CNIOBoringSSL_SHA256(certificate, certificate.count, &digest)
-            bytes = digest
-        }
+        public init(ofDER certificate: [UInt8]) { bytes = SHA256.digest(certificate) }
 
         public var description: String { bytes.hexadecimal }
     }
