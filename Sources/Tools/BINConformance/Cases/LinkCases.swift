@@ -100,8 +100,7 @@ extension ConformanceCase {
                 expected: "the second node receives LS_UPDATE: the link is down, with the path [target]"
             ) { conversation in
                 try conversation.requireSecondNode()
-                conversation.first.answerPings(false)
-                let update = try await linkReport(conversation, isUp: false)
+                let update = try await silenceFirstNode(conversation)
                 conversation.first.answerPings(true)
                 try await conversation.reviveLink()
                 guard let update else {
@@ -117,8 +116,7 @@ extension ConformanceCase {
                 expected: "LS_UPDATE to the second node: the link is up; FULL_TOP_UPDATE to the first node"
             ) { conversation in
                 try conversation.requireSecondNode()
-                conversation.first.answerPings(false)
-                let isDown = try await linkReport(conversation, isUp: false) != nil
+                let isDown = try await silenceFirstNode(conversation) != nil
                 conversation.first.answerPings(true)
                 guard isDown else {
                     try conversation.requirePings()
@@ -146,6 +144,18 @@ extension ConformanceCase {
         ]
     }
 
+    /// Stops the PONGs of the first node, and returns the target's report that the link is down.
+    private static func silenceFirstNode(_ conversation: Conversation) async throws -> LinkStateUpdate? {
+        // An earlier case may have reset the link. A PING without a request for nodes shows that it is up again.
+        let log = conversation.first.log
+        let isUp = try await log.first(after: log.count, within: conversation.target.patience) {
+            $0.message(Ping.self)?.requestsNodeList == 0 ? true : nil
+        }
+        guard isUp != nil else { return nil }
+        conversation.first.answerPings(false)
+        return try await linkReport(conversation, isUp: false)
+    }
+
     /// Waits for the LS_UPDATE in which the target reports its link to the first node as up or down.
     private static func linkReport(_ conversation: Conversation, isUp: Bool) async throws -> LinkStateUpdate? {
         let (id, own, log) = (conversation.first.id, conversation.targetNode, conversation.second.log)
@@ -161,8 +171,13 @@ extension ConformanceCase {
         _ conversation: Conversation, _ packet: (PacketScript) throws -> [UInt8]
     ) async throws -> ConformanceVerdict {
         let first = conversation.first
-        let answer = try await first.send(try first.make { try packet($0) }, within: .seconds(1)) {
-            $0.message(Pong.self) == nil && $0.message(UnknownID.self) == nil ? nil : $0.name
+        var answer: String?
+        // A PONG does not name its PING, so the first one may be a late answer to an earlier case.
+        for _ in 1...2 {
+            answer = try await first.send(try first.make { try packet($0) }, within: .seconds(1)) {
+                $0.message(Pong.self) == nil && $0.message(UnknownID.self) == nil ? nil : $0.name
+            }
+            if answer == nil { break }
         }
         return .check(answer == nil, answer ?? "nothing within 1 s")
     }
