@@ -191,7 +191,7 @@ extension ClusterMember {
     ///
     /// A PONG does not name its PING. After a connection broke, ``ClusterEvent/pong(_:ping:roundTrip:)`` can therefore
     /// report a PING whose PONG is still missing. This number can lag behind for two seconds. It is too high only if a
-    /// PONG takes longer than that.
+    /// PONG takes longer than that while the link is down or a connection breaks.
     public func confirmedPing(of id: Int32) -> UInt64? { table.index(of: id).map { table[$0].link.confirmedPing } }
 
     // MARK: Messages about links

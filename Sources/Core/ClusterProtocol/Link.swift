@@ -43,11 +43,13 @@ struct Link: Hashable, Sendable {
     private struct SentPing: Hashable {
         var number: UInt64
         var at: Int64
+        /// Whether the neighbour may never answer: the link was not up, or a connection has broken since.
+        var mayBeLost: Bool
     }
 
     /// The maximum number of PINGs in ``unanswered``. ``answerable`` can hold 16 times as many.
     private static let memory = 64
-    /// How long a PING stays in ``answerable``, in nanoseconds. Later PONGs are not expected.
+    /// How long a PING that may be lost stays in ``answerable``, in nanoseconds. Others stay 30 times as long.
     private static let longestAnswer: Int64 = 2_000_000_000
 
     /// An action that the member must take after a tick of the link.
@@ -109,7 +111,7 @@ struct Link: Hashable, Sendable {
         guard left > 0 else {
             state = .down
             attempts = 0
-            unanswered = []
+            forgetPings()
             return .changed
         }
         retriesLeft = left - 1
@@ -127,10 +129,11 @@ struct Link: Hashable, Sendable {
     mutating func notePing(at now: Instant) -> UInt64 {
         pingsSent += 1
         lastPing = now.nanoseconds
-        let ping = SentPing(number: pingsSent, at: now.nanoseconds)
+        let mayBeLost = state != .up && answerable.last?.mayBeLost != false
+        let ping = SentPing(number: pingsSent, at: now.nanoseconds, mayBeLost: mayBeLost)
         if unanswered.count == Link.memory { unanswered.removeLast() }
         unanswered.append(ping)
-        answerable.removeAll { $0.at < now.nanoseconds.adding(-Link.longestAnswer) }
+        answerable.removeAll { $0.at < now.nanoseconds.adding(-Link.longestAnswer * ($0.mayBeLost ? 1 : 30)) }
         if answerable.count < 16 * Link.memory { answerable.append(ping) }
         return pingsSent
     }
@@ -155,11 +158,14 @@ struct Link: Hashable, Sendable {
     }
 
     /// Forgets unanswered PINGs, because their connection was closed. The next PONG answers a later PING.
-    mutating func forgetPings() { unanswered = [] }
+    mutating func forgetPings() {
+        unanswered = []
+        for index in answerable.indices { answerable[index].mayBeLost = true }
+    }
 
     mutating func restart() {
         state = .restartPinging
-        unanswered = []
+        forgetPings()
     }
 
     mutating func pingFailed(retries: Int32) {
@@ -173,7 +179,7 @@ struct Link: Hashable, Sendable {
             state = .retrySendFail
         case .down: break
         }
-        unanswered = []
+        forgetPings()
     }
 
     /// Sets the state without sending a PING. Release 2.2 has no PINGs: a node is up until sending to it fails.

@@ -198,4 +198,17 @@ import Testing
         #expect(link.confirmedPing == fourth)
         #expect(third < fourth)
     }
+
+    @Test func `the PONG of a neighbour that stalled for seconds confirms nothing that was sent later`() {
+        var link = Link()
+        let now = Instant(nanoseconds: 0, unixSeconds: 0)
+        link.assume(.up, at: now)
+        let first = link.notePing(at: now)
+        #expect(link.tick(at: now.advanced(by: .seconds(2)), retries: 3, ClusterTiming()) != .none)
+        let last = link.notePing(at: now.advanced(by: .seconds(5)))
+        for expected in first...last {
+            _ = link.pong(at: now.advanced(by: .seconds(6)))
+            #expect(link.confirmedPing == expected)
+        }
+    }
 }
