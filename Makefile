@@ -15,7 +15,7 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
+CLUSTERS := BINSourcesTests|OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
 # How long each fuzz target runs.

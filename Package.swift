@@ -28,9 +28,9 @@ func executable(_ path: String, as chosenName: String? = nil, _ dependencies: [T
         name: chosenName ?? name(path), dependencies: dependencies, path: path, swiftSettings: commonSettings)
 }
 
-func tests(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
+func tests(_ path: String, _ dependencies: [Target.Dependency], data: [String] = []) -> Target {
     .testTarget(
-        name: name(path), dependencies: dependencies + ["TestSupport"], path: "Tests/\(path)",
+        name: name(path), dependencies: dependencies + ["TestSupport"], path: "Tests/\(path)", exclude: data,
         swiftSettings: commonSettings)
 }
 
@@ -153,6 +153,7 @@ let checks = [
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
     tests("Access/BINStoreTests", ["BINStore", "StoreVictim"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
+    tests("Library/BINSourcesTests", ["BINSources", "BINWeb"], data: ["Scenarios"]),
     tests("Library/OpenSIPSBINTests", ["OpenSIPSBIN"]),
     tests("Library/BINNodeTests", ["BINNode"]),
     tests("Library/BINEtcdTests", ["BINEtcd"]),
@@ -162,7 +163,7 @@ let checks = [
     tests("Services/BINWebTests", ["BINWeb", "opensips-bin"]),
     tests("Services/CopyTests", ["BINServices"]),
     tests("Services/DeprecatedTests", ["BINHTTP"]),
-    tests("Services/TutorialTests", ["BINWeb", "OpenSIPSBIN"]),
+    tests("Services/TutorialTests", ["BINWeb", "BINMirror"]),
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev"]),
     tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
     .target(
@@ -193,6 +194,7 @@ let package = Package(
         .library(name: "BINNode", targets: ["BINNode"]),
         .library(name: "BINWeb", targets: ["BINWeb"]),
         .library(name: "BINStore", targets: ["BINStore"]),
+        .library(name: "BINMirror", targets: ["BINMirror"]),
         // The former name of BINWeb.
         .library(name: "BINHTTP", targets: ["BINHTTP"]),
         .executable(name: "opensips-bin", targets: ["opensips-bin"]),

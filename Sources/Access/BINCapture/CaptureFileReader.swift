@@ -36,7 +36,7 @@ public struct CapturedFrame: Hashable, Sendable {
     /// The index of the frame's first byte in the reader's buffer.
     let position: Int
 
-    init(time: CaptureTime, linkType: LinkType, originalLength: Int, capturedLength: Int, position: Int) {
+    package init(time: CaptureTime, linkType: LinkType, originalLength: Int, capturedLength: Int, position: Int) {
         self.time = time
         self.linkType = linkType
         self.originalLength = originalLength

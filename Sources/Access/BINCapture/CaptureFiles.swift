@@ -51,7 +51,10 @@ package struct CaptureFiles: ~Copyable, Sendable {
     /// - Parameter ports: if not nil, only packets from or to one of these ports are read.
     package init(_ set: CaptureSet, ports: Set<UInt16>? = nil) { self.init(set, ports: ports, services: nil) }
 
-    init(_ set: CaptureSet, ports: Set<UInt16>? = nil, services: ServiceFilter?) {
+    /// Unlike a bare ``PacketAssembler``, these files leave out the connection events of other services.
+    package init(filtering set: CaptureSet) { self.init(set, ports: nil, services: set.services) }
+
+    private init(_ set: CaptureSet, ports: Set<UInt16>?, services: ServiceFilter?) {
         self.set = set
         self.ports = ports
         name = set.name

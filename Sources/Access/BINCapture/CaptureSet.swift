@@ -72,7 +72,7 @@ package struct CaptureSet: Sendable {
     private(set) var warnings: Warnings
     /// Whether any file has a frame, so that empty files are only a part of the capture.
     let hasFrames: Bool
-    private var services: ServiceFilter?
+    private(set) var services: ServiceFilter?
 
     /// The maximum number of files that stay open between reads.
     private static let mostDescriptors = 8
@@ -130,10 +130,8 @@ package struct CaptureSet: Sendable {
     }
 
     /// Reads all files, and passes their packets to `sink`. It still receives all packets before a failure.
-    ///
-    /// Unlike a bare ``PacketAssembler``, this leaves out the connection events of other services.
     package func read(into sink: inout some PacketSink, progress: ProgressHandler? = nil) throws(Failure) {
-        var reader = CaptureFiles(self, services: services)
+        var reader = CaptureFiles(filtering: self)
         defer { reader.finish(into: &sink) }
         while try reader.readFrame(into: &sink) { progress?(reader.name, reader.bytesRead, reader.totalBytes) }
         progress?(reader.name, reader.totalBytes ?? reader.bytesRead, reader.totalBytes ?? reader.bytesRead)

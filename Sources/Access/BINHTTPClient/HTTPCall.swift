@@ -146,15 +146,12 @@ public struct HTTPCall: Sendable {
     private func within<Result: Sendable>(
         _ limit: Duration, _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        try await withThrowingTaskGroup(of: Result.self) { group in
-            group.addTask { try await body() }
-            group.addTask {
+        try await race([
+            body,
+            {
                 try await Task.sleep(for: limit)
                 throw HTTPCallError.timeout
-            }
-            defer { group.cancelAll() }
-            guard let result = try await group.next() else { throw HTTPCallError.noAnswer }
-            return result
-        }
+            },
+        ])
     }
 }

@@ -13,9 +13,15 @@ extension ManagementClient {
 
     // MARK: Contacts
 
+    /// Returns the number of contacts; nil without the module `usrloc`.
+    package func contactCount(within timeout: Duration) async throws(ManagementError) -> Int? {
+        let statistics = try await statistics(within: timeout)
+        return statistics.tables.isEmpty ? nil : statistics.contacts
+    }
+
     /// Calls `body` with each contact of the server, including expired ones, until `body` returns false.
     ///
-    /// Servers list neither `lastModified` nor `keyValues`, and `expires` can be a second early.
+    /// `lastModified` and `keyValues` are empty, and `expires` can be a second early.
     public func forEachContact(within timeout: Duration, _ body: (Contact) -> Bool) async throws(ManagementError) {
         let now = Self.now
         try await result(of: .contacts, within: timeout) {
@@ -84,7 +90,7 @@ extension ManagementClient {
     /// Returns the counts of all profiles, or of one. Those of shared profiles include the other nodes.
     package func profiles(
         named wanted: String?, within timeout: Duration
-    ) async throws(ManagementError) -> [ProfileCount] {
+    ) async throws(ManagementError) -> [ProfileRecord] {
         var counts: [ProfileCount] = []
         for profile in try await result(of: .profiles, within: timeout)["Profiles"]?.array ?? [] {
             let name = profile.text(of: "name")
@@ -105,20 +111,24 @@ extension ManagementClient {
                 break
             }
         }
-        return counts
+        let time = ReplicaTime(milliseconds: Self.now * 1000)
+        return counts.sorted { ($0.profile, $0.value ?? "") < ($1.profile, $1.value ?? "") }.map {
+            ProfileRecord(profile: $0.profile, value: $0.value, total: Int($0.count), nodes: [:], time: time)
+        }
     }
 
     /// Returns all pipes, or one, with the counts of the last interval.
-    package func pipes(named wanted: String?, within timeout: Duration) async throws(ManagementError) -> [PipeCount] {
+    package func pipes(named wanted: String?, within timeout: Duration) async throws(ManagementError) -> [PipeRecord] {
+        let time = ReplicaTime(milliseconds: Self.now * 1000)
         if let wanted {
             let pipe = try await lookUp(.pipe(named: wanted), within: timeout)?["Pipe"]
-            return pipe.flatMap(PipeCount.init(listed:)).map { [$0] } ?? []
+            return pipe.flatMap { PipeRecord(listed: $0, at: time) }.map { [$0] } ?? []
         }
-        var pipes: [PipeCount] = []
+        var pipes: [PipeRecord] = []
         try await result(of: .pipes, within: timeout) {
-            if let pipe = PipeCount(listed: $0.value) { pipes.append(pipe) }
+            if let pipe = PipeRecord(listed: $0.value, at: time) { pipes.append(pipe) }
             return true
         }
-        return pipes
+        return pipes.sorted { $0.name < $1.name }
     }
 }

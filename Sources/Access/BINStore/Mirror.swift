@@ -5,7 +5,7 @@ import Synchronization
 
 /// Copies the changes of a replica to a database in batches, and retries failed batches.
 ///
-/// This type knows nothing of packets that the replica has missed. The command `mirror` also reads the state again then.
+/// This type knows nothing of packets that the replica has missed. `ClusterMirror` of `BINMirror` reads the state again then.
 ///
 /// After the first sync, the mirror deletes records that the cluster no longer has. If the sync has less than half
 /// of the stored records, the SIP servers have probably lost the others. The mirror then keeps all stored records.
@@ -46,6 +46,7 @@ public final class Mirror: Sendable {
     ///   - interval: the pause after all changes were written.
     ///   - acceptsSmallSyncs: whether a sync replaces the stored records even if it has less than half of them.
     ///   - replica: the replica to copy.
+    @available(*, deprecated, message: "it does not notice missed changes: use ClusterMirror of BINMirror")
     public init(
         to sink: any RecordSink, pending: PendingRecords = PendingRecords(), batchLimit: Int = 100_000,
         interval: Duration = .milliseconds(50), acceptsSmallSyncs: Bool = false,

@@ -29,6 +29,39 @@ package protocol MirrorStore: RecordSink {
     var warnings: [String] { get async }
 }
 
+/// The database of a program, which has only the abilities of a ``RecordSink``. It sets no records aside.
+package struct PlainStore: MirrorStore {
+    private let sink: any RecordSink
+
+    package init(_ sink: any RecordSink) { self.sink = sink }
+
+    package var mayLackRecords: Bool { false }
+    package var warnings: [String] { [] }
+
+    package func claim(cluster: Int32) {}
+    package func recoverable(_ kind: RecordKind, at time: UInt64) -> RecoverableRecords { RecoverableRecords() }
+    package func discardSwept(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64) {}
+    package func adapt(to servers: [ReleaseSet]) {}
+
+    package func repair(_ changes: [RecordChange]) async throws(StoreFailure) { try await sink.write(changes) }
+    package func write(_ changes: [RecordChange]) async throws(StoreFailure) { try await sink.write(changes) }
+    package func beginResync() async throws(StoreFailure) { try await sink.beginResync() }
+
+    package func count(of kind: RecordKind, at time: UInt64) async throws(StoreFailure) -> Int {
+        try await sink.count(of: kind, at: time)
+    }
+
+    package func contacts(at time: UInt64) async throws(StoreFailure) -> [Contact] { try await sink.contacts(at: time) }
+
+    package func endResync(of kind: RecordKind, _ replica: Replica) async throws(StoreFailure) -> Int {
+        try await sink.endResync(of: kind, replica)
+    }
+
+    package func maintain(_ replica: @Sendable () -> Replica) async throws(StoreFailure) -> [RecordChange] {
+        try await sink.maintain(replica)
+    }
+}
+
 package struct RecoverableRecords: Sendable {
     package var records: [ClusterRecord] = []
     /// The number of records that a server must not get, because they are damaged.

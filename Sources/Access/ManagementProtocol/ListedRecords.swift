@@ -91,13 +91,13 @@ extension Dialog {
     ]
 }
 
-extension PipeCount {
+extension PipeRecord {
     /// Creates a pipe with the count of the whole cluster. Servers do not list its flags.
-    package init?(listed item: JSONValue) {
+    package init?(listed item: JSONValue, at time: ReplicaTime) {
         guard let name = item["id"]?.string else { return nil }
         let algorithm = PipeAlgorithm.allCases.first { $0.scriptName == item.text(of: "algorithm") }
         self.init(
-            name: name, algorithm: algorithm ?? .none, limit: item.bits(of: "limit"),
-            count: item.bits(of: "counter"), flags: [])
+            name: name, algorithm: algorithm ?? .none, limit: item.bits(of: "limit"), flags: [],
+            total: Int(item.bits(of: "counter")), nodes: [:], time: time)
     }
 }

@@ -69,18 +69,23 @@ extension IPAddress {
         }
     }
 
-    private static func dottedDecimal(_ text: some StringProtocol) -> UInt32? {
-        let parts = text.split(separator: "." as Character, omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
-        var value: UInt32 = 0
-        for part in parts {
+    private static func dottedDecimal(_ text: some StringProtocol) -> UInt32? { String(text).withBytes(dottedDecimal) }
+
+    /// Reads the four numbers of an IPv4 address without allocating memory.
+    package static func dottedDecimal(_ text: RawSpan) -> UInt32? {
+        var (value, part, digits, dots): (UInt32, UInt32, Int, Int) = (0, 0, 0, 0)
+        for index in 0..<text.byteCount {
+            let byte = text.uint8(uncheckedAt: index)
+            if byte == UInt8(ascii: "."), digits > 0, dots < 3 {
+                (value, part, digits, dots) = (value << 8 | part, 0, 0, dots + 1)
+                continue
+            }
             // Leading zeros are refused, because some programs read them as octal.
-            guard part.utf8.count <= 3, part.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
-                part.utf8.count == 1 || !part.hasPrefix("0"), let number = UInt8(part)
-            else { return nil }
-            value = value << 8 | UInt32(number)
+            guard (0x30...0x39).contains(byte), digits == 0 || part > 0 else { return nil }
+            (part, digits) = (part * 10 + UInt32(byte - 0x30), digits + 1)
+            guard part < 256 else { return nil }
         }
-        return value
+        return dots == 3 && digits > 0 ? value << 8 | part : nil
     }
 
     private static func hexadecimalGroups(_ text: some StringProtocol) -> (high: UInt64, low: UInt64)? {

@@ -5,6 +5,8 @@ package import BINWire
 package struct Roster: Sendable {
     package struct Peer: Sendable {
         package let id: Int32
+        /// The SIP address, which the nodes of one site share.
+        package var site = ""
         /// Whether this node can send directly.
         package var isNeighbour = false
         /// Whether the direct link works in both directions.
@@ -35,6 +37,7 @@ package struct Roster: Sendable {
         peers = member.table.nodes.filter(\.isEnabled).map { node in
             var peer = peers.first { $0.id == node.id } ?? Peer(id: node.id)
             (peer.isNeighbour, peer.isAlive) = (node.isNeighbour, node.isReachable)
+            peer.site = String(decoding: node.sipAddress, as: UTF8.self)
             peer.isLinked = node.isNeighbour && node.linksBack && node.announcesItself
             peer.age = peer.isLinked ? peer.age + 1 : 0
             if !node.capabilities.isEmpty {

@@ -133,7 +133,7 @@ public struct CaptureNodes: PacketSink, Sendable {
         for record in update.nodes where record.node == sender {
             if update.isComplete(record) { known.isComplete = true }
             for capability in record.capabilities where capability.capability.length <= 256 {
-                // Tools announce extensions, but not the data that they keep.
+                // Guests announce extensions, but not the data that they keep.
                 guard let name = capability.capability.string(in: bytes), !name.hasPrefix("ext-"),
                     capabilities.contains(name) || capabilities.count < CaptureNodes.capabilityLimit
                 else { continue }

@@ -16,6 +16,8 @@ public struct ClusterTopology: Hashable, Sendable {
         public var capabilities: [String: Bool] = [:]
         /// The sharing tags that are active on this node, according to the latest report.
         public var tags: Set<String> = []
+        /// The sharing tags that a server lists as backup.
+        package var backupTags: Set<String> = []
 
         public init(url: String? = nil, neighbours: Set<Int32> = []) {
             self.url = url
@@ -28,6 +30,8 @@ public struct ClusterTopology: Hashable, Sendable {
     public var nodes: [Int32: Node] = [:]
     /// The sharing tags that are active on no node, because several nodes gave them up.
     public var idleTags: Set<String> = []
+    /// The sharing tags that may be active on a node which has not said so.
+    package var unplacedTags: Set<String> = []
     /// The links of which a capture has no packet, each with the lower id first. They may be up or down.
     package var unobservedLinks: [NodePair] = []
 
@@ -47,8 +51,8 @@ public struct ClusterTopology: Hashable, Sendable {
         for capability in snapshot.capabilities { own.capabilities[capability.name.description] = capability.isSynced }
         nodes[snapshot.node] = own
         for tag in snapshot.tags {
-            guard let holder = tag.isActive ? snapshot.node : tag.holder else { continue }
-            nodes[holder]?.tags.insert(tag.name.description)
+            let holder = tag.isActive ? snapshot.node : tag.holder
+            if holder.flatMap({ nodes[$0]?.tags.insert("\(tag.name)") }) == nil { unplacedTags.insert("\(tag.name)") }
         }
     }
 

@@ -7,12 +7,10 @@ import ClusterProtocol
 /// The protocol has no message for leaving, so the other nodes report this node as down afterwards.
 public struct ClusterSession: Sendable {
     public let node: ClusterNode
-    private let url: BINEndpoint
 
     /// Creates a session. For handlers and errors, see ``ClusterNode/init(_:handlers:others:)``.
     public init(_ configuration: ClusterNode.Configuration, handlers: [any CapabilityHandler] = []) throws {
         node = try ClusterNode(configuration, handlers: handlers)
-        url = configuration.member.url
     }
 
     /// Runs the node, calls `task`, and stops the node when `task` returns.
@@ -20,31 +18,31 @@ public struct ClusterSession: Sendable {
     public func run<Result: Sendable>(
         _ task: @escaping @Sendable (ClusterNode) async throws -> Result
     ) async throws -> Result {
-        try await withThrowingTaskGroup(of: Result?.self) { group in
-            group.addTask {
-                do {
-                    try await node.run()
-                    return nil
-                } catch {
-                    throw SessionError.cannotJoin(url, SocketFailure(error))
-                }
-            }
-            group.addTask { try await task(node) }
-            defer { group.cancelAll() }
-            do {
-                while let result = try await group.next() {
-                    if let result { return result }
-                }
-            } catch {
-                group.cancelAll()
-                // If the node could not join, throws that error, because it caused the others.
-                while let other = await group.nextResult() {
-                    if case .failure(let cause as SessionError) = other, case .cannotJoin = cause { throw cause }
-                }
-                throw error
-            }
-            throw SessionError.ended
+        try await running(node.join) { try await task(node) }
+    }
+}
+
+/// Runs `work` while `body` runs. If `work` fails first, its error is thrown, because it caused that of `body`.
+package func running<Result: Sendable>(
+    _ work: @escaping @Sendable () async throws -> Void, while body: @escaping @Sendable () async throws -> Result
+) async throws -> Result {
+    try await withThrowingTaskGroup(of: Result?.self) { group in
+        group.addTask {
+            do { try await work() } catch is CancellationError {}
+            return nil
         }
+        group.addTask { try await body() }
+        defer { group.cancelAll() }
+        do {
+            while let result = try await group.next() { if let result { return result } }
+        } catch {
+            group.cancelAll()
+            while let other = await group.nextResult() {
+                if case .failure(let cause as SessionError) = other, case .cannotJoin = cause { throw cause }
+            }
+            throw error
+        }
+        throw SessionError.ended
     }
 }
 
@@ -74,6 +72,11 @@ public enum SessionError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ClusterNode {
+    /// Like ``run()``, but throws ``SessionError/cannotJoin(_:_:)``.
+    @Sendable package nonisolated func join() async throws {
+        do { try await run() } catch { throw SessionError.cannotJoin(configuration.member.url, SocketFailure(error)) }
+    }
+
     /// Waits until a node is reachable and can reach this one. Reports an obstacle that is not fatal, such as a closed port
     /// of a node that is reachable through others.
     /// - Parameters:

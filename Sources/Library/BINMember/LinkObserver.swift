@@ -46,21 +46,20 @@ extension ClusterEvent {
 
 extension Roster {
     /// Returns why changes of a kind cannot be complete at present.
-    /// - Parameters:
-    ///   - needsDonor: whether it is an obstacle that no server has synced.
-    ///   - sends: tells the nodes that are not servers, but change records of this kind.
-    package func obstacle(
-        to kind: ClusterRecord.Kind, needsDonor: Bool = true, sends: (Int32) -> Bool = { _ in false }
-    ) -> ClusterGap? {
+    /// - Parameter sends: tells the nodes that are not servers, but change records of this kind.
+    package func obstacle(to kind: ClusterRecord.Kind, sends: (Int32) -> Bool = { _ in false }) -> ClusterGap? {
         let servers = servers(of: kind.capability)
         let producers = peers.filter { !$0.isServer && sends($0.id) }
         if let peer = (servers + producers).first(where: { $0.isAlive && !$0.isLinked }) {
             return ClusterGap("node \(peer.id) has no working link with this node", node: peer.id)
         }
-        guard (servers.isEmpty ? peers.filter(\.isServer) : servers).contains(where: \.isLinked) else {
-            return ClusterGap("no server is reachable")
-        }
-        guard needsDonor, kind.subject != nil, !servers.isEmpty, donors(of: kind.capability).isEmpty else { return nil }
-        return ClusterGap("no server has synced its \(kind)s")
+        let isHeard = (servers.isEmpty ? peers.filter(\.isServer) : servers).contains(where: \.isLinked)
+        return isHeard ? nil : ClusterGap("no server is reachable")
+    }
+}
+
+extension ClusterGap {
+    package init(interruptedLinkWith node: Int32) {
+        self.init("the link with node \(node) was interrupted", node: node)
     }
 }

@@ -1,5 +1,5 @@
-package import BINManagement
-package import BINMember
+import BINManagement
+import BINMember
 import BINMessages
 import BINReplica
 import BINSources
@@ -32,28 +32,12 @@ extension Cluster {
         #if TLS
             configuration.tls = options.tls
         #endif
-        return try await join(configuration, options, body)
-    }
-
-    package nonisolated(nonsending) static func join<Result>(
-        _ configuration: ClusterNode.Configuration, _ options: Options,
-        _ body: nonisolated(nonsending) (Cluster) async throws -> Result
-    ) async throws -> Result {
         let follower = LiveFollower(options.follower)
         let outlet = try Outlet(configuration, follower, options)
-        let cluster = Cluster(follower: follower, options: options, outlet: outlet)
-        defer { follower.end() }
-        async let failure: SocketFailure? = {
-            defer { follower.end() }
-            do { try await outlet.node.run() } catch { return SocketFailure(error) }
-            return nil
-        }()
-        if await !outlet.node.waitUntilListening(), let failure = await failure {
-            throw ClusterError(.unavailable, "\(SessionError.cannotJoin(configuration.member.url, failure))")
+        return try await follow(outlet.source, follower, options, outlet: outlet) { cluster in
+            async let _: Void = outlet.repeatCounts()
+            return try await body(cluster)
         }
-        async let _: Void = outlet.repeatCounts()
-        try await outlet.reachAny(of: configuration.member.nodes.filter(\.isEnabled).map(\.node))
-        return try await body(cluster)
     }
 
     /// Follows the server of this machine without joining its cluster, while `body` runs. Publishing is not possible.
@@ -71,20 +55,38 @@ extension Cluster {
         } catch {
             throw ClusterError(management == nil ? .unavailable : .invalidSetting, "\(error)")
         }
-        return try await observe(group, options, body)
+        let source: ServerSource
+        do { source = try await ServerSource(following: group) } catch { throw ClusterError(.unavailable, "\(error)") }
+        return try await follow(source, LiveFollower(options.follower), options, body)
     }
 
-    package nonisolated(nonsending) static func observe<Result>(
-        _ group: ServerGroup, _ options: Options, _ body: nonisolated(nonsending) (Cluster) async throws -> Result
+    /// Runs a live source and its follower while `body` runs.
+    nonisolated(nonsending) static func follow<Result>(
+        _ source: any ClusterSource, _ follower: LiveFollower, _ options: Options, outlet: Outlet? = nil,
+        _ body: nonisolated(nonsending) (Cluster) async throws -> Result
     ) async throws -> Result {
-        let follower = LiveFollower(options.follower)
-        let source: LocalSource
-        do { source = try await LocalSource(follower, of: group) } catch {
-            throw ClusterError(.unavailable, "\(error)")
-        }
+        follower.attach(to: source)
         defer { follower.end() }
-        async let _: Void = source.run()
-        return try await body(Cluster(follower: follower, options: options, outlet: nil))
+        let (outcomes, outcome) = AsyncStream.makeStream(of: ClusterError?.self)
+        async let _: Void = {
+            defer { follower.end() }
+            async let _: Void = follower.recover(from: source)
+            do {
+                try await source.run {
+                    _ = try await source.reach(unless: nil)
+                    outcome.yield(nil)
+                    while (try? await Task.sleep(for: .seconds(3600))) != nil {}
+                }
+            } catch {
+                let named = error is SessionError ? [] : source.member?.nodes.filter(\.isEnabled).map(\.node) ?? []
+                outcome.yield(ClusterError(.unavailable, "\(error)", nodes: named))
+            }
+        }()
+        guard let failure = await outcomes.first(where: { _ in true }), !Task.isCancelled else {
+            throw ClusterError.ended
+        }
+        if let failure { throw failure }
+        return try await body(Cluster(follower: follower, source: source, options: options, outlet: outlet))
     }
 
     static func endpoint(_ text: String) throws(ClusterError) -> BINEndpoint {

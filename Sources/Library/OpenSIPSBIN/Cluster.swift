@@ -1,15 +1,16 @@
-import BINCapture
+package import BINCapture
 import BINMember
 public import BINMessages
 public import BINReplica
-import BINSources
+package import BINSources
 
 /// The contacts, calls and counters that OpenSIPS servers share.
 ///
 /// Get one from ``join(_:as:listeningOn:options:_:)`` or ``observe(_:options:_:)``. Any task may use it until their closure
 /// returns. Contacts and dialogs are read from a server when they are first needed.
 public struct Cluster: Sendable {
-    let follower: LiveFollower
+    package let follower: LiveFollower
+    package let source: any ClusterSource
     let options: Options
     /// The way to the servers; nil if the cluster is only observed.
     let outlet: Outlet?
@@ -20,7 +21,7 @@ public struct Cluster: Sendable {
 
     /// Returns the stream for kinds in an array.
     public func changes(of kinds: [ClusterRecord.Kind]) -> ClusterChanges {
-        ClusterChanges { LiveReader(follower, kinds.orAll) }
+        ClusterChanges { ChangeReader(follower, source, kinds.orAll) }
     }
 
     /// Returns the changes in a pcap or pcapng file, which may be compressed or end inside a record.
@@ -33,6 +34,27 @@ public struct Cluster: Sendable {
         inCapture path: String, of kinds: [ClusterRecord.Kind] = [], cluster: Int32? = nil, release: Release? = nil
     ) -> ClusterChanges {
         changes(in: { CaptureSet([path], for: .streaming) }, of: kinds, cluster: cluster, release: release)
+    }
+
+    /// - Parameter open: returns a capture of any number of files. It may block.
+    package static func changes(
+        in open: @escaping @Sendable () -> CaptureSet, of kinds: [ClusterRecord.Kind], cluster: Int32?,
+        release: Release?
+    ) -> ClusterChanges {
+        ClusterChanges {
+            ChangeReader(pulling: CaptureSource(open, cluster: cluster), kinds.orAll, Options(release: release))
+        }
+    }
+
+    /// Passes the changes of any source to `body`, which may loop over them once.
+    package static func changes(
+        of kinds: [ClusterRecord.Kind], in source: any ClusterSource, _ options: Options,
+        _ body: (ClusterChanges) async throws -> Void
+    ) async throws {
+        guard source.isLive else {
+            return try await body(ClusterChanges { ChangeReader(pulling: source, kinds.orAll, options) })
+        }
+        try await follow(source, LiveFollower(options.follower), options) { try await body($0.changes(of: kinds)) }
     }
 
     // MARK: Questions

@@ -1,4 +1,4 @@
-package import BINMember
+import BINMember
 import BINMessages
 import BINReplica
 package import BINSources
@@ -8,13 +8,13 @@ import ClusterProtocol
 
 /// Gives a cluster the stored contacts and calls that it lacks, once.
 package final class Restoration: Sendable {
-    private let node: ClusterNode
+    private let follower: LiveFollower
     private let source: MemberSource
     private let names: ScriptNames
     private let pending = SharedValue<Set<ClusterRecord.Kind>>([.contact, .dialog])
 
-    package init(over node: ClusterNode, _ source: MemberSource, names: ScriptNames) {
-        (self.node, self.source, self.names) = (node, source, names)
+    package init(of follower: LiveFollower, over source: MemberSource, names: ScriptNames) {
+        (self.follower, self.source, self.names) = (follower, source, names)
     }
 
     func isPending(_ kind: ClusterRecord.Kind) -> Bool { pending.act { $0.contains(kind) } }
@@ -23,7 +23,7 @@ package final class Restoration: Sendable {
     /// - Returns: the result, as sentences.
     func restore(_ kind: ClusterRecord.Kind, from stored: RecoverableRecords) async -> [String] {
         defer { pending.act { _ = $0.remove(kind) } }
-        let (replica, releases) = source.follower.act { ($0.replica, $0.releases) }
+        let (replica, releases) = follower.act { ($0.replica, $0.releases) }
         let noun = kind == .contact ? "contacts" : "calls"
         let missing =
             kind == .contact ? missingContacts(stored, in: replica) : lostCalls(stored, in: replica)
@@ -35,11 +35,11 @@ package final class Restoration: Sendable {
         }
         let servers = source.roster.servers(of: kind.capability).filter(\.isAlive).map(\.id)
         guard kind == .contact || !missing.isEmpty else { return lines }
-        let result = await node.restore(missing, on: missing.isEmpty ? [] : servers) { id in
+        let result = await source.node.restore(missing, on: missing.isEmpty ? [] : servers) { id in
             // Empty servers have shown little of their release. Only names of flags need a later one than 3.4.
             [Release(3, 4, 0), Release(3, 6, 0)].map { releases.safest(for: id, from: $0) }
         }
-        if !missing.isEmpty { source.follower.act { $0.note(ClusterGap("\(noun) were restored"), in: [kind]) } }
+        if !missing.isEmpty { follower.act { $0.note(ClusterGap("\(noun) were restored"), in: [kind]) } }
         lines.append(
             "\(result.count - result.refused) \(noun) restored on \(result.nodes.counted("node"))"
                 + (result.refused > 0 ? "; \(result.refused) cannot be replicated by this release" : ""))

@@ -65,6 +65,7 @@ private struct BrokenSink: RecordSink {
 }
 
 @Suite(.timeLimit(.minutes(10))) struct MirrorRetryTests {
+    @available(*, deprecated)
     @Test func `changes that a stopped mirror could not write are reported as waiting`() async throws {
         let empty = Replica(ReplicaConfiguration(release: Release(4, 0, 1), seed: 1))
         let mirror = Mirror(to: BrokenSink(), of: empty)
@@ -94,6 +95,7 @@ private struct BrokenSink: RecordSink {
         for case .contact(_, let written) in changes { #expect(written.userAgent == contact.userAgent) }
     }
 
+    @available(*, deprecated)
     @Test func `stores that block do not stop other tasks`() async throws {
         let empty = Replica(ReplicaConfiguration(release: Release(4, 0, 1), seed: 1))
         let sink = BlockingSink()
@@ -115,6 +117,7 @@ private struct BrokenSink: RecordSink {
         for task in running { await task.value }
     }
 
+    @available(*, deprecated)
     @Test func `a mirror reports a failing store and begins when the store works`() async throws {
         let sink = LateSink(failures: 2)
         let empty = Replica(ReplicaConfiguration(release: Release(4, 0, 1), seed: 1))

@@ -227,7 +227,7 @@
             }
             for (number, place) in places.enumerated() {
                 var users: [String] = []
-                try StoreReader.redis(#require(RedisLocation(url: "redis://reader:pw@\(address)\(place)")))
+                try StoreLocation.redis(#require(RedisLocation(url: "redis://reader:pw@\(address)\(place)")))
                     .forEachContact {
                         users.append($0.cell("aor"))
                         return true

@@ -7,6 +7,7 @@
 
     /// Records that cannot be written, and first syncs that are too small.
     @Suite struct MirrorTests {
+        @available(*, deprecated)
         @Test func `records that no table can hold are skipped, and all others are written`() async throws {
             let file = TemporaryFile()
             let store = try SQLiteStore(path: file.path, .writing)

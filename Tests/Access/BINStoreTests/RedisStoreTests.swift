@@ -240,6 +240,7 @@
             #expect(try reader.profiles().count == 40)
         }
 
+        @available(*, deprecated)
         @Test(.timeLimit(.minutes(5)), arguments: ["restart", "FLUSHALL"])
         func `a server that has lost all records gets them again, without new changes`(loss: String) async throws {
             let servers = try await RedisServers(1, cluster: false)
@@ -341,6 +342,7 @@
             }
         }
 
+        @available(*, deprecated)
         @Test(.timeLimit(.minutes(5)))
         func `two mirrors on a cluster stay equal to the source when a primary is killed under load`() async throws {
             let servers = try await RedisServers(6, cluster: true)
@@ -416,6 +418,7 @@
             for task in running { await task.value }
         }
 
+        @available(*, deprecated)
         @Test(.timeLimit(.minutes(5)))
         func `when a mirror stops, the other one takes over its share`() async throws {
             let servers = try await RedisServers(1, cluster: false)

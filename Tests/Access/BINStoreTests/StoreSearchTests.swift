@@ -25,7 +25,7 @@ import Testing
             return source.takeChanges()
         }
 
-        private func check(_ store: StoreReader) throws {
+        private func check(_ store: StoreLocation) throws {
             func names(_ records: [ListedRecord]) -> [String] { records.map { $0.cell("aor") }.sorted() }
             func search(_ text: String) throws -> [String] {
                 names(try store.page(of: .contacts, StoreQuery(text, limit: 1000, at: Self.now)).records)

@@ -349,7 +349,7 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         ]
         cluster.roles[9] = role
         #expect(cluster.findings().map(\.severity) == severities)
-        cluster.ignoreTool(9, at: BINEndpoint(host: "10.0.0.9", port: 5555))
+        cluster.ignoreGuest(9, at: BINEndpoint(host: "10.0.0.9", port: 5555))
         #expect(cluster.findings().isEmpty)
     }
 

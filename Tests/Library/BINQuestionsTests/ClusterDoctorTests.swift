@@ -48,7 +48,7 @@ private struct Patient {
             capability.servesSync = true
             return capability
         }
-        let replica = LiveReplica(ReplicaConfiguration(release: .newest, seed: UInt64(id)))
+        let replica = LiveReplica(standingIn: ReplicaConfiguration(release: .newest, seed: UInt64(id)))
         var producer = try ReplicationProducer(
             for: .newest, routing: Routing(cluster: 1, source: id, destination: id))
         for phone in phones {

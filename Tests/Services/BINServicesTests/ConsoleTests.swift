@@ -16,7 +16,7 @@ private let corpus = Repository.path("Tests/Corpus")
 
 private func site(of capture: String, token: String? = nil) throws -> ConsoleSite {
     ConsoleSite(
-        CaptureSource(try CapturedCluster(["\(corpus)/\(capture).pcap"])), access: ConsoleAccess(token: token))
+        CaptureConsole(try CapturedCluster(["\(corpus)/\(capture).pcap"])), access: ConsoleAccess(token: token))
 }
 
 extension ConsoleSite {
@@ -142,7 +142,7 @@ struct Schemas {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pcap")
         try Data(writer.takeBytes()).write(to: file)
         defer { try? FileManager.default.removeItem(at: file) }
-        let nodes = try await ConsoleSite(CaptureSource(try CapturedCluster([file.path]))).get("/v1/nodes").json
+        let nodes = try await ConsoleSite(CaptureConsole(try CapturedCluster([file.path]))).get("/v1/nodes").json
         #expect(nodes?["nodes"]?.array?.map { $0["host"] } == ["sip1.example.org", .null])
     }
 

@@ -2,13 +2,13 @@ import ArgumentParser
 import BINMessages
 import BINNode
 import BINProvisioning
-import BINServices
 import Foundation
 import ServiceLifecycle
 import Synchronization
 import TestSupport
 import Testing
 
+@testable import BINServices
 @testable import opensips_bin
 
 private actor Holder: TagHolder {

@@ -153,7 +153,7 @@ import Testing
 
     /// Uses the console of a capture as a person would, and returns the page as it is then.
     private func visitConsole(of capture: String, searching word: String) async throws -> String {
-        let site = ConsoleSite(CaptureSource(try CapturedCluster([capture])))
+        let site = ConsoleSite(CaptureConsole(try CapturedCluster([capture])))
         var listening = HTTPListener.Configuration(HostAndPort("127.0.0.1", 0))
         listening.logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let listener = try await HTTPListener.bind(listening) { request in

@@ -9,6 +9,7 @@ import BINWire
 import Foundation
 import NIOCore
 import NIOHTTP1
+import OpenSIPSBIN
 import TestSupport
 import Testing
 
@@ -39,41 +40,7 @@ import Testing
         }
     }
 
-    /// Returns a replica with the registration of alice.
-    private func replica() throws -> LiveReplica {
-        let replica = LiveReplica(ReplicaConfiguration(release: Self.release, seed: 1))
-        for packet in try registration(of: "alice", Self.release) {
-            let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
-            replica.change { kept in
-                var changes = ReplicaChanges()
-                kept.apply(
-                    packet.span.bytes, header, from: 1, release: Self.release, at: replica.now, into: &changes)
-            }
-        }
-        return replica
-    }
-
-    /// Returns the configuration of a member that knows another one. Both have the registrations.
-    private func member(_ node: Int32, knows other: Int32, port: Int) -> MemberConfiguration {
-        func url(_ node: Int32) -> BINEndpoint { BINEndpoint(host: "127.0.0.\(node)", port: port) }
-        var member = MemberConfiguration(cluster: 1, node: node, url: url(node), release: Self.release)
-        member.nodes = [NodeConfiguration(node: other, url: url(other))]
-        var contacts = CapabilityConfiguration("usrloc-contact-repl")
-        contacts.isAnnounced = true
-        contacts.syncsAtStart = true
-        member.capabilities = [contacts]
-        return member
-    }
-
-    /// Runs a server with the registration of alice, as node 1, while `task` runs.
-    private func withServer(port: Int, _ task: @Sendable () async throws -> Void) async throws {
-        var configuration = member(1, knows: 9, port: port)
-        configuration.capabilities[0].servesSync = true
-        configuration.isSeed = true
-        configuration.timing.seedFallback = .milliseconds(100)
-        let node = try ClusterNode(.init(member: configuration), handlers: replica().handlers)
-        try await during({ try await node.run() }, task)
-    }
+    private let alice = Contact(aor: "alice", uri: "sip:alice@192.0.2.7", expiresIn: .seconds(3600))
 
     @Test func `ReceiveRegistrations reports the registrations that a producer sends`() async throws {
         let server = try await TCPServer.bind(to: BINEndpoint(.bin, host: "127.0.0.1", port: 0))
@@ -120,51 +87,65 @@ import Testing
         }
     }
 
-    @Test func `LiveRegistrations gets the registrations of a server`() async throws {
-        let port = TestPort.next()
-        try await withServer(port: port) {
-            let registrations = try LiveRegistrations(
-                from: BINEndpoint(host: "127.0.0.1", port: port), to: BINEndpoint(host: "127.0.0.9", port: port),
-                release: Self.release)
-            try await during(registrations.run) {
-                while registrations.contacts(of: "alice").isEmpty { try await Task.sleep(for: .milliseconds(10)) }
-                #expect(registrations.contacts(of: "alice").map(\.uri) == ["sip:alice@192.0.2.7"])
-            }
+    @Test func `PacketSenders hears of the registrations of a server`() async throws {
+        try await TestCluster.run(release: Self.release) { servers in
+            let (senders, sender) = AsyncStream.makeStream(of: Int32.self)
+            let (server, own) = (
+                try BINEndpoint(parsing: servers.address(of: 1)), try BINEndpoint(parsing: servers.address(of: 9))
+            )
+            async let _ = PacketSenders { sender.yield($0) }.run(from: server, to: own, release: Self.release)
+            async let _ = {
+                while (try? await Task.sleep(for: .milliseconds(100))) != nil { try await servers.register(alice) }
+            }()
+            #expect(await senders.first { _ in true } == 1)
+        }
+    }
+
+    @Test func `MirrorRegistrations keeps a ContactTable equal to the servers, also after a cut`() async throws {
+        try await TestCluster.run { servers in
+            let table = ContactTable()
+            try await servers.register(alice)
+            async let _ = mirror(servers.servers, from: servers.address(of: 9), to: table)
+            #expect(await happens { await table.contacts(at: 0).map(\.aor.name) == ["alice"] })
+            await servers.setReachable(false)
+            try await servers.unregister(alice)
+            try await servers.register(Contact(aor: "bob", uri: "sip:bob@192.0.2.8", expiresIn: .seconds(3600)))
+            await servers.setReachable(true)
+            #expect(await happens { await table.contacts(at: 0).map(\.aor.name) == ["bob"] })
         }
     }
 
     #if SQLite
         @Test func `MirrorRegistrations writes the registrations of a server to SQLite`() async throws {
-            let port = TestPort.next()
             let path = FileManager.default.temporaryDirectory.appendingPathComponent("mirror-\(UUID()).db").path
             defer { try? FileManager.default.removeItem(atPath: path) }
             let store = try SQLiteStore(path: path, .writing)
-            try await withServer(port: port) {
-                try await during {
-                    try await mirror(member(9, knows: 1, port: port), to: store)
-                } _: {
-                    while try store.count(of: .contacts, at: 0) == 0 { try await Task.sleep(for: .milliseconds(10)) }
-                }
+            try await TestCluster.run { servers in
+                try await servers.register(alice)
+                async let _ = mirror(servers.servers, from: servers.address(of: 9), to: store)
+                #expect(await happens { (try? store.count(of: .contacts, at: 0)) == 1 })
             }
             #expect(try store.contacts(at: 0).map(\.uri) == ["sip:alice@192.0.2.7"])
         }
     #endif
 
-    @Test func `RegistrationSite answers questions about users, and those about the cluster`() async throws {
-        let node = try ClusterNode(.init(member: member(1, knows: 9, port: 5555)))
-        let site = RegistrationSite(
-            replica: try replica(), cluster: ClusterSite(node, metrics: PrometheusRegistry()))
-        let listener = try await HTTPListener.bind(.init(HostAndPort("127.0.0.1", 0)), respond: site.respond)
-        let http = HTTPCall(HostAndPort("127.0.0.1", try #require(listener.localAddress.port)), timeout: busyLimit)
-        try await during(listener.run) {
-            for (path, status, text) in [
-                ("/contacts?user=alice", HTTPResponseStatus.ok, "sip:alice@192.0.2.7\n"),
-                ("/contacts?user=bob", .notFound, "bob is not registered\n"),
-                ("/contacts", .badRequest, "the parameter 'user' is missing\n"),
-                ("/healthz", .ok, "ok; no other node is reachable\n"),
-            ] {
-                let response = try await http.ask(.GET, path)
-                #expect(response.status == status && String(decoding: response.body, as: UTF8.self) == text)
+    @Test func `RegistrationSite answers questions about users`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.register(alice)
+            try await servers.join(options: Cluster.Options(timeout: busyLimit)) { cluster in
+                let site = RegistrationSite(cluster: cluster)
+                let listener = try await HTTPListener.bind(.init(HostAndPort("127.0.0.1", 0)), respond: site.respond)
+                let http = HTTPCall(
+                    HostAndPort("127.0.0.1", try #require(listener.localAddress.port)), timeout: busyLimit)
+                async let _ = listener.run()
+                for (path, status, text) in [
+                    ("/contacts?user=alice", HTTPResponseStatus.ok, "sip:alice@192.0.2.7\n"),
+                    ("/contacts?user=bob", .notFound, "bob is not registered\n"),
+                    ("/contacts", .badRequest, "the parameter 'user' is missing\n"),
+                ] {
+                    let response = try await http.ask(.GET, path)
+                    #expect(response.status == status && String(decoding: response.body, as: UTF8.self) == text)
+                }
             }
         }
     }

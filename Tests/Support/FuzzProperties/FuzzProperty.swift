@@ -51,18 +51,15 @@ func require(_ condition: Bool, _ words: @autoclosure () -> String) throws(Viola
 
 extension FuzzProperty {
     /// Every property, in the order of the table in `Fuzz/README.md`.
-    public static let all: [FuzzProperty] =
-        [.splitter] + Framing.allCases.map { .framing($0) }
-        + [
-            .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .follower, .inflate, .envelope,
-            .sync,
-            .dialogText,
-            .keyValues,
-            .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address, .requestTarget, .provisioning,
-            .management, .text,
-            .json,
-            .jsonInput,
-        ] + encrypted
+    public static let all: [FuzzProperty] = Array([[.splitter], framings, others, encrypted].joined())
+
+    private static let framings: [FuzzProperty] = Framing.allCases.map { .framing($0) }
+    private static let others: [FuzzProperty] = [
+        .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .follower, .localChanges, .inflate,
+        .envelope,
+        .sync, .dialogText, .keyValues, .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address,
+        .requestTarget, .provisioning, .management, .text, .json, .jsonInput,
+    ]
 
     private static let encrypted: [FuzzProperty] = {
         #if Sodium

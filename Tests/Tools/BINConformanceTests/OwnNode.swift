@@ -46,7 +46,7 @@ struct OwnNode {
         replicated.profiles = [
             ProfileDefinition("calls", hasValues: false), ProfileDefinition("caller", hasValues: true),
         ]
-        let replica = LiveReplica(replicated)
+        let replica = LiveReplica(standingIn: replicated)
         let modules = replica.handlers + ModuleHandlers(release: release).all
         member.capabilities += modules.map { module in
             var capability = CapabilityConfiguration(WireName(module.capability))

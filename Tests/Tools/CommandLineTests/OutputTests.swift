@@ -2,6 +2,7 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINMessages
+import BINReplica
 import BINWire
 import Testing
 
@@ -80,8 +81,14 @@ import Testing
         let contacts = [1_797_505_306, 1_797_502_306].map {
             Contact(AddressOfRecord("alice"), uri: "sip:alice@h", expires: $0)
         }
-        let comparison = ContactSurvey([[contacts[0]], [contacts[1]]], ignoring: [], at: 0)
-        let difference = PrintedDifference(try #require(comparison.differences.first), ["node 1", "node 2"])
+        let nodes = contacts.map { contact in
+            var copy = ExactCopy(release: nil)
+            copy.insert(.contact(contact))
+            return ClusterData.Node(id: 0, name: "", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)
+        }
+        let survey = Survey(
+            of: .contact, in: ClusterData(nodes, at: CaptureTime(nanosecondsSinceEpoch: 0)), comparing: [.expires])
+        let difference = try #require(survey.differences.first.flatMap { PrintedDifference($0, ["node 1", "node 2"]) })
         #expect(
             difference.text.hasSuffix(
                 "expires: \(WallClock.local.text(secondsSinceEpoch: 1_797_505_306)) on node 1, "

@@ -1,4 +1,4 @@
-import BINCapture
+package import BINCapture
 import BINMessages
 import BINTransport
 package import BINWire
@@ -7,6 +7,12 @@ import NIOCore
 
 /// The BIN traffic of the server on this machine. Watching it sends nothing.
 package struct LocalTraffic: Sendable {
+    /// Passes the frames that match a filter, until `isDone` holds or frames are lost. It blocks the thread.
+    package typealias Frames =
+        @Sendable (_ filter: String, _ isDone: () -> Bool, (RawSpan, CapturedFrame) -> Void) throws(CaptureError) ->
+        Void
+
+    package var frames: Frames = LocalTraffic.capture
     package let server: Server
     /// The addresses at which the server has accepted connections of other nodes.
     package let listening: [BINEndpoint]
@@ -68,47 +74,62 @@ package struct LocalTraffic: Sendable {
         return bytes
     }
 
-    /// Passes the packets of the server's clusters to `receive`, until the task is cancelled or `duration` has passed.
+    /// Throws the reason why the traffic cannot be read, if there is one.
+    package func check() async throws(ServerFailure) {
+        try await read(in: nil) { [frames] filter, _ throws(CaptureError) in try frames(filter, { true }, { _, _ in }) }
+    }
+
+    /// Passes the packets of the server's clusters to `receive`, until the task is cancelled.
     /// - Parameters:
     ///   - cluster: the only cluster to watch; nil for all.
     ///   - gap: called after the system has dropped frames.
     ///   - broke: called with a peer whose connection has ended or lacks bytes, and whether it lacks bytes.
     /// - Throws: the reason why the traffic cannot be read.
     package func watch(
-        cluster: Int32?, for duration: Duration? = nil, gap: @escaping @Sendable () -> Void = {},
-        broke: @escaping @Sendable (Int32, Bool) -> Void = { _, _ in },
-        _ receive: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
+        cluster: Int32?, gap: @escaping @Sendable () -> Void, broke: @escaping @Sendable (Int32, Bool) -> Void,
+        receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin) -> Void
     ) async throws(ServerFailure) {
-        guard !isEncrypted(in: cluster) else { throw ServerFailure("bins: encrypts it") }
+        let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
+        try await read(in: cluster) { filter, work throws(CaptureError) in
+            var sink = Sink(clusters: clusters, peers: peers, broke: broke, body: receive)
+            while true {
+                // After lost frames, an assembler would wait for the missing bytes, which no one sends again.
+                var assembler = PacketAssembler()
+                try frames(filter, { work.isCancelled }) { bytes, frame in
+                    assembler.receive(
+                        frame: bytes, linkType: frame.linkType, originalLength: frame.originalLength, at: frame.time,
+                        into: &sink)
+                }
+                guard !work.isCancelled else { return }
+                gap()
+            }
+        }
+    }
+
+    private func read(
+        in cluster: Int32?, _ body: @escaping @Sendable (_ filter: String, BlockingWork) throws(CaptureError) -> Void
+    ) async throws(ServerFailure) {
+        guard !isEncrypted(in: cluster) else { throw ServerFailure(Self.encrypted) }
         guard !ports.isEmpty else { throw ServerFailure("the server lists no other node") }
         let filter = ports.map { "tcp port \($0)" }.joined(separator: " or ")
-        let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
         do {
-            try await BlockingWork.run { (work) throws(CaptureError) in
-                var capture = try LiveCapture(interface: "any", filter: filter)
-                var (assembler, sink) = (
-                    PacketAssembler(), Sink(clusters: clusters, peers: peers, broke: broke, body: receive)
-                )
-                let end = duration.map { ContinuousClock.now + $0 }
-                var checked = ContinuousClock.now
-                while !work.isCancelled, end.map({ ContinuousClock.now < $0 }) ?? true {
-                    if .now - checked > .seconds(1) {
-                        if capture.droppedFrames ?? 0 > 0 {
-                            // The assembler would wait for the missing bytes, which no one sends again.
-                            capture = try LiveCapture(interface: "any", filter: filter)
-                            assembler = PacketAssembler()
-                            gap()
-                        }
-                        checked = .now
-                    }
-                    guard let frame = try capture.next(timeoutMilliseconds: 50) else { continue }
-                    assembler.receive(
-                        frame: capture.bytes(of: frame), linkType: frame.linkType, originalLength: frame.originalLength,
-                        at: frame.time, into: &sink)
-                }
-            }
+            try await BlockingWork.run { (work) throws(CaptureError) in try body(filter, work) }
         } catch {
             throw ServerFailure("\(error)".contains("permi") ? "capturing needs root, or CAP_NET_RAW" : "\(error)")
+        }
+    }
+
+    @Sendable private static func capture(
+        _ filter: String, until isDone: () -> Bool, _ receive: (RawSpan, CapturedFrame) -> Void
+    ) throws(CaptureError) {
+        var capture = try LiveCapture(interface: "any", filter: filter)
+        var checked = ContinuousClock.now
+        while !isDone() {
+            if .now - checked > .seconds(1) {
+                if capture.droppedFrames ?? 0 > 0 { return }
+                checked = .now
+            }
+            if let frame = try capture.next(timeoutMilliseconds: 50) { receive(capture.bytes(of: frame), frame) }
         }
     }
 
@@ -116,7 +137,7 @@ package struct LocalTraffic: Sendable {
         let clusters: Set<Int32>
         let peers: [(id: Int32, endpoint: IPEndpoint)]
         let broke: (Int32, Bool) -> Void
-        let body: (RawSpan, PacketHeader, IPAddress) -> Void
+        let body: (RawSpan, PacketHeader, PacketOrigin) -> Void
 
         func ended(from origin: PacketOrigin) { noteBreak(origin, lacksBytes: false) }
 
@@ -131,10 +152,11 @@ package struct LocalTraffic: Sendable {
 
         func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             guard let cluster = (try? OpenedPacket(bytes, header))?.cluster, clusters.contains(cluster) else { return }
-            body(bytes, header, origin.source.address)
+            body(bytes, header, origin)
         }
     }
 
     /// The reason why a group has no local traffic.
     package static let elsewhere = "none of the servers runs on this machine"
+    package static let encrypted = "bins: encrypts it"
 }

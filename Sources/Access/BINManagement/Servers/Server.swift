@@ -9,16 +9,22 @@ package struct Server: Sendable {
     /// The node id; nil if the server belongs to no cluster.
     package let id: Int32?
     package let release: Release?
-    /// The clusters at the time of the first request, by id.
+    /// The clusters at the time of the request, by id.
     package let clusters: [Int32: ClusterListing]
 
     /// - Parameter claimed: the id that the user gave to the server.
     init(_ client: ManagementClient, claimed: Int32?, within timeout: Duration) async throws(ManagementError) {
-        self.client = client
-        release = try await client.release(within: timeout)
-        clusters = try await client.mayHaveClusters(within: timeout) ? client.clusters(within: timeout) ?? [:] : [:]
+        let release = try await client.release(within: timeout)
+        let clusters = try await client.mayHaveClusters(within: timeout) ? client.clusters(within: timeout) : nil
+        try self.init(client, claimed: claimed, release: release, clusters: clusters ?? [:])
+    }
+
+    package init(
+        _ client: ManagementClient, claimed: Int32?, release: Release?, clusters: [Int32: ClusterListing]
+    ) throws(ManagementError) {
+        (self.client, self.release, self.clusters) = (client, release, clusters)
         id = clusters.values.compactMap(\.node).first ?? claimed
-        if let claimed, let id, claimed != id { throw Self.mismatch(id, claimed: claimed) }
+        if let claimed, let id, claimed != id { throw .refused("the server is node \(id), not node \(claimed)") }
     }
 
     /// The server in a sentence, such as `node 1`.
@@ -33,16 +39,13 @@ package struct Server: Sendable {
         }
     }
 
-    package func shares(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> Bool {
-        clusters[cluster]?.capabilities[subject.capability] != nil
+    /// Returns the cluster in which the server replicates a kind of records; nil if it does in none.
+    package func cluster(sharing kind: ClusterRecord.Kind) -> Int32? {
+        clusters.filter { $0.value.capabilities[kind.capability] != nil }.keys.min()
     }
 
     package static let withoutClusterer =
         "the server belongs to no cluster: the module clusterer is not loaded, or has no nodes"
-
-    package static func mismatch(_ id: Int32, claimed: Int32) -> ManagementError {
-        .refused("the server is node \(id), not node \(claimed)")
-    }
 
     package static func absence(from cluster: Int32, in others: some Collection<Int32>) -> String {
         guard !others.isEmpty else { return withoutClusterer }

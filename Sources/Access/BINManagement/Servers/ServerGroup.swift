@@ -1,4 +1,4 @@
-package import BINReplica
+import BINReplica
 import BINWire
 import ManagementProtocol
 
@@ -16,6 +16,9 @@ package struct ServerGroup: Sendable {
     package var timeout: Duration { chosenTimeout ?? .seconds(10) }
     /// The timeout for a list of all records. The time of the server grows with the square of their number (MI-9).
     package var listTimeout: Duration { chosenTimeout ?? .seconds(600) }
+
+    /// Creates a group without servers.
+    package init() { chosenTimeout = nil }
 
     /// Asks each server who it is.
     /// - Parameter interfaces: empty for the server of this machine.
@@ -57,10 +60,18 @@ package struct ServerGroup: Sendable {
         return ids.count == 1 ? ids.subtracting(servers.compactMap(\.id)).first : nil
     }
 
+    package var failureSentences: [String] { failures.map { "\($0.interface.client): \($0.error)" } }
+
     /// Throws an error unless all servers answered.
     package func requireAll() throws {
-        guard !failures.isEmpty else { return }
-        throw ServerFailure(failures.map { "\($0.interface.client): \($0.error)" }.joined(separator: "; "))
+        if !failures.isEmpty { throw ServerFailure(failureSentences.joined(separator: "; ")) }
+    }
+
+    /// Throws an error if a server belongs to no cluster, and has not been given an id.
+    package func requireIDs() throws {
+        for server in servers where server.id == nil {
+            throw ServerFailure("\(server.client): \(Server.withoutClusterer)")
+        }
     }
 
     /// Returns the ids of the clusters of the servers. One that shares contacts comes first.
@@ -71,16 +82,9 @@ package struct ServerGroup: Sendable {
         guard let first = chosen ?? all.first else { throw ServerFailure(Server.withoutClusterer) }
         guard all.contains(first) else { throw ServerFailure(Server.absence(from: first, in: all)) }
         func rank(_ cluster: Int32) -> (Int, Int32) {
-            (servers.contains { $0.shares(.contacts, in: cluster) } ? 0 : 1, cluster)
+            (servers.contains { $0.cluster(sharing: .contact) == cluster } ? 0 : 1, cluster)
         }
         return chosen.map { [$0] } ?? all.sorted { rank($0) < rank($1) }
-    }
-
-    /// Returns the group without the servers that do not replicate a kind of records in a cluster.
-    package func sharing(_ subject: ReplicaChunks.Subject, in cluster: Int32) -> ServerGroup {
-        var group = self
-        group.servers.removeAll { $0.id == nil || !$0.shares(subject, in: cluster) }
-        return group
     }
 }
 

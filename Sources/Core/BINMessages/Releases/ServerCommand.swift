@@ -14,7 +14,6 @@ package struct ServerCommand: Hashable, Sendable {
 
     package static let listNodes = Self("clusterer_list", "clusterer:list")
     package static let listCapabilities = Self("clusterer_list_cap", "clusterer:list_cap")
-    package static let listTags = Self("clusterer_list_shtags", "clusterer:list_shtags")
     package static let countPhones = Self("get_statistics", "statistics:get", ["usrloc:"])
     package static let listPhones = Self(
         "ul_dump", "usrloc:dump", ["brief=1"], cost: "A list of many phones delays SIP requests.")

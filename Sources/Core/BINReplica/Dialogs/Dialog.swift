@@ -93,6 +93,13 @@ public struct Dialog: Sendable {
     /// The id of the dialog: hash bucket × 2³² + number in the bucket (DL-4).
     public var id: UInt64 { UInt64(bucket) << 32 | UInt64(UInt32(bitPattern: state.hashID)) }
 
+    /// The dialog as releases replicate it that do not send its number.
+    package var withoutNumber: Dialog {
+        var dialog = self
+        dialog.state.hashID = 0
+        return dialog
+    }
+
     public func variable(_ name: String) -> [UInt8]? {
         variables.first { $0.name.elementsEqual(name.utf8) }?.value
     }

@@ -13,7 +13,7 @@ public enum ClusterRecord: Hashable, Sendable, Identifiable {
         case contact, dialog, profile, pipe
     }
 
-    /// The identity of a record. It is the same in every run of a program.
+    /// The identity of a record. It is the same on every node, and in every run of a program.
     public struct ID: Hashable, Codable, Sendable {
         public let kind: Kind
         /// Table, AoR, URI and Call-ID of a contact; Call-ID, number and To tag of a dialog; name and value of a counter.
@@ -57,7 +57,30 @@ public enum ClusterRecord: Hashable, Sendable, Identifiable {
     }
 }
 
+extension MessageKind {
+    /// The kind of records that the message changes; nil if it changes none.
+    package var recordKind: ClusterRecord.Kind? {
+        switch self {
+        case .aorInsert, .aorDelete, .contactInsert, .contactUpdate, .contactDelete, .contactSyncChunk: .contact
+        case .dialogCreated, .dialogUpdated, .dialogDeleted, .dialogCSeqUpdate, .dialogValue, .dialogSyncChunk: .dialog
+        case .profileCounters: .profile
+        case .pipeCounters, .pipeAggregateEdge, .pipeAggregateCore: .pipe
+        default: nil
+        }
+    }
+}
+
 extension ClusterRecord.Kind {
+    package init?(capability: String) {
+        guard let kind = Self.allCases.first(where: { $0.capability == capability }) else { return nil }
+        self = kind
+    }
+
+    /// Returns the name of the capability in a release. Before 2.4, dialogs and profiles have the same one.
+    package func capability(in release: Release) -> String {
+        release >= Release(2, 4, 0) ? capability : self == .contact ? "ul" : self == .pipe ? "ratelimit" : "dialog"
+    }
+
     package var capability: String {
         subject?.capability ?? (self == .profile ? CapabilityName.profiles : CapabilityName.pipes)
     }

@@ -4,7 +4,19 @@ package import BINWire
 /// Keeps a copy of a cluster's state, knows whether it is current, and tells readers how it changes.
 ///
 /// A source passes packets and gaps, calls ``advance(to:uptime:)`` several times a second, and reads the state of each
-/// kind that is ``due``. The follower does no I/O and reads no clock.
+/// kind that is ``due``. The follower does no I/O and reads no clock. Each kind is in one of these states:
+///
+/// ```
+///   follow ──► STALE ──── a second without a gap, ───► DUE ─── beginReading ──► READING ── endReading ──► CURRENT
+///               ▲ ▲       and the donor has rested      │                        │                           │
+///               │ └─────────────── gap ─────────────────┘                        │ gap or failure            │
+///               │                                                                ▼                           │
+///               ├──────────────────────────────── endReading ─────────────── SPOILED                         │
+///               └──────────────────────────────────── gap ───────────────────────────────────────────────────┘
+/// ```
+///
+/// Changes are applied to the copy in all states. Until it is current, a ``Recovery`` also holds them, and applies them
+/// once more to the state that was read. A spoiled read runs to its end, and is discarded. ``keep(_:)`` leads to CURRENT.
 package struct Follower: Sendable {
     package typealias Kind = ClusterRecord.Kind
 
@@ -48,6 +60,7 @@ package struct Follower: Sendable {
     package mutating func follow(_ kinds: [Kind]) {
         for kind in kinds where !followed.contains(kind) {
             followed.append(kind)
+            replica.configuration.keptKinds = followed
             recoveries[kind] = Recovery(ClusterGap("the \(kind)s have not been read yet"))
         }
     }
@@ -101,7 +114,7 @@ package struct Follower: Sendable {
         changes.removeAll()
         replica.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
         queueChanges(formerPipes: nil)
-        if let loss {
+        if let loss = changes.loss {
             releases.forget(node)
             note(ClusterGap("a packet of node \(node) is lost: \(loss)", node: node), in: kind.map { [$0] } ?? followed)
         } else if let kind, changes.mayBeOutOfOrder {
@@ -110,11 +123,6 @@ package struct Follower: Sendable {
             recoveries[kind]?.hold(
                 Recovery.Packet(bytes: bytes.array, header: header, sender: node, release: release, arrival: uptime))
         }
-    }
-
-    /// The reason why records of the latest packet could not be kept.
-    private var loss: ReplicaChange.Reason? {
-        changes.changes.first { $0.action.isLoss && $0.action != .ignored(.notKept) }?.action.reason
     }
 
     // MARK: Reading the state
@@ -133,21 +141,19 @@ package struct Follower: Sendable {
     }
 
     /// Applies a sync packet of the running read.
-    /// - Returns: the number of applied chunks.
+    /// - Returns: the number of its chunks, as far as they were read.
     @discardableResult
-    package mutating func read(
-        _ bytes: RawSpan, _ header: PacketHeader, of kind: Kind, from node: Int32, chunks: Int? = nil
-    ) -> Int {
-        guard var fresh = recoveries[kind]?.fresh.take() else { return chunks ?? 0 }
+    package mutating func read(_ bytes: RawSpan, _ header: PacketHeader, of kind: Kind, from node: Int32) -> Int {
+        guard var fresh = recoveries[kind]?.fresh.take() else { return 0 }
         let release = releases.release(of: node, bytes, header, looksCloser: fresh.contacts.count == 0)
         changes.removeAll()
         fresh.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
         recoveries[kind]?.fresh = fresh
-        if let loss {
+        if let loss = changes.loss {
             recoveries[kind]?.failures += 1
             note(ClusterGap("\(kind)s of node \(node) are lost: \(loss)", node: node), in: [kind])
         }
-        return chunks ?? changes.changes.count
+        return changes.changes.count
     }
 
     /// Ends a read. The copy is current unless the read failed, or a gap came after its beginning.
@@ -167,7 +173,7 @@ package struct Follower: Sendable {
             unsafe fresh.apply(
                 packet.bytes.span.bytes, packet.header, from: packet.sender, release: packet.release, at: replica.time,
                 into: &changes)
-            if let loss { return note(ClusterGap("\(kind)s are lost: \(loss)"), in: [kind]) }
+            if let loss = changes.loss { return note(ClusterGap("\(kind)s are lost: \(loss)"), in: [kind]) }
         }
         fresh.advance(to: replica.time, into: &changes)
         for (reader, queue) in queues where queue.kinds.contains(kind) { queues[reader]?.fallBehind(at: replica) }

@@ -1,5 +1,5 @@
 package import BINMessages
-import BINWire
+package import BINWire
 
 /// The releases of the nodes that send to a follower. Detection is slow, so it reads only packets that can tell more.
 package struct SenderReleases: Sendable {
@@ -15,6 +15,8 @@ package struct SenderReleases: Sendable {
     package var common: Release?
     package var stated: [Int32: Release] = [:]
     private var senders: [Int32: Sender] = [:]
+
+    package init() {}
 
     /// Returns the releases that a node may run.
     package func possible(on node: Int32) -> ReleaseSet {
@@ -34,7 +36,9 @@ package struct SenderReleases: Sendable {
 
     /// Returns the release in which to read a packet.
     /// - Parameter looksCloser: whether to examine the packet even if its header has a known form.
-    mutating func release(of node: Int32, _ bytes: RawSpan, _ header: PacketHeader, looksCloser: Bool) -> Release {
+    package mutating func release(of node: Int32, _ bytes: RawSpan, _ header: PacketHeader, looksCloser: Bool)
+        -> Release
+    {
         if let release = stated[node] ?? common { return release }
         let form = Int(header.type) << 32 ^ Int(header.version) << 16 ^ Int(header.capability.length)
         if !looksCloser, let index = senders.index(forKey: node), senders.values[index].forms.contains(form) {

@@ -49,6 +49,8 @@ public struct ProfileStore: Sendable {
     public let limits: ProfileLimits
     /// Whether names that are not UTF-8 are accepted.
     var keepsAllNames = false
+    /// Whether a count of 0 creates a counter.
+    package var keepsZeros = false
     private var valueCount = 0
     /// The names of the profiles in order of arrival.
     private(set) var order: [String] = []
@@ -126,7 +128,7 @@ public struct ProfileStore: Sendable {
             let value = record.hasValue != 0 ? text : nil
             do throws(ReplicaChange.Reason) {
                 if current?.index == nil {
-                    if record.counter == 0, takesAnyProfile { throw .nothingToTakeBack }
+                    if record.counter == 0, takesAnyProfile, !keepsZeros { throw .nothingToTakeBack }
                     try add(name, hasValues: value != nil)
                     current?.index = profiles.index(forKey: name)
                 }
@@ -163,7 +165,7 @@ public struct ProfileStore: Sendable {
             }
             return before == count ? nil : .updated
         }
-        guard count != 0 else { throw .nothingToTakeBack }
+        guard count != 0 || keepsZeros else { throw .nothingToTakeBack }
         guard valueCount < limits.values else { throw .limit(.profileValues) }
         valueCount += 1
         _ = profiles.values[index].counters[key, default: Counter()].peers.set(node, count, at: now)

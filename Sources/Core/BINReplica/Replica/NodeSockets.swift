@@ -48,21 +48,10 @@ public struct NodeSockets: Hashable, Sendable, ExpressibleByArrayLiteral {
 
     /// Reads the usual form, such as `udp:10.0.0.1:5060`, without strings, because each contact and dialog needs this.
     private static func ipv4Address(of socket: RawSpan) -> IPAddress? {
-        var (colons, dots, digits, part, address): (Int, Int, Int, UInt32, UInt32) = (0, 0, 0, 0, 0)
-        for index in 0..<socket.byteCount {
-            let byte = socket.uint8(uncheckedAt: index)
-            if byte == UInt8(ascii: ":") { colons += 1 }
-            if colons == 0 || (colons == 1 && byte == UInt8(ascii: ":")) { continue }
-            if colons == 1, (0x30...0x39).contains(byte), digits < 3 {
-                (part, digits) = (part * 10 + UInt32(byte - 0x30), digits + 1)
-                continue
-            }
-            guard digits > 0, part < 256, colons == 2 ? dots == 3 : byte == UInt8(ascii: ".") && dots < 3 else {
-                return nil
-            }
-            (address, dots, digits, part) = (address << 8 | part, dots + 1, 0, 0)
-            if colons == 2 { return IPAddress(ipv4: address) }
+        func colon(from start: Int) -> Int? {
+            (start..<socket.byteCount).first { socket.uint8(uncheckedAt: $0) == UInt8(ascii: ":") }
         }
-        return nil
+        guard let first = colon(from: 0), let second = colon(from: first + 1) else { return nil }
+        return IPAddress.dottedDecimal(socket.extracting((first + 1)..<second)).map(IPAddress.init(ipv4:))
     }
 }

@@ -10,7 +10,9 @@ extension Replica {
         let (layouts, own) = (messages.layouts, ownLayouts)
         let bytes = packet.bytes
         let seconds = time.seconds
-        switch messages.kind(of: packet) {
+        let message = messages.kind(of: packet)
+        try requireKept(message)
+        switch message {
         case .contactInsert:
             let layout = try layout(ContactInsert.self, packet.version, layouts.contact, own: own.contact)
             try Replica.read { () throws(WireError) in
@@ -74,6 +76,11 @@ extension Replica {
         }
     }
 
+    @inline(__always)
+    private func requireKept(_ message: MessageKind?) throws(ReplicaChange.Reason) {
+        if let kept = configuration.keptKinds, let kind = message?.recordKind, !kept.contains(kind) { throw .notKept }
+    }
+
     /// Applies the chunks of a sync packet. If one cannot be read, the rest of the packet is ignored (DL-25).
     private mutating func applySync(
         _ packet: OpenedPacket, from sender: Int32, _ changes: inout ReplicaChanges
@@ -83,7 +90,9 @@ extension Replica {
         let bytes = packet.bytes
         let seconds = time.seconds
         guard let name = try? sync.capability.bytes(in: bytes) else { throw .notKept }
-        switch messages.chunkKind(of: name) {
+        let chunk = messages.chunkKind(of: name)
+        try requireKept(chunk)
+        switch chunk {
         case .contactSyncChunk:
             try forEachChunk(
                 ContactSyncChunk.self, of: sync, layout, bytes, layouts.contact, own: own.contact, &changes

@@ -27,6 +27,8 @@ public struct ReplicaConfiguration: Sendable {
     public var profiles: [ProfileDefinition]?
     public var profileLimits = ProfileLimits()
     public var pipeParameters = PipeParameters()
+    /// The only kinds of records to keep; nil for all.
+    package var keptKinds: [ClusterRecord.Kind]?
     /// A secret random number for the hash tables. If peers could guess it, they could cause hash collisions.
     public var seed: UInt64
 
@@ -40,7 +42,7 @@ public struct ReplicaConfiguration: Sendable {
 ///
 /// A replica reads no clock and does no I/O: callers pass packets and the current time. A copy is a snapshot.
 public struct Replica: Sendable {
-    public let configuration: ReplicaConfiguration
+    public package(set) var configuration: ReplicaConfiguration
     public internal(set) var contacts: ContactStore
     /// Whether the next packets are those that this node sent itself. Their contact ids are then its own.
     package var isSender: Bool {

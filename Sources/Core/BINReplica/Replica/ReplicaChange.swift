@@ -158,6 +158,11 @@ extension ReplicaChanges {
     public func appliedChunks(of count: Int?) -> Int {
         max(0, (count ?? changes.count) - changes.count { $0.action.isLoss })
     }
+
+    /// The reason why records that the replica is meant to keep were not kept.
+    package var loss: ReplicaChange.Reason? {
+        changes.first { $0.action.isLoss && $0.action != .ignored(.notKept) }?.action.reason
+    }
 }
 
 extension ReplicaChange.Action {

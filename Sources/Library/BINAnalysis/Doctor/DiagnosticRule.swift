@@ -49,9 +49,9 @@ extension ObservedCluster {
     /// Returns the findings, the most harmful first. Leaves out the consequences of other findings.
     public func findings(by rules: [DiagnosticRule] = DiagnosticRule.all) -> [Finding] {
         var found: [(rule: DiagnosticRule, finding: Finding)] = []
-        let (bystanders, partlySeen) = (bystanders, isCaptured ? partlySeen : [])
+        let (guests, partlySeen) = (guests, isCaptured ? partlySeen : [])
         for rule in rules {
-            for var finding in rule.findings(self) where finding.place.nodes.isDisjoint(with: bystanders) {
+            for var finding in rule.findings(self) where finding.place.nodes.isDisjoint(with: guests) {
                 if rule.needsAnswers {
                     guard sharedIDs.isEmpty, coverage.showsAnswers(at: finding.place) else { continue }
                     if !partlySeen.isDisjoint(with: finding.place.nodes) {
@@ -89,6 +89,6 @@ extension ObservedCluster {
             ids.compactMap { nodes[$0]?.releases }.filter { $0 != .all }.reduce(ReleaseSet()) { $0.union($1) }
         }
         let own = known(place.node.map { [$0] } ?? place.nodes)
-        return own.isEmpty ? known(Set(ids).subtracting(bystanders)) : own
+        return own.isEmpty ? known(Set(ids).subtracting(guests)) : own
     }
 }

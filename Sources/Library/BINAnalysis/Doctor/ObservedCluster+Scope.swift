@@ -5,7 +5,7 @@ import BINWire
 extension ObservedCluster {
     /// The parts of the cluster about which the observations say too little, as phrases after "not checked".
     package func blindSpots(beside findings: [Finding]) -> [String] {
-        let named = bystanders.union(findings.flatMap(\.place.nodes))
+        let named = guests.union(findings.flatMap(\.place.nodes))
         let running = servers
         guard live.isPassive else { return captureLimits(among: running.filter { !named.contains($0) }, beside: named) }
         var spots: [String] = []
@@ -27,9 +27,9 @@ extension ObservedCluster {
     /// The result of a capture without findings: its links, its duration and its limits, as sentences.
     package var scope: String {
         let seconds = Int(end.seconds(since: period.lowerBound))
-        let tools = bystanders
+        let guests = guests
         let seen = Set(links.values.flatMap(\.keys).map { min($0, $0.reversed) }).filter {
-            tools.isDisjoint(with: [$0.from, $0.to])
+            guests.isDisjoint(with: [$0.from, $0.to])
         }
         let namesLinks = !seen.isEmpty && !coverage.isOneSided && !coverage.isRagged
         let found = "No fault found\(namesLinks ? " on \(Self.phrase(seen.sorted()))" : "") in \(seconds) s."

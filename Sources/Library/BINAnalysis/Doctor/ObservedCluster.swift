@@ -37,7 +37,7 @@ public struct ObservedCluster: Sendable {
         public var lastSign: CaptureTime?
         /// The last time at which the node closed a connection, as it does when its process ends.
         public var lastClosure: CaptureTime?
-        /// The last time at which the node said that it leaves. Servers never do, but tools of this package do (CL-43).
+        /// The last time at which the node said that it leaves. Servers never do, but members of this package do (CL-43).
         public var leftAt: CaptureTime?
         /// The time at which the node last lost its data, because its process ended and started again.
         public var restartedAt: CaptureTime?
@@ -82,9 +82,9 @@ public struct ObservedCluster: Sendable {
 
     /// What packets tell about the kind of a node. Later cases replace earlier ones.
     public enum Role: UInt8, Comparable, Sendable {
-        /// The node took part without any capability, as tools do.
+        /// The node took part without any capability, as guests do.
         case observer
-        /// The node announced a capability, but no complete data. Tools that ask for data do the same.
+        /// The node announced a capability, but no complete data. Guests that ask for data do the same.
         case requester
         /// The node had data.
         case server
@@ -198,8 +198,8 @@ public struct ObservedCluster: Sendable {
 
     public var end: CaptureTime { period.upperBound }
 
-    /// Leaves out the traces of a tool. Servers try to reach it for a while after it left.
-    package mutating func ignoreTool(_ node: Int32, at url: BINEndpoint) {
+    /// Leaves out the traces of a guest. Servers try to reach it for a while after it left.
+    package mutating func ignoreGuest(_ node: Int32, at url: BINEndpoint) {
         strayConnections.removeAll { $0.address == IPAddress(url.host) && Int($0.state.port) == url.port }
         if roles[node] != .server { roles[node] = .observer }
     }
@@ -207,10 +207,10 @@ public struct ObservedCluster: Sendable {
     /// The ids of all nodes, in ascending order.
     var ids: [Int32] { nodes.keys.sorted() }
 
-    /// The ids of the running nodes that are not known to be tools.
+    /// The ids of the running nodes that are not known to be guests.
     var servers: [Int32] {
-        let tools = bystanders
-        return ids.filter { nodes[$0]?.isRunning(at: end) == true && !tools.contains($0) }
+        let guests = guests
+        return ids.filter { nodes[$0]?.isRunning(at: end) == true && !guests.contains($0) }
     }
 
     /// All links with their clusters, in a fixed order.

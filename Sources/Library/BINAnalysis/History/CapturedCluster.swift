@@ -1,7 +1,7 @@
 public import BINCapture
 public import BINMessages
 import BINReplica
-import BINWire
+package import BINWire
 
 /// A capture in memory, which shows its cluster at any moment.
 ///
@@ -26,16 +26,17 @@ public struct CapturedCluster: Sendable {
     public init(
         _ files: [String], release: Release? = nil, progress: Recording.Progress? = nil
     ) throws(RecordingError) {
-        try self.init(CaptureSet(files, for: .once, progress: progress), release: release, progress: progress)
-    }
-
-    package init(_ capture: CaptureSet, release: Release?, progress: Recording.Progress?) throws(RecordingError) {
-        var reader = Reader(observer: ClusterObserver(release: release))
-        do { try capture.read(into: &reader, progress: progress) } catch {
+        var reader = Reader(release: release)
+        do { try CaptureSet(files, for: .once, progress: progress).read(into: &reader, progress: progress) } catch {
             throw .unreadable(file: error.file, error.error)
         }
+        try self.init(reader, of: files)
+    }
+
+    /// - Parameter reader: has received the traffic of `files`.
+    package init(_ reader: Reader, of files: [String]) throws(RecordingError) {
         let nodes = reader.observer.capture
-        guard let first = nodes.firstTime, let last = nodes.lastTime else { throw .noPackets(capture.paths) }
+        guard let first = nodes.firstTime, let last = nodes.lastTime else { throw .noPackets(files) }
         self.nodes = nodes
         period = first...max(last, reader.log.end ?? last)
         rates = reader.rates
@@ -67,34 +68,34 @@ public struct CapturedCluster: Sendable {
     }
 
     /// Receives the packets of the capture once.
-    private struct Reader: PacketSink {
+    package struct Reader: PacketSink, Sendable {
         var observer: ClusterObserver
         var log = PacketLog()
         var rates = TrafficRates()
         var history = SinkHistory<ClusterObserver>()
 
-        init(observer: ClusterObserver) { self.observer = observer }
+        package init(release: Release?) { observer = ClusterObserver(release: release) }
 
-        mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        package mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             log.receive(bytes, header, from: origin)
             keepState()
             observer.receive(bytes, header, from: origin)
             rates.receive(bytes, header, from: origin)
         }
 
-        mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+        package mutating func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
             log.notice(notice, from: origin)
             keepState()
             observer.notice(notice, from: origin)
         }
 
-        mutating func ended(from origin: PacketOrigin) {
+        package mutating func ended(from origin: PacketOrigin) {
             log.ended(from: origin)
             keepState()
             observer.ended(from: origin)
         }
 
-        mutating func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
+        package mutating func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
             log.connection(event, from: origin)
             keepState()
             observer.connection(event, from: origin)

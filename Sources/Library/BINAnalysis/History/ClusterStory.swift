@@ -15,7 +15,7 @@ public struct ClusterStory: Sendable {
     public static let limit = 1000
 
     /// - Parameters:
-    ///   - hidesOwnSyncs: whether all syncs were requested by the observer that received the packets.
+    ///   - hidesOwnSyncs: whether all syncs were requested by the member that received the packets.
     ///   - replay: passes all packets to a sink, oldest first. It may be called twice.
     init<Failure>(
         of subject: Timeline.Subject, in nodes: CaptureNodes, until end: CaptureTime, hidesOwnSyncs: Bool = false,
@@ -72,14 +72,14 @@ public struct ClusterStory: Sendable {
 }
 
 extension Timeline.Entry {
-    /// The entry as it concerns the cluster; nil if it comes from a sync to the observer.
+    /// The entry as it concerns the cluster; nil if it comes from a sync to the member.
     fileprivate var withoutObserver: Timeline.Entry? {
         guard case .packet(var mention) = event else {
             // The lists of servers are addressed to a node that does not exist. Its records expire, too.
             return effects.contains { $0.node.id == .max } ? nil : self
         }
         if Timeline.Entry.isSync(mention.bytes) { return nil }
-        // The packets of a server are logged with the address of the observer.
+        // The packets of a server are logged with the address of the member.
         mention.connection.destination = mention.route.receiver?.name ?? mention.connection.destination
         return Timeline.Entry(time: time, event: .packet(mention), effects: effects)
     }

@@ -61,12 +61,12 @@ public struct ForgottenPackets: Sendable {
 
 /// The data of a live cluster at a time that has left the memory, rebuilt from its packets.
 public struct ForgottenData: Sendable {
-    private var current: MemberData
+    private var current: NodeCopies
     /// The address of the member that received the packets.
     private let address: IPEndpoint
 
     init(release: Release?, at address: IPEndpoint) {
-        current = MemberData(release: release)
+        current = NodeCopies(release: release)
         self.address = address
     }
 

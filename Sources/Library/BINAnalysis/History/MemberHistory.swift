@@ -20,8 +20,8 @@ public struct MemberHistory: Sendable {
 
     public private(set) var rates = TrafficRates()
     private var log = PacketLog()
-    private var current: MemberData
-    private var states = SinkHistory<MemberData>()
+    private var current: NodeCopies
+    private var states = SinkHistory<NodeCopies>()
     /// The pictures of the cluster, oldest first.
     private var pictures: [ClusterPicture] = []
     /// The segment of the log for which ``keepState()`` was called last.
@@ -44,7 +44,7 @@ public struct MemberHistory: Sendable {
     ///   - memory: the maximum number of bytes for packets and earlier states.
     public init(at address: IPEndpoint, release: Release? = nil, memory: Int = 1 << 30, since time: CaptureTime) {
         self.address = address
-        current = MemberData(release: release)
+        current = NodeCopies(release: release, listsFields: true)
         begin = time
         memoryLimit = memory
     }
@@ -153,143 +153,5 @@ public struct MemberHistory: Sendable {
             try forEachForgotten { ForgottenPackets.replay($0, at: address, to: end, into: &sink) }
             log.replay(from: log.removed, to: end, into: &sink)
         }
-    }
-}
-
-/// The data of all nodes of a live cluster: what each node sent in its latest sync, with all changes since.
-struct MemberData: CollectingSink, Sendable {
-    private struct Source: Hashable {
-        var node: Int32
-        var subject: ReplicaChunks.Subject
-    }
-
-    private struct Sync {
-        var replica: Replica
-        /// The time of the latest packet.
-        var latest: CaptureTime
-    }
-
-    var problems = CaptureProblems()
-    private(set) var nodes: CaptureNodes
-    private var replicas: [Source: Replica] = [:]
-    /// The syncs that have not ended.
-    private var incoming: [Source: Sync] = [:]
-    /// The counters of all nodes.
-    private var counters: Replica
-    private var ignored = ReplicaChanges()
-    private var cleanedMinute: UInt64 = 0
-    var recordsChanges = false
-    var changes: [MemberHistory.Change] = []
-
-    private static let nodeLimit = 64
-    private static let changeLimit = 4096
-
-    init(release: Release?) {
-        nodes = CaptureNodes(release: release, listsFields: true)
-        counters = Replica(MemberData.rules(release ?? .newest))
-    }
-
-    private static func rules(_ release: Release) -> ReplicaConfiguration {
-        var rules = ReplicaConfiguration(release: release, seed: MemberData.seed)
-        rules.hasStrictContacts = true
-        rules.refusesOtherVersions = false
-        return rules
-    }
-
-    /// The stores of all nodes have the same seed, so that their records have the same order.
-    private static let seed = UInt64.random(in: 0 ... .max)
-
-    /// The memory of all data, in bytes.
-    var size: Int {
-        (Array(replicas.values) + incoming.values.map(\.replica)).reduce(0) {
-            $0 + $1.contacts.reservedBytes + $1.dialogs.bytes
-        }
-    }
-
-    mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
-        nodes.receive(bytes, header, from: origin)
-        guard !nodes.description.hasFailure, let kind = nodes.description.candidate?.kind,
-            case .node(_, let sender) = nodes.description.sender
-        else { return }
-        let release = nodes.interpreter.forcedRelease ?? nodes.description.releases.newest ?? .newest
-        let now = ReplicaTime(origin.time)
-        defer { ignored.removeAll() }
-        switch kind {
-        case .syncPacket, .syncEnd:
-            let name = nodes.description.nodes.first { $0.name.description == "capability" }?.text
-            guard let name = name?.string(in: bytes), let subject = ReplicaChunks.Subject(rawValue: name) else {
-                return
-            }
-            let source = Source(node: sender, subject: subject)
-            // Takes the data out of the dictionary, so that they are not copied.
-            var sync = incoming.removeValue(forKey: source)
-            if let latest = sync?.latest, origin.time > latest.adding(seconds: MemberHistory.syncTimeout) { sync = nil }
-            if kind == .syncEnd {
-                guard replicas[source] != nil || replicas.count < 2 * MemberData.nodeLimit else { return }
-                replicas[source] = sync?.replica ?? Replica(MemberData.rules(release))
-            } else if incoming.count < MemberData.nodeLimit {
-                if sync == nil { sync = Sync(replica: Replica(MemberData.rules(release)), latest: origin.time) }
-                sync?.replica.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
-                sync?.latest = origin.time
-                incoming[source] = sync
-            }
-        case .aorInsert, .aorDelete, .contactInsert, .contactUpdate, .contactDelete:
-            applyToAll(.contacts, bytes, header, sender, release, now)
-            note(kind, sender, bytes, origin.time)
-        case .dialogCreated, .dialogUpdated, .dialogDeleted, .dialogCSeqUpdate, .dialogValue:
-            applyToAll(.dialogs, bytes, header, sender, release, now)
-            note(kind, sender, bytes, origin.time)
-        default: counters.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
-        }
-        // Like a server, removes expired records at intervals.
-        if now.seconds / 60 > cleanedMinute {
-            cleanedMinute = now.seconds / 60
-            for source in Array(replicas.keys) { replicas[source]?.advance(to: now, into: &ignored) }
-            counters.advance(to: now, into: &ignored)
-        }
-    }
-
-    /// Removes the data of stopped nodes, and of senders that do not belong to the cluster.
-    mutating func removeNodes(except running: Set<Int32>) {
-        for source in Array(replicas.keys) where !running.contains(source.node) { replicas[source] = nil }
-        for source in Array(incoming.keys) where !running.contains(source.node) { incoming[source] = nil }
-    }
-
-    /// Applies a packet to the data of all nodes. Its sender sends it to every node, so it counts as received there.
-    private mutating func applyToAll(
-        _ subject: ReplicaChunks.Subject, _ bytes: RawSpan, _ header: PacketHeader, _ sender: Int32, _ release: Release,
-        _ now: ReplicaTime
-    ) {
-        // Copies the keys, because their collection would share the replicas and cause copies of them.
-        for source in Array(replicas.keys) where source.subject == subject {
-            replicas[source]?.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
-        }
-        for source in Array(incoming.keys) where source.subject == subject {
-            incoming[source]?.replica.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
-        }
-    }
-
-    private mutating func note(_ kind: MessageKind, _ sender: Int32, _ bytes: RawSpan, _ time: CaptureTime) {
-        guard recordsChanges, changes.count < MemberData.changeLimit else { return }
-        changes.append(
-            MemberHistory.Change(
-                time: time, node: sender, kind: kind, fields: nodes.description.nodes.filter(\.isField),
-                bytes: bytes.array))
-    }
-
-    func data(at time: CaptureTime) -> ClusterData {
-        let now = ReplicaTime(time)
-        var ignored = ReplicaChanges()
-        var counters = counters
-        counters.advance(to: now, into: &ignored)
-        let ids = Set(replicas.keys.map(\.node)).sorted()
-        let empty = Replica(MemberData.rules(.newest))
-        return ClusterData(
-            ids.map { id in
-                ClusterData.Node(
-                    id: id, name: "\(id)",
-                    contacts: (replicas[Source(node: id, subject: .contacts)] ?? empty).contacts,
-                    dialogs: (replicas[Source(node: id, subject: .dialogs)] ?? empty).dialogs)
-            }, counters: [counters], at: time)
     }
 }

@@ -8,10 +8,7 @@ import Synchronization
 
 /// A replica of the data in a cluster, which a ``ClusterNode`` keeps up to date. It also serves syncs to other nodes.
 ///
-/// ```swift
-/// let replica = LiveReplica(ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
-/// let node = try ClusterNode(.init(member: member), handlers: replica.handlers)
-/// ```
+/// Like a server, it does not notice the changes that it misses while a link is down. `Cluster` of `OpenSIPSBIN` does.
 ///
 /// The node waits while the replica is read. For longer work, use `snapshot()`.
 public final class LiveReplica: Service, ReadableReplica {
@@ -21,8 +18,6 @@ public final class LiveReplica: Service, ReadableReplica {
     private struct State {
         var replica: Replica
         var changes = ReplicaChanges()
-        /// Derives the releases of the senders; nil if they are known.
-        var detector: ReleaseDetector?
     }
 
     private let state: Mutex<State>
@@ -33,18 +28,18 @@ public final class LiveReplica: Service, ReadableReplica {
 
     /// Creates an empty replica.
     /// - Parameter releases: the releases of nodes whose release differs from `configuration.release`.
+    @available(*, deprecated, message: "it does not notice missed changes: use Cluster of OpenSIPSBIN")
     public convenience init(
         _ configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], observer: Observer? = nil
     ) {
-        self.init(configuration, releases: releases, detectsReleases: false, observer: observer)
+        self.init(standingIn: configuration, releases: releases, observer: observer)
     }
 
-    /// - Parameter detectsReleases: whether to derive the releases of other nodes from their packets.
+    /// Creates the replica of a stand-in for a server.
     package init(
-        _ configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], detectsReleases: Bool,
-        observer: Observer?
+        standingIn configuration: ReplicaConfiguration, releases: [Int32: Release] = [:], observer: Observer? = nil
     ) {
-        state = Mutex(State(replica: Replica(configuration), detector: detectsReleases ? ReleaseDetector() : nil))
+        state = Mutex(State(replica: Replica(configuration)))
         release = configuration.release
         self.releases = releases
         self.observer = observer
@@ -52,14 +47,9 @@ public final class LiveReplica: Service, ReadableReplica {
 
     /// The handlers for contacts, dialogs, profile counters and rate-limit pipes. Pass them to the ``ClusterNode``.
     public var handlers: [any CapabilityHandler] {
-        let names =
-            release < Release(2, 4, 0)
-            ? ["ul", "dialog", "ratelimit"]
-            : [
-                ReplicaChunks.Subject.contacts.capability, ReplicaChunks.Subject.dialogs.capability,
-                CapabilityName.profiles, CapabilityName.pipes,
-            ]
-        return names.map { Handler(capability: $0, replica: self) }
+        Set(ClusterRecord.Kind.allCases.map { $0.capability(in: release) }).sorted().map {
+            Handler(capability: $0, replica: self)
+        }
     }
 
     /// Calls `body` with the replica. The node cannot apply packets until `body` returns.
@@ -105,9 +95,8 @@ public final class LiveReplica: Service, ReadableReplica {
     package func apply(_ packet: [UInt8], _ header: PacketHeader, from node: Int32, chunks: Int?) -> Int {
         state.withLock { state in
             state.changes.removeAll()
-            let detected = state.detector?.release(ofSenderOf: packet.span.bytes, header)
             state.replica.apply(
-                packet.span.bytes, header, from: node, release: detected ?? releases[node] ?? release, at: now,
+                packet.span.bytes, header, from: node, release: releases[node] ?? release, at: now,
                 into: &state.changes)
             observer?(state.replica, state.changes)
             return state.changes.appliedChunks(of: chunks)

@@ -37,29 +37,14 @@ public struct CoexistingNode: Service {
     /// Runs both members until the task is cancelled or a graceful shutdown begins.
     /// - Throws: an error if the node cannot listen.
     public func run() async throws {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await cluster.run() }
-            group.addTask { try await runBeside() }
-            // If one member ends, the other one is stopped too.
-            defer { group.cancelAll() }
-            try await group.next()
-        }
+        try await race([{ @Sendable in try await cluster.run() }, { @Sendable in try await runBeside() }])
     }
 
     /// Runs only the gossip member. The caller must run ``cluster``.
     /// - Throws: an error if the node cannot listen.
     public func runBeside() async throws {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await gossip.run() }
-            group.addTask {
-                while true {
-                    try await Task.sleep(for: .seconds(2))
-                    await observe()
-                }
-            }
-            defer { group.cancelAll() }
-            try await group.next()
-        }
+        async let _: Void = { while (try? await Task.sleep(for: .seconds(2))) != nil { await observe() } }()
+        try await gossip.run()
     }
 
     /// Contacts cluster nodes that support gossip, and announces to the gossip which other nodes are up or down.

@@ -44,13 +44,13 @@ final class SharedRelay: LinkObserver {
             member.report(GuestMark.contacts, isSynced: isSynced, of: node, at: now)
         }
         // If no server has synced, the relay has the best records that are left.
-        if let gap = roster.obstacle(to: .contact, needsDonor: false) {
+        if let gap = roster.obstacle(to: .contact) {
             act { relay, _ in relay.packetsMissed(of: gap.node, gap) }
         }
     }
 
     func noteBreak(of node: Int32) {
-        let gap = ClusterGap("the link with node \(node) was interrupted", node: node)
+        let gap = ClusterGap(interruptedLinkWith: node)
         act { relay, _ in relay.packetsMissed(of: node, gap) }
     }
 

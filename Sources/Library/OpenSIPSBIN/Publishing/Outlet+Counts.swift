@@ -25,7 +25,7 @@ extension Outlet {
         }
         guard case .profile(let profile) = count else { return }
         // Only a server that was heard for a while has shown all its profiles.
-        try await Cluster(follower: follower, options: options, outlet: nil).read(.profile) { _ in }
+        try await Cluster(follower: follower, source: source, options: options, outlet: nil).read(.profile) { _ in }
         for peer in source.roster.servers(of: CapabilityName.profiles) where peer.isLinked {
             let reason: String
             switch source.crashGuard(of: peer.id).verdict(onProfile: profile.profile, hasValue: profile.value != nil) {

@@ -2,6 +2,7 @@ import BINMember
 import BINMessages
 import BINReplica
 import BINSources
+import BINTransport
 import BINWire
 import ClusterProtocol
 
@@ -41,33 +42,15 @@ final class Outlet: Sendable {
         configuration.confirmationTimeout = options.timeout
         // Leaves room for the repeated counts in the 200 packets that a server can queue (TR-10).
         configuration.window = 200 - OwnCounts.packetLimit
-        source = MemberSource(follower)
-        do { node = try source.makeNode(configuration) } catch { throw ClusterError(.invalidSetting, "\(error)") }
+        var looking = MemberSource.Options()
+        looking.timeout = options.timeout
+        do { source = try MemberSource(configuration, looking) } catch {
+            throw ClusterError(.invalidSetting, "\(error)")
+        }
+        node = source.node
         (self.follower, self.options) = (follower, options)
         own = Routing(cluster: member.cluster, source: member.node, destination: member.node)
         follower.act { $0.follow([.profile, .pipe]) }
-    }
-
-    /// Waits until one of some nodes is linked with this one.
-    func reachAny(of ids: [Int32]) async throws(ClusterError) {
-        let reasons: [String]? = await withTaskGroup(of: String?.self) { [node, options] group in
-            for id in ids {
-                group.addTask {
-                    do { try await node.reach(id, directly: true, within: options.timeout) } catch { return "\(error)" }
-                    return nil
-                }
-            }
-            defer { group.cancelAll() }
-            var reasons: [String] = []
-            for await reason in group {
-                guard let reason else { return nil }
-                reasons.append(reason)
-            }
-            return reasons.sorted()
-        }
-        if let reasons {
-            throw Task.isCancelled ? .ended : ClusterError(.unavailable, reasons.joined(separator: "; "), nodes: ids)
-        }
     }
 
     /// Returns all servers of a kind, and the other linked members that may keep a copy.
@@ -115,17 +98,11 @@ final class Outlet: Sendable {
     {
         let id = receiver.peer.id
         guard !isDown(id) else { return false }
-        return await withTaskGroup(of: Bool.self) { group in
-            group.addTask {
-                (try? await send(receiver)) != nil
-            }
-            group.addTask {
-                while !self.isDown(id), (try? await Task.sleep(for: .milliseconds(100))) != nil {}
-                return false
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? false
+        let watch: @Sendable () async throws -> Void = {
+            while !self.isDown(id) { try await Task.sleep(for: .milliseconds(100)) }
+            throw NodeError.notReached(id)
         }
+        return (try? await race([{ @Sendable in try await send(receiver) }, watch])) != nil
     }
 
     /// Returns whether waiting for a node is useless. If no server is reachable, the fault may be here, and short.

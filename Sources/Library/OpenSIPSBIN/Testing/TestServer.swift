@@ -25,7 +25,7 @@ struct TestServer: Sendable {
         var configuration = ClusterNode.Configuration(member: member)
         configuration.logger.logLevel = .critical
         id = own.node
-        replica = LiveReplica(ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
+        replica = LiveReplica(standingIn: ReplicaConfiguration(release: release, seed: .random(in: 0 ... .max)))
         node = try ClusterNode(configuration, handlers: replica.handlers)
     }
 

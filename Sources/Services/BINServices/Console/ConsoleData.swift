@@ -4,7 +4,7 @@ package import BINFormats
 package import BINReplica
 import NIOPosix
 
-/// The contacts, dialogs and counters of a ``ConsoleSource`` at one moment. Contacts and dialogs are JSON objects.
+/// The contacts, dialogs and counters of a ``ConsoleModel`` at one moment. Contacts and dialogs are JSON objects.
 package protocol ConsoleData: Sendable {
     var time: CaptureTime { get }
     /// Returns the number of contacts and dialogs on each node.

@@ -10,11 +10,11 @@ import NIOHTTP1
 ///
 /// `openapi.json` describes the API. `?at=TIME` takes each request to another moment.
 package struct ConsoleSite: Sendable {
-    private let source: any ConsoleSource
+    private let model: any ConsoleModel
     private let access: ConsoleAccess
 
-    package init(_ source: any ConsoleSource, access: ConsoleAccess = ConsoleAccess()) {
-        self.source = source
+    package init(_ model: any ConsoleModel, access: ConsoleAccess = ConsoleAccess()) {
+        self.model = model
         self.access = access
     }
 
@@ -25,7 +25,7 @@ package struct ConsoleSite: Sendable {
         if let refusal = access.refusal(of: request) { return refusal }
         guard request.method == .GET else { return .onlyGET }
         if var file = ConsoleSite.files[request.path] {
-            if source.isStore, request.path == "/" { file.body = .bytes(ConsoleSite.storePage) }
+            if model.isStore, request.path == "/" { file.body = .bytes(ConsoleSite.storePage) }
             return file
         }
         do {
@@ -73,7 +73,7 @@ package struct ConsoleSite: Sendable {
     }
 
     private func value(of kind: String, _ name: String?, _ request: HTTPRequest) async throws -> JSONValue {
-        let query = try ConsoleQuery(request, from: source.period.lowerBound)
+        let query = try ConsoleQuery(request, from: model.period.lowerBound)
         switch (kind, name) {
         case ("nodes", nil): return try await nodes(at: query.time)
         case ("findings", nil): return try await findings(at: query.time)
@@ -92,12 +92,12 @@ package struct ConsoleSite: Sendable {
     // MARK: Cluster
 
     private func nodes(at time: CaptureTime?) async throws -> JSONValue {
-        let picture = try await source.picture(at: time)
-        let hosts = try await source.hostNames()
-        let period = source.period
+        let picture = try await model.picture(at: time)
+        let hosts = try await model.hostNames()
+        let period = model.period
         return [
-            "time": .seconds(picture.time), "live": .bool(source.isLive),
-            "stale": source.staleness.map { .string($0) } ?? .null,
+            "time": .seconds(picture.time), "live": .bool(model.isLive),
+            "stale": model.staleness.map { .string($0) } ?? .null,
             "from": .seconds(period.lowerBound), "to": .seconds(period.upperBound),
             "nodes": .array(picture.nodes.map { $0.json(host: hosts[$0.id]) }),
             "links": .array(picture.links.map(\.json)),
@@ -106,7 +106,7 @@ package struct ConsoleSite: Sendable {
     }
 
     private func findings(at time: CaptureTime?) async throws -> JSONValue {
-        let picture = try await source.picture(at: time)
+        let picture = try await model.picture(at: time)
         return [
             "time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json)),
             "scope": picture.scope.map { .string($0) } ?? .null,
@@ -114,8 +114,8 @@ package struct ConsoleSite: Sendable {
     }
 
     private func rates() -> JSONValue {
-        let end = source.period.upperBound
-        let rates = source.rates.extended(to: end)
+        let end = model.period.upperBound
+        let rates = model.rates.extended(to: end)
         let capabilities = rates.packets.sorted { $0.key < $1.key }.map { name, counts -> JSONValue in
             let perSecond = rates.perSecond(of: name, until: end).map { ($0 * 1000).rounded() / 1000 }
             return [
@@ -132,7 +132,7 @@ package struct ConsoleSite: Sendable {
     // MARK: Data
 
     private func counts(at time: CaptureTime?) async throws -> JSONValue {
-        let data = try await source.data(at: time)
+        let data = try await model.data(at: time)
         return [
             "time": .seconds(data.time),
             "nodes": .array(try data.counts()),
@@ -140,14 +140,14 @@ package struct ConsoleSite: Sendable {
     }
 
     private func contacts(of aor: String, at time: CaptureTime?) async throws -> JSONValue {
-        let data = try await source.data(at: time)
+        let data = try await model.data(at: time)
         let contacts = try await data.contacts(ofUser: aor)
         guard !contacts.isEmpty else { throw ConsoleProblem(.notFound, "no contact of \(aor) is registered") }
         return ["time": .seconds(data.time), "contacts": .array(contacts)]
     }
 
     private func contacts(_ query: ConsoleQuery) async throws -> JSONValue {
-        let data = try await source.data(at: query.time)
+        let data = try await model.data(at: query.time)
         var page = try await data.contacts(query)
         // People also enter `sip:`, or a domain that the cluster does not store.
         if page.records.isEmpty, query.after == nil, query.text.contains(where: { ":@".contains($0) }) {
@@ -160,7 +160,7 @@ package struct ConsoleSite: Sendable {
     }
 
     private func dialogs(_ query: ConsoleQuery) async throws -> JSONValue {
-        let data = try await source.data(at: query.time)
+        let data = try await model.data(at: query.time)
         let page = try await data.dialogs(query)
         return [
             "time": .seconds(data.time), "dialogs": .array(page.records),
@@ -169,7 +169,7 @@ package struct ConsoleSite: Sendable {
     }
 
     private func profiles(_ name: String?, _ query: ConsoleQuery) async throws -> JSONValue {
-        let data = try await source.data(at: query.time)
+        let data = try await model.data(at: query.time)
         let records = try await data.profileCounters().filter { name == nil || $0.profile == name }
         if let name, records.isEmpty { throw ConsoleProblem(.notFound, "no node has counted calls in profile \(name)") }
         return [
@@ -179,7 +179,7 @@ package struct ConsoleSite: Sendable {
     }
 
     private func pipes(_ name: String?, _ query: ConsoleQuery) async throws -> JSONValue {
-        let data = try await source.data(at: query.time)
+        let data = try await model.data(at: query.time)
         let records = try await data.pipeCounters().filter { name == nil || $0.name == name }
         if let name, records.isEmpty { throw ConsoleProblem(.notFound, "no node has a pipe \(name)") }
         return [
@@ -195,21 +195,21 @@ package struct ConsoleSite: Sendable {
         case (nil, let id?): subject = .call(id)
         default: throw ConsoleProblem(.badRequest, "either aor or callid is needed")
         }
-        let story = try await source.story(of: subject)
+        let story = try await model.story(of: subject)
         return ["cut": .bool(story.isCut), "events": .array(story.entries.map { $0.detailedJSON })]
     }
 
     // MARK: Events
 
     private func events(_ request: HTTPRequest) -> HTTPResponse {
-        let events = source.events
+        let events = model.events
         // Browsers send the header when they connect again.
         let start = (request.headers["last-event-id"] ?? request.value("after")).flatMap { Int64($0) } ?? events.last
         let body = HTTPResponse.Body.stream { write in
             var position = start
             try await write(ByteBuffer(string: "retry: 1000\n\n"))
             // A capture has no events, so its stream ends at once.
-            while source.isLive, !Task.isCancelled {
+            while model.isLive, !Task.isCancelled {
                 let batch = await events.events(after: position)
                 if batch.isGap { try await write(ByteBuffer(string: "data: {\"event\":\"missed\"}\n\n")) }
                 // An empty comment shows whether the client is still there.

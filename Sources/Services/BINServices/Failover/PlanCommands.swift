@@ -1,7 +1,7 @@
 import BINFormats
 package import BINMessages
 package import BINProvisioning
-package import BINReports
+import BINReports
 
 /// The commands of a plan on one node.
 package struct PlanCommands: Sendable {

@@ -1,8 +1,8 @@
 import BINFormats
 import BINMirror
 import BINReplica
-package import BINReports
-package import BINStore
+import BINReports
+import BINStore
 
 extension EventReport {
     init(_ status: Mirror.Status, _ there: MirroredCounts) {
@@ -32,7 +32,7 @@ extension EventReport {
 }
 
 extension MirrorNotice {
-    package func show(on printer: any EventOutput) {
+    func show(on printer: any EventOutput) {
         switch self {
         case .remark(let sentence): printer.complain(sentence)
         case .swept(let count, let kind):

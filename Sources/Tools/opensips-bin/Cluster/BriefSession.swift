@@ -26,20 +26,19 @@ protocol JoinsBriefly {
 }
 
 extension JoinsBriefly {
-    var session: BriefSession {
-        BriefSession(
-            membership: membership, timeout: waiting.timeout ?? 20, waitsForSilentNodes: waiting.timeout != nil)
-    }
+    var session: BriefSession { BriefSession(membership, timeout: waiting.timeout) }
 }
 
 struct BriefSession {
     var membership: MembershipArguments
     /// The maximum time in seconds to reach a node, and also the maximum time to wait for its answer.
     let timeout: Int
-    let waitsForSilentNodes: Bool
+    private let waitsForSilentNodes: Bool
 
-    /// Whether the release of the servers is derived from their packets.
-    func detectsRelease() throws -> Bool { try membership.provisioning().ownRelease == nil }
+    /// - Parameter timeout: the value of `--timeout`.
+    init(_ membership: MembershipArguments, timeout: Int?) {
+        (self.membership, self.timeout, waitsForSilentNodes) = (membership, timeout ?? 20, timeout != nil)
+    }
 
     /// Returns the id of the node to ask: the first one in `--from`, otherwise the first one in the configuration file.
     func target() throws -> Int32 {
@@ -53,19 +52,14 @@ struct BriefSession {
         return node.node
     }
 
-    /// Returns the configuration of an observer, which connects only to `target`, or to all nodes if `target` is nil.
+    /// Returns the configuration of a harmless member, which connects only to `target`, or to all nodes if `target` is nil.
     func configuration(knowing target: Int32? = nil) throws -> ClusterNode.Configuration {
-        var member = try membership.observer(of: membership.provisioning())
+        var member = try membership.guest(of: membership.provisioning())
         if let target {
             member.discoversNodes = false
             member.nodes.removeAll { $0.node != target }
         }
-        member.attractsRoutes = false
-        // No route leads through the member, so it may misread some messages.
-        member.allowsMisreading = true
-        member.isSeed = false
-        member.capabilities = []
-        member.tags = []
+        member.becomeHarmless()
         var configuration = try membership.configuration(member)
         configuration.waitsForSilentNodes = waitsForSilentNodes
         return configuration

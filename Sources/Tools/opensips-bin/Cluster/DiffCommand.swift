@@ -1,17 +1,13 @@
 public import ArgumentParser
 public import BINAnalysis
 import BINFormats
-import BINManagement
 import BINMessages
-import BINNode
-import BINProvisioning
 import BINQuestions
 import BINReplica
+import BINSources
 import BINWire
-import ClusterProtocol
-import ManagementProtocol
 
-struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
+struct DiffCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "diff",
         abstract: "Compare the contacts of live nodes.",
@@ -41,9 +37,13 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
     @Option(help: "Do not compare this field; may be repeated.")
     var ignore: [ContactComparison.Field] = []
 
-    private var joins: Bool { get throws { try servers.source(membership, hasFile: false) == .member } }
-
-    private var nodes: [Int32] { get throws { try membership.provisioning().nodes.filter(\.isEnabled).map(\.node) } }
+    private var choice: SourceChoice {
+        get throws {
+            var choice = try SourceChoice([], servers, membership, for: .comparison)
+            choice.timeout = waiting.timeout
+            return choice
+        }
+    }
 
     /// The former name of the first `--from`.
     @Option(name: .customLong("a"), help: .hidden)
@@ -56,33 +56,30 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
     mutating func validate() throws {
         membership.neighbours += [first.take(), second.take()].compactMap { $0 }
 
-        guard try (joins ? nodes.count : servers.interfaces(membership).count) > 1 else {
+        guard try choice.namedNodes > 1 else {
             throw ValidationError(
                 "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
         }
-        if try joins { try membership.check() }
+        try choice.check()
     }
 
     func run() async throws {
-        if try joins {
-            let (survey, names) = try await interruptible { try await compareAsMember() }
-            print(survey, names)
-            if !survey.differences.isEmpty { throw ExitCode(3) }
-            return
-        }
-        try await servers.ask(membership, timeout: waiting.timeout) { group in
-            guard group.servers.count > 1 else { return }
-            try await group.announceLongList(\.contacts, "contacts", instead: "contacts --aor USER@DOMAIN")
-            let survey = try await group.compareContacts(ignoring: Set(ignore))
-            print(survey, group.servers.map(\.name))
-            if !survey.differences.isEmpty, group.failures.isEmpty { throw ExitCode(3) }
+        try await choice.ask { source in
+            let nodes = try await source.namedNodes(for: .contact)
+            guard nodes.count > 1 else { return }
+            try await source.warnOfLongList(of: .contact, on: nodes, instead: "contacts --aor USER@DOMAIN")
+            let ignored = ignore + nodes.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }
+            let fields = ContactComparison.Field.allCases.filter { !ignored.contains($0) }
+            let survey = try await source.run { try await source.survey(.contact, on: nodes, comparing: fields) }
+            print(survey, nodes.map(\.phrase))
+            if !survey.differences.isEmpty, source.failures.isEmpty { throw ExitCode(3) }
         }
     }
 
-    private func print(_ survey: ContactSurvey, _ names: [String]) {
+    private func print(_ survey: Survey, _ names: [String]) {
         let output = OutputBuffer()
         for difference in survey.differences {
-            let difference = PrintedDifference(difference, names)
+            guard let difference = PrintedDifference(difference, names) else { continue }
             if json { output.append(line: difference.json) } else { output.append(line: difference.text) }
             output.flushIfFull()
         }
@@ -91,25 +88,6 @@ struct DiffCommand: AsyncParsableCommand, JoinsBriefly {
         Terminal.complain(
             counts.joined() + "\(survey.differences.count) differences"
                 + (survey.changed > 0 ? "; \(survey.changed.counted("contact")) changed meanwhile" : ""))
-    }
-
-    private func compareAsMember() async throws -> (ContactSurvey, [String]) {
-        let (ids, configuration) = (try nodes, try session.configuration())
-        let ignored = ContactComparison.Field.local(to: configuration.member.release).union(ignore)
-        let survey = try await ClusterSession.fetching(
-            CapabilityName.contacts, within: .seconds(session.timeout), detectingRelease: try session.detectsRelease(),
-            configuration
-        ) { fetch in
-            try await ContactSurvey.take(ignoring: ignored) { _ in
-                var readings: [[Contact]] = []
-                for id in ids {
-                    let contacts = try await fetch(id).contacts
-                    readings.append(contacts.registered(at: 0).compactMap { contacts.copy(of: $0) })
-                }
-                return readings
-            }
-        }
-        return (survey, ids.map { "node \($0)" })
     }
 }
 
@@ -122,11 +100,12 @@ struct PrintedDifference {
     /// The nodes that lack the contact.
     private let missing: [String]
 
-    init(_ difference: ContactSurvey.Difference, _ names: [String]) {
-        contact = difference.contact
+    init?(_ difference: Survey.Difference, _ names: [String]) {
+        guard case .contact(let contact) = difference.record else { return nil }
+        self.contact = contact
         fields = difference.fields.map(\.rawValue)
-        records = zip(names, difference.versions).compactMap { name, contact in
-            contact.map { (name, ListedRecord($0, node: nil)) }
+        records = zip(names, difference.versions).compactMap { name, record in
+            if case .contact(let contact)? = record { (name, ListedRecord(contact, node: nil)) } else { nil }
         }
         missing = zip(names, difference.versions).filter { $1 == nil }.map(\.0)
     }

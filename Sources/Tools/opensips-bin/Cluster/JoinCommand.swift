@@ -4,17 +4,15 @@ import BINMessages
 import BINNode
 import BINReplica
 import BINReports
+import BINServices
 import BINSources
 import BINTransport
-import BINWeb
 import ClusterProtocol
-import Metrics
-import ServiceLifecycle
 
 struct JoinCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",
-        abstract: "Join a cluster as an observer, and print what happens and what is replicated.",
+        abstract: "Join a cluster as a member, and print what happens and what is replicated.",
         discussion: """
             opensips-bin join --cluster 1 --id 9 --listen bin:127.0.0.1:5599 --from 1=bin:127.0.0.1:5555 --release 4.0
 
@@ -98,7 +96,7 @@ struct JoinCommand: AsyncParsableCommand {
     private func member() throws -> MemberConfiguration {
         var member = try membership.member()
         member.permissions.genericMessages = true
-        for name in sync + serve { member.replicate(name, syncs: true, serves: serve.contains(name)) }
+        for name in sync + serve { member.replicate(name, serves: serve.contains(name)) }
         member.isSeed = member.isSeed || seed
         for name in tag { member.tags.append(TagConfiguration(WireName(name), isActive: true)) }
         if !tag.isEmpty { member.permissions.yieldsTags = true }
@@ -110,43 +108,46 @@ struct JoinCommand: AsyncParsableCommand {
         let printer = EventPrinter(
             isJSON: json, release: member.release, filter: noPackets ? nil : try selection.filter,
             hep: try hep?.open())
-        var services: [any Service] = []
-        var handlers: [any CapabilityHandler] = []
         var configuration = try membership.configuration(member)
-        let served = ClusterRecord.Kind.allCases.filter { kind in
-            kind.subject != nil && member.capabilities.contains { $0.servesSync && "\($0.name)" == kind.capability }
-        }
-        if !served.isEmpty {
-            let follower = LiveFollower(Follower(release: member.release, seed: .random(in: 0 ... .max)))
-            follower.act { $0.follow(served) }
-            let offers = served.map { kind in
-                // A configuration file can ask for serving without a sync. Such a node starts the cluster.
-                let syncs = member.capabilities.contains { $0.syncsAtStart && "\($0.name)" == kind.capability }
-                let delay: Duration? = !syncs ? .zero : member.isSeed ? member.timing.seedFallback : nil
-                return (kind, CopyOffer(isStanding: true, seedDelay: delay))
-            }
-            handlers = MemberSource(follower, offers: Dictionary(uniqueKeysWithValues: offers))
-                .attach(to: &configuration, for: served).map { PrintedHandler(handler: $0, printer: printer) }
-            services.append(CurrencyReports(printer) { follower.act { $0.gap(in: served)?.reason } })
-        }
         configuration.runCommand = { printer.show(EventReport(command: $0, $1, from: $2)) }
-        let metrics = PrometheusRegistry()
-        // Metrics that are created before this call are lost.
-        if gossip.http != nil { MetricsSystem.bootstrap(metrics) }
-        let node: ClusterNode
-        if gossip.isWanted {
-            let session: GossipSession
-            (node, session) = try await gossip.join(configuration, handlers, printer, metrics, membership)
-            services.append(session)
-        } else {
-            node = try ClusterNode(configuration, handlers: handlers, others: printer)
-            if let http = gossip.http {
-                let site = ClusterSite(node, metrics: metrics)
-                services.append(try await http.listen("nodes and metrics", membership.log, site.respond))
-            }
+        let runner = membership.log.runner(at: gossip.http)
+        var parts: [ServicePart] = []
+        func makeNode(_ configuration: ClusterNode.Configuration, _ handlers: [any CapabilityHandler]) throws
+            -> ClusterNode
+        {
+            let handlers = handlers.map { PrintedHandler(handler: $0, printer: printer) }
+            guard gossip.isWanted else { return try ClusterNode(configuration, handlers: handlers, others: printer) }
+            let (node, part) = try gossip.join(configuration, handlers, printer, runner.metrics, membership)
+            parts.append(part)
+            return node
         }
-        try await membership.run(node, for: member, with: services, printer)
+        let node: ClusterNode
+        if let follower = LiveFollower(servedBy: member) {
+            var options = MemberSource.Options()
+            (options.kinds, options.served, options.duties) = (follower.offeredKinds, follower, [.routes, .settings])
+            let source = try MemberSource(configuration, options, makeNode: makeNode)
+            parts.append(.serving(follower, of: source, printer))
+            node = source.node
+        } else {
+            node = try makeNode(configuration, [])
+        }
+        // With a key file, SIGHUP has a meaning even without a configuration file.
+        let reloads = membership.path != nil || gossip.keys.keyFile == nil
+        parts.append(try await membership.part(of: node, printer, runner.metrics, reloads: reloads))
+        try await runner.run(parts, serving: gossip.isWanted ? "page" : "nodes and metrics")
         Terminal.complain("\(printer.packets) packets received")
+    }
+}
+
+extension MemberConfiguration {
+    /// Lets this node request the data of a capability when it starts, and sets whether it provides them to other nodes.
+    mutating func replicate(_ name: String, serves: Bool) {
+        var capability = CapabilityConfiguration(WireName(name))
+        (capability.syncsAtStart, capability.servesSync) = (true, serves)
+        // A peer that has not noticed the restart of this node answers a sync request only after an announcement.
+        capability.isAnnounced = true
+        capabilities.removeAll { $0.name == capability.name }
+        capabilities.append(capability)
     }
 }
 

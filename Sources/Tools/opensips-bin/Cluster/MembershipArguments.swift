@@ -3,13 +3,12 @@ import BINFormats
 import BINMessages
 import BINNode
 import BINProvisioning
-import BINStore
+import BINServices
 import BINTransport
+import BINWeb
 import BINWire
 import ClusterProtocol
 import NIOPosix
-import ServiceLifecycle
-import UnixSignals
 
 struct MembershipArguments: ParsableArguments {
     @Option(
@@ -98,7 +97,7 @@ struct MembershipArguments: ParsableArguments {
             var cluster = try provisioning()
             cluster.release = cluster.ownRelease ?? .newest
             var member = try member(cluster)
-            member.allowsMisreading = true
+            member.becomeHarmless(keeping: [.settings])
             _ = try ClusterMember(member)
             try security(cluster).check(
                 [member.url] + member.nodes.map(\.url), listening: member.url.transport == .bins)
@@ -140,13 +139,13 @@ struct MembershipArguments: ParsableArguments {
         } catch {
             throw ValidationError(path.map { "\($0): \(error)" } ?? Self.missing)
         }
-        member.takesPings = false
+        member.becomeHarmless(keeping: [.routes, .settings])
         if let retry { member.timing.nodeTimeout = .seconds(retry) }
         return member
     }
 
     /// Returns a member that observes a cluster. Unless the cluster is closed, it also admits nodes that no option names.
-    func observer(of cluster: Provisioning) throws -> MemberConfiguration {
+    func guest(of cluster: Provisioning) throws -> MemberConfiguration {
         var cluster = cluster
         // Releases from 3.3 on use the same messages about the cluster.
         cluster.release = cluster.ownRelease ?? .newest
@@ -182,27 +181,13 @@ struct MembershipArguments: ParsableArguments {
         return configuration
     }
 
-    /// Runs `node` and the services that use it, until one of them ends or the process receives SIGINT or SIGTERM.
-    func run(
-        _ node: ClusterNode, for member: MemberConfiguration, with services: [any Service], _ printer: EventPrinter
-    ) async throws {
+    /// Returns the part that runs a member, and reads the configuration file again on SIGHUP.
+    func part(
+        of node: ClusterNode, _ printer: EventPrinter, _ metrics: PrometheusRegistry, reloads: Bool = true
+    ) async throws -> ServicePart {
         if try !provisioning().isEnabled { await node.setEnabled(false) }
-        var all = services + [PrintedNode(node, printer, retry: member.timing.nodeTimeout)]
-        // `ReloadedProvisioning` is not needed if SIGHUP only reloads the gossip keys: with a key file, but without a
-        // configuration file.
-        if path != nil || !services.contains(where: { ($0 as? GossipSession)?.hasKeyFile == true }) {
-            all.append(ReloadedProvisioning(node: node, membership: self))
-        }
-        all.append(ServiceManager { _ = await node.snapshot })
-        do {
-            try await log.run(all)
-        } catch let failure as StoreFailure {
-            throw failure
-        } catch let failure as SessionError {
-            throw failure
-        } catch {
-            throw CommandFailure("cannot join from \(member.url): \(SocketFailure(error))")
-        }
+        let action: ServicePart.Action = { await reload(node) }
+        return .member(node, printer, metrics, reload: reloads ? action : nil)
     }
 
     /// Reads the configuration file again, and updates the nodes that `node` knows.
@@ -219,20 +204,6 @@ struct MembershipArguments: ParsableArguments {
         } catch {
             Terminal.complain("\(error); the list of nodes stays as it was")
         }
-    }
-}
-
-extension LogArguments {
-    /// Runs services until one of them ends, or the process receives SIGINT or SIGTERM.
-    func run(_ services: [any Service]) async throws {
-        let services = services.map {
-            ServiceGroupConfiguration.ServiceConfiguration(
-                service: $0, successTerminationBehavior: .gracefullyShutdownGroup)
-        }
-        try await ServiceGroup(
-            configuration: ServiceGroupConfiguration(
-                services: services, gracefulShutdownSignals: [.sigint, .sigterm], logger: quietLogger)
-        ).run()
     }
 }
 

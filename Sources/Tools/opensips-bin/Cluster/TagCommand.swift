@@ -2,7 +2,6 @@ import ArgumentParser
 import BINAnalysis
 import BINCapture
 import BINFormats
-import BINManagement
 import BINMessages
 import BINNode
 import BINQuestions
@@ -15,7 +14,7 @@ struct TagCommand: AsyncParsableCommand {
         subcommands: [TagListCommand.self, TagActivateCommand.self], defaultSubcommand: TagListCommand.self)
 }
 
-struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
+struct TagListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
         abstract: "Print the sharing tags and the nodes on which they are active (default).",
@@ -58,10 +57,8 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
     mutating func validate() throws {
         seconds = wait ?? seconds
 
-        let source = try servers.source(membership, hasFile: !files.isEmpty)
-        if files.isEmpty {
-            if source == .member { _ = try session.target() }
-        } else if session.membership.isRequested {
+        try choice.check()
+        if !files.isEmpty, membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")
         } else if let file = files.first, file != "-", access(file, F_OK) != 0 {
             throw ValidationError(
@@ -70,72 +67,56 @@ struct TagListCommand: AsyncParsableCommand, JoinsBriefly {
         guard seconds > 0 else { throw ValidationError("--seconds must be a number of seconds above 0") }
     }
 
+    private var choice: SourceChoice {
+        get throws {
+            var choice = try SourceChoice(files, servers, membership, for: .topology)
+            choice.timeout = waiting.timeout
+            return choice
+        }
+    }
+
     func run() async throws {
-        if try servers.source(membership, hasFile: !files.isEmpty) == .servers {
-            return try await servers.ask(membership, timeout: waiting.timeout) { try list($0) }
-        }
-        let holders = try await self.holders()
-        var printer = ResultPrinter(["tag", "node"], json: json)
-        for (name, holder) in holders {
-            printer.print(
-                [name, holder.map { "\($0)" } ?? (files.isEmpty ? "unknown" : "none")],
-                ["tag": .string(name), "node": holder.map { .of($0) } ?? .null])
-        }
-        printer.finish()
-        if holders.isEmpty {
-            Terminal.complain(
-                files.isEmpty
-                    ? "no node announced a sharing tag: they may have announced theirs to this --id before, so use another "
-                        + "--id, or run 'opensips-bin tag --local' on a server"
-                    : "no node announced a sharing tag: nodes do so only when a tag moves or a link comes up")
+        try await choice.ask { source in
+            print(
+                try await TopologyReport.read(
+                    from: source, watching: .seconds(seconds), release: choice.release, needsReleases: false))
         }
     }
 
-    private func list(_ group: ServerGroup) throws {
-        var printer = ResultPrinter(["tag", "node", "cluster", "backup on"], json: json)
-        let clusters = try group.clusters(only: membership.cluster)
-        for cluster in clusters {
-            let absent = group.unasked(in: cluster).isEmpty ? "none" : "unknown"
-            for (name, states) in group.tags(of: cluster).sorted(by: { $0.key < $1.key }) {
-                let (holders, backups) = (
-                    states.filter(\.value).keys.sorted(), states.filter { !$0.value }.keys.sorted()
-                )
-                for holder in holders.isEmpty ? [nil] : holders.map(Optional.some) {
-                    printer.print(
-                        [
-                            name, holder.map(String.init) ?? absent, "\(cluster)",
-                            backups.isEmpty ? "-" : backups.map(String.init).joined(separator: ", "),
-                        ],
-                        [
-                            "tag": .string(name), "node": holder.map { .of($0) } ?? .null, "cluster": .of(cluster),
-                            "backupOn": .array(backups.map { .of($0) }),
-                        ])
-                }
+    private func print(_ report: TopologyReport) {
+        for link in report.topologies.flatMap(\.unobservedLinks).prefix(6) {
+            Terminal.complain(notChecked: "link \(link.from)–\(link.to), of which the capture has no packet")
+        }
+        // Only servers tell the tags that are backup.
+        let columns = report.basis == .answers ? 4 : 2
+        var printer = ResultPrinter(Array(["tag", "node", "cluster", "backup on"].prefix(columns)), json: json)
+        for tag in report.tags {
+            for holder in tag.holders.isEmpty ? [nil] : tag.holders.map(Optional.some) {
+                let cells = [
+                    tag.name, holder.map(String.init) ?? (tag.isUnplaced ? "unknown" : "none"), "\(tag.cluster)",
+                    tag.backups.isEmpty ? "-" : tag.backups.map(String.init).joined(separator: ", "),
+                ]
+                let members: [(String, JSONValue)] = [
+                    ("tag", .string(tag.name)), ("node", holder.map { .of($0) } ?? .null),
+                    ("cluster", .of(tag.cluster)),
+                    ("backupOn", .array(tag.backups.map { .of($0) })),
+                ]
+                printer.print(Array(cells.prefix(columns)), .object(Array(members.prefix(columns))))
             }
         }
         printer.finish()
-        if printer.count == 0 { Terminal.complain("no server has a sharing tag") }
-        group.reportUnasked("sharing tags", in: clusters)
+        if printer.count == 0 { Terminal.complain(Self.explainSilence(of: report.basis)) }
+        report.complain(ofUnasked: "sharing tags")
     }
 
-    /// Returns each tag with the node on which it is active.
-    private func holders() async throws -> [(tag: String, node: Int32?)] {
-        if !files.isEmpty {
-            var captured = CapturedTopology(cluster: membership.cluster ?? 1, release: membership.release)
-            try CaptureSet.read(files, into: &captured)
-            let topology = captured.topology
-            for link in topology.unobservedLinks.prefix(6) {
-                Terminal.complain(notChecked: "link \(link.from)–\(link.to), of which the capture has no packet")
-            }
-            let tags = topology.nodes.flatMap { id, node in node.tags.map { (tag: $0, node: Int32?.some(id)) } }
-            return (tags + topology.idleTags.map { ($0, nil) }).sorted { $0.tag < $1.tag }
+    private static func explainSilence(of basis: TopologyReport.Basis) -> String {
+        switch basis {
+        case .answers: "no server has a sharing tag"
+        case .traffic: "no node announced a sharing tag: nodes do so only when a tag moves or a link comes up"
+        case .announcements:
+            "no node announced a sharing tag: they may have announced theirs to this --id before, so use another "
+                + "--id, or run 'opensips-bin tag --local' on a server"
         }
-        let seconds = seconds
-        let snapshot = try await session.run(try session.configuration(), reaching: try session.target()) { node in
-            try await Task.sleep(for: .seconds(seconds))
-            return await node.snapshot
-        }
-        return snapshot.tags.map { ($0.name.description, $0.holder) }
     }
 }
 

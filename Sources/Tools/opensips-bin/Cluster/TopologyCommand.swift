@@ -3,13 +3,10 @@ import BINAnalysis
 import BINCapture
 import BINFormats
 import BINMessages
-import BINNode
 import BINQuestions
 import BINWire
-import ClusterProtocol
-import Synchronization
 
-struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
+struct TopologyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "topology",
         abstract: "Show the nodes of a cluster: their releases, links, capabilities and sharing tags.",
@@ -53,63 +50,46 @@ struct TopologyCommand: AsyncParsableCommand, JoinsBriefly {
         seconds = wait ?? seconds
 
         if dot, json { throw ValidationError("--dot and --json cannot be combined") }
-        if !files.isEmpty, session.membership.isRequested {
+        if !files.isEmpty, membership.isRequested {
             throw ValidationError("--from is for a live cluster and cannot be combined with a capture file")
         }
-        if try servers.source(membership, hasFile: !files.isEmpty) == .member { _ = try session.target() }
+        try choice.check()
+    }
+
+    private var choice: SourceChoice {
+        get throws {
+            var choice = try SourceChoice(files, servers, membership, for: .topology)
+            choice.timeout = waiting.timeout
+            return choice
+        }
     }
 
     func run() async throws {
-        if try servers.source(membership, hasFile: !files.isEmpty) == .servers {
-            return try await servers.ask(membership, timeout: waiting.timeout) { group in
-                let clusters = try group.clusters(only: membership.cluster)
-                let (topologies, obstacle) = await group.topologies(of: clusters, watchingFor: .seconds(seconds))
-                for topology in topologies { print(topology) }
-                group.reportUnasked("capabilities and sharing tags", in: clusters)
-                if let obstacle {
-                    Terminal.complain(notChecked: "the traffic (releases of other nodes), because \(obstacle)")
+        try await choice.ask { source in
+            let report = try await TopologyReport.read(
+                from: source, watching: .seconds(seconds), release: choice.release, needsReleases: true)
+            for topology in report.topologies {
+                guard !topology.nodes.isEmpty || files.isEmpty else {
+                    throw CommandFailure(
+                        "there is no packet of cluster \(topology.cluster) in \(files.joined(separator: ", ")); --cluster names another one"
+                    )
                 }
+                Terminal.write(json ? topology.json.text + "\n" : dot ? topology.dot : topology.text)
+            }
+            report.complain(ofUnasked: "capabilities and sharing tags")
+            if let obstacle = report.trafficObstacle {
+                Terminal.complain(notChecked: "the traffic (releases of other nodes), because \(obstacle)")
             }
         }
-        let topology = try await self.topology()
-        if !files.isEmpty, topology.nodes.isEmpty {
-            throw CommandFailure(
-                "there is no packet of cluster \(topology.cluster) in \(files.joined(separator: ", ")); --cluster names another one"
-            )
-        }
-        print(topology)
     }
+}
 
-    private func print(_ topology: ClusterTopology) {
-        Terminal.write(json ? topology.json.text + "\n" : dot ? topology.dot : topology.text)
-    }
-
-    private func topology() async throws -> ClusterTopology {
-        if !files.isEmpty {
-            var captured = CapturedTopology(
-                cluster: session.membership.cluster ?? 1, release: session.membership.release)
-            try CaptureSet.read(files, into: &captured)
-            return captured.topology
-        }
-        let seconds = seconds
-        var configuration = try session.configuration()
-        let interpreter = Mutex(Interpreter(release: session.membership.release))
-        configuration.observePacket = { packet, header, source in
-            interpreter.withLock {
-                var description = PacketDescription()
-                $0.interpret(packet, header, from: source, into: &description)
-            }
-        }
-        let snapshot = try await session.run(configuration, reaching: try session.target()) { node in
-            try await Task.sleep(for: .seconds(seconds))
-            return await node.snapshot
-        }
-        var topology = ClusterTopology(snapshot, url: configuration.member.url)
-        let senders = interpreter.withLock { $0.senders }
-        for id in topology.nodes.keys {
-            topology.nodes[id]?.releases = senders[.node(cluster: topology.cluster, node: id)]
-        }
-        return topology
+extension TopologyReport {
+    /// Says of which nodes something is unknown, because they were not asked.
+    func complain(ofUnasked subject: String) {
+        guard !unasked.isEmpty else { return }
+        let nodes = "node\(unasked.count > 1 ? "s" : "") \(unasked.map(String.init).listed)"
+        Terminal.complain(notChecked: "the \(subject) of \(nodes); name each server with --mi")
     }
 }
 

@@ -1,13 +1,10 @@
 import ArgumentParser
-import BINAnalysis
 import BINCapture
 import BINFormats
 import BINServices
 import BINStore
-import BINTransport
 import BINWeb
 import BINWire
-import LibC
 
 struct ConsoleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -72,7 +69,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         if [!files.isEmpty, store != nil, membership.isRequested].count(where: { $0 }) > 1 {
             throw ValidationError("a capture, --store and --from cannot be combined")
         }
-        if try servers.source(membership, hasFile: !isLive, combines: true) == .member { try membership.check() }
+        try choice.check()
         if !isLive, memoryLimit != nil || history != nil {
             throw ValidationError(
                 "\(memoryLimit != nil ? "--memory-limit" : "--history") can be used only with a live cluster")
@@ -80,7 +77,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         if let memoryLimit, !(1...1 << 20).contains(memoryLimit) {
             throw ValidationError("--memory-limit is a number from 1 to 1048576")
         }
-        if let store { _ = try StoreReader(argument: store) }
+        if let store { _ = try StoreLocation(argument: store) }
         if let http, tokenFile == nil, !certificates.restrictsClients, !http.isLoopback {
             throw ValidationError("other machines can reach \(http): protect it with --token-file or --http-trust")
         }
@@ -88,56 +85,28 @@ struct ConsoleCommand: AsyncParsableCommand {
 
     private var isLive: Bool { files.isEmpty && store == nil }
 
-    func run() async throws {
-        let access = try ConsoleAccess(token: tokenFile.map(token(in:)))
-        if isLive {
-            let observers = try await servers.observers(membership, waits: false)
-            for other in observers.dropFirst() {
-                Terminal.complain(notChecked: "cluster \(other.cluster); --cluster chooses it")
-            }
-            // Each part has about 1 MB.
-            let file = try history.map { try HistoryFile(path: $0, limit: 10_000) }
-            let source = try LiveSource(
-                observers[0], memory: (memoryLimit ?? 1024) << 20, history: file)
-            try await serve(source, access) { try await source.run { Terminal.complain(notChecked: $0) } }
-        } else if let store {
-            let reader = try StoreReader(argument: store)
-            // Reports at once that the store cannot be read.
-            _ = try reader.page(of: .contacts, StoreQuery(limit: 1, at: 0))
-            try await serve(StoreSource(reader), access) { try await Task.sleep(for: .seconds(1 << 30)) }
-        } else {
-            let progress = Progress(besideOutput: true)
-            let capture = CaptureSet(files, for: .once, showing: progress)
-            let cluster = try CapturedCluster(capture, release: membership.release, progress: progress.update)
-            progress.finish()
-            try await serve(CaptureSource(cluster), access) { try await Task.sleep(for: .seconds(1 << 30)) }
+    private var choice: SourceChoice {
+        get throws {
+            try SourceChoice(files, hasStore: store != nil, servers, membership, for: .diagnosis(waits: false))
         }
     }
 
-    /// Serves the page while `task` runs, until a signal arrives.
-    private func serve(
-        _ source: any ConsoleSource, _ access: ConsoleAccess, while task: @escaping @Sendable () async throws -> Void
-    ) async throws {
-        let site = ConsoleSite(source, access: access)
-        // Many systems allow only 1,024 open files, unless a program asks for more.
-        OpenFiles.allow(4096)
-        let listener = try await (http ?? HostAndPort("127.0.0.1", 8080))
-            .listen("console", membership.log, site.respond) {
-                // All clients behind a proxy have the same address.
-                $0.connections = 2048
-                $0.connectionsPerAddress = 2048
-                certificates.apply(to: &$0)
-            }
-        do {
-            try await interruptible {
-                try await withThrowingTaskGroup(of: Void.self) { group in
-                    group.addTask { try await listener.run() }
-                    group.addTask { try await task() }
-                    group.addTask { await ServiceManager(isAlive: {}).run() }
-                    defer { group.cancelAll() }
-                    try await group.next()
-                }
-            }
-        } catch is Interrupted {}
+    func run() async throws {
+        let access = try ConsoleAccess(token: tokenFile.map(token(in:)))
+        let runner = membership.log.runner(at: http ?? HostAndPort("127.0.0.1", 8080), certificates)
+        if let store {
+            return try await runner.run(
+                [.console(of: StoreLocation(argument: store), access: access)], serving: "console")
+        }
+        var options = ConsoleOptions()
+        (options.release, options.files, options.history) = (try choice.release, files, history)
+        options.memory = (memoryLimit ?? 1024) << 20
+        let parts = try await choice.using { [options] source in
+            [
+                try await .console(of: source, options, access: access) { Terminal.complain($0) },
+                ServicePart.source(source),
+            ]
+        }
+        try await runner.run(parts, serving: "console")
     }
 }

@@ -4,9 +4,11 @@ import BINCapture
 import BINFormats
 import BINMessages
 import BINProvisioning
+import BINQuestions
+import BINServices
+import BINSources
 import BINWeb
 import BINWire
-import Metrics
 
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -30,8 +32,8 @@ struct DoctorCommand: AsyncParsableCommand {
 
             tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]))'
 
-            With --from, the command joins a live cluster as an observer, looks for half a minute, and leaves. It asks each \
-            node once for its phones and calls, and compares them. --mi reads the management interfaces of servers, too. \
+            With --from, the command joins a live cluster as a member, looks for half a minute, and leaves. It asks each \
+            node for its phones and calls, and compares them. --mi reads the management interfaces of servers, too. \
             Joining can harm servers that replicate dialogs: see help join.
 
             With --watch, it goes on until it is interrupted, and prints what appears and what is over. With --json each line \
@@ -81,13 +83,15 @@ struct DoctorCommand: AsyncParsableCommand {
             if !files.isEmpty, membership.isRequested || !servers.mi.isEmpty {
                 throw ValidationError("--from and --mi are for a live cluster, without a capture file")
             }
-            if try servers.source(membership, hasFile: !files.isEmpty, combines: true) == .member {
-                try membership.check()
-            }
+            try choice.check()
             guard seconds > 0 else { throw ValidationError("--seconds must be a number above 0") }
         }
         if !files.isEmpty, watch { throw ValidationError("--watch needs a live cluster, not a capture") }
         if http != nil, !watch { throw ValidationError("--http needs --watch") }
+    }
+
+    private var choice: SourceChoice {
+        get throws { try SourceChoice(files, servers, membership, for: .diagnosis(waits: watch)) }
     }
 
     func run() async throws {
@@ -105,32 +109,37 @@ struct DoctorCommand: AsyncParsableCommand {
             }
             return output.flush()
         }
-        let metrics = PrometheusRegistry()
-        // Metrics that are created before this call are lost.
-        if http != nil { MetricsSystem.bootstrap(metrics) }
-        let own = try? membership.provisioning()
-        var diagnosis: LiveDiagnosis?
-        if files.isEmpty {
-            let doctors = try await servers.observers(membership, waits: watch).map { try ClusterDoctor($0) }
-            diagnosis = LiveDiagnosis(doctors: doctors, own: own, seconds: seconds, json: json)
-        }
-        if watch, let diagnosis {
-            guard let http else { return try await diagnosis.watch(publishing: nil) }
-            let site = DoctorSite(metrics: metrics)
-            let listener = try await http.listen("findings and metrics", membership.log, site.respond)
-            return try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await listener.run() }
-                group.addTask { try await diagnosis.watch(publishing: site) }
-                try await group.next()
-                group.cancelAll()
+        let runner = membership.log.runner(at: http)
+        let file = try? membership.provisioning()
+        let guest = file?.node.flatMap { node in file?.url.map { (node, $0) } }
+        if watch {
+            let parts = try await choice.using { source in
+                let examination = Examination(of: source, release: try choice.release, ignoring: guest)
+                return [
+                    ServicePart.diagnosis(examination, firstLook: .seconds(seconds), runner.metrics) { show($0) },
+                    .source(source),
+                ]
             }
+            return try await runner.run(parts, serving: "findings and metrics")
         }
-        let results = try await diagnosis?.look() ?? [Diagnosis(capturedCluster(), own: own)]
+        if !files.isEmpty, membership.cluster != nil {
+            Terminal.complain("--cluster is ignored: all clusters of a capture are checked")
+        }
+        let (examination, results) = try await choice.using { source in
+            if source.isLive, Terminal.standardErrorIsTerminal { Terminal.complain("looking for \(seconds) s") }
+            let examination = Examination(of: source, release: try choice.release, ignoring: guest)
+            return (examination, try await source.run { try await examination.look(for: .seconds(seconds)) })
+        }
+        for failure in examination.failures { Terminal.complain(failure) }
+        guard !results.isEmpty else {
+            throw CommandFailure(
+                "there is no packet of a cluster (OpenSIPS 2.3 and later) in \(files.joined(separator: ", "))")
+        }
         let findings = results.flatMap(\.findings).sorted { $0.severity > $1.severity }
         if files.isEmpty, findings.isEmpty, results.contains(where: { $0.cluster.runningNodes == 0 }) {
             throw CommandFailure("cannot observe the cluster: no server answers")
         }
-        if findings.isEmpty, let failure = diagnosis?.doctors.flatMap(\.unidentified).first {
+        if findings.isEmpty, let failure = examination.unidentified.first {
             throw CommandFailure("\(failure). The other servers show no fault")
         }
         for (index, finding) in findings.enumerated() {
@@ -147,16 +156,20 @@ struct DoctorCommand: AsyncParsableCommand {
         if !findings.isEmpty { throw ExitCode(3) }
     }
 
-    private func capturedCluster() throws -> ObservedCluster {
-        if membership.cluster != nil {
-            Terminal.complain("--cluster is ignored: all clusters of a capture are checked")
+    private func show(_ report: DiagnosisReport) {
+        switch report {
+        case .remark(let sentence): Terminal.complain(sentence)
+        case .healthy(let summary): if !json { Terminal.write("\(summary.printableLines)\n") }
+        case .change(.found(let finding)):
+            Terminal.write(
+                json
+                    ? JSONValue.object([("event", "found"), ("finding", finding.json)]).text + "\n"
+                    : "found: " + finding.lines.joined(separator: "\n") + "\n\n")
+        case .change(.over(let finding)):
+            Terminal.write(
+                json
+                    ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
+                    : "over: \(finding.rule): \(finding.summary.printable)\n\n")
         }
-        var observer = ClusterObserver(release: membership.release)
-        try CaptureSet.read(files, into: &observer)
-        guard let cluster = observer.cluster() else {
-            throw CommandFailure(
-                "there is no packet of a cluster (OpenSIPS 2.3 and later) in \(files.joined(separator: ", "))")
-        }
-        return cluster
     }
 }

@@ -36,31 +36,6 @@ struct FailoverArguments: ParsableArguments {
         }
         return try FailoverPlan(path: plans[0])
     }
-
-    /// Returns the configuration of the member that the servers obey.
-    func member(_ plan: FailoverPlan, _ server: FailoverPlan.Server) throws -> ClusterNode.Configuration {
-        var member = MemberConfiguration(
-            cluster: plan.cluster, node: server.member, url: server.memberURL, release: plan.release ?? .newest)
-        member.allowsMisreading = true
-        member.takesPings = false
-        member.comesUp = false
-        // Each PING makes a server probe its link, and log the failure.
-        member.timing.pingInterval = .seconds(600)
-        for node in plan.nodes {
-            guard let other = node.server else { continue }
-            member.nodes.append(NodeConfiguration(node: node.id, url: other.url))
-        }
-        try certificates.check(
-            [server.memberURL] + member.nodes.map(\.url), listening: server.memberURL.transport == .bins)
-        var configuration = ClusterNode.Configuration(member: member)
-        configuration.logger = log.quietLogger
-        try certificates.apply(to: &configuration)
-        return configuration
-    }
-}
-
-extension FailoverPlan.Server {
-    var client: ManagementClient { ManagementClient(management) }
 }
 
 /// The option that names a running failover node.

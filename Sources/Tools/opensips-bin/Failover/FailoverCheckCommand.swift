@@ -3,6 +3,7 @@ import BINFormats
 import BINManagement
 import BINNode
 import BINProvisioning
+import BINServices
 import BINTransport
 import BINWire
 import ManagementProtocol
@@ -48,53 +49,5 @@ struct FailoverCheckCommand: AsyncParsableCommand {
         guard differences.isEmpty else { throw ExitCode(3) }
         guard !json else { return }
         Terminal.write(server == nil ? "The plan is valid. A witness has no server.\n" : "The plan fits the server.\n")
-    }
-}
-
-/// Compares a plan with the server. As a service, it warns of the differences as soon as the server answers.
-struct PlanComparison: Service {
-    let plan: FailoverPlan
-    let node: Int32
-    let client: ManagementClient
-
-    func differences() async throws(ManagementError) -> [String] {
-        let clusters = try await client.clusters(within: .seconds(5)) ?? [:]
-        let listed = clusters[plan.cluster]?.peers.values.compactMap(\.url) ?? []
-        var addresses: [BINEndpoint: SocketAddress] = [:]
-        for url in Set(listed + plan.nodes.compactMap(\.server).flatMap { [$0.url, $0.memberURL] }) {
-            addresses[url] = await url.resolve()
-        }
-        var own: [String] = []
-        // If a link is up, the peer has a connection to the BIN port of the server.
-        if let url = try? plan.node(node).server?.url, let listing = clusters[plan.cluster], listing.node == node,
-            listing.peers.values.contains(where: { $0.link == "Up" }),
-            let ends = try? await client.ownEndpoints(within: .seconds(5)),
-            !ends.isEmpty, !ends.contains(where: { $0.port == url.port })
-        {
-            own = ["the server has no connection at \(url): check 'bin' of node \(node)"]
-        }
-        return own
-            + plan.differences(from: clusters, on: node) {
-                $0 == $1 || ($0.transport == $1.transport && addresses[$0] != nil && addresses[$0] == addresses[$1])
-            }
-    }
-
-    func run() async {
-        await cancelWhenGracefulShutdown {
-            var hasFailed = false
-            while !Task.isCancelled {
-                do throws(ManagementError) {
-                    for line in try await differences() { Terminal.complain("warning: \(line)") }
-                    return
-                } catch {
-                    if !hasFailed, !Task.isCancelled {
-                        Terminal.complain("warning: cannot compare the plan with \(client): \(error)")
-                    }
-                    hasFailed = true
-                    try? await Task.sleep(for: .seconds(1))
-                }
-            }
-        }
-        try? await gracefulShutdown()
     }
 }

@@ -37,7 +37,7 @@ struct FailoverFenceCommand: AsyncParsableCommand {
     func run() async throws {
         var plan = try node.plan()
         let own = try plan.node(node.id)
-        if options.adopt, let path = options.memoryFile(plan, own),
+        if options.adopt, let path = options.service(node).memoryFile(plan, own),
             let memory = try? WholeFile(path).contents(upTo: 1 << 20)
         {
             // No other server can take a tag that never had a lease.
@@ -71,23 +71,15 @@ struct FailoverFenceCommand: AsyncParsableCommand {
 
     private func tell(_ plan: FailoverPlan, _ server: FailoverPlan.Server, within limit: Duration) async throws -> Bool
     {
-        var configuration = try node.member(plan, server)
+        var configuration = try options.service(node).member(plan, server)
         // A process that hangs still has the port of the member. Servers check only the address.
         configuration.listen = BINEndpoint(server.memberURL.transport, host: server.memberURL.host, port: 0)
         let member = try ClusterNode(configuration)
-        return try await withThrowingTaskGroup(of: Bool.self) { group in
-            group.addTask {
-                try await member.run()
-                return false
-            }
-            group.addTask {
-                // The member accepts calls as soon as it has opened its port.
-                try await Task.sleep(for: .milliseconds(50))
-                return try await FailoverNode.fence(
-                    plan.tags.map(\.name), on: node.id, of: plan.cluster, through: member, server.client, within: limit)
-            }
-            defer { group.cancelAll() }
-            return try await group.next() ?? false
+        return try await running(member.run) {
+            // The member accepts calls as soon as it has opened its port.
+            try await Task.sleep(for: .milliseconds(50))
+            return try await FailoverNode.fence(
+                plan.tags.map(\.name), on: node.id, of: plan.cluster, through: member, server.client, within: limit)
         }
     }
 }

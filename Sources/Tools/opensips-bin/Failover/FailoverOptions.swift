@@ -1,8 +1,11 @@
 import ArgumentParser
 import BINManagement
+import BINNode
 import BINProvisioning
+import BINServices
 import BINWeb
 import BINWire
+import ClusterProtocol
 import LibC
 import ManagementProtocol
 
@@ -43,24 +46,24 @@ struct FailoverOptions: ParsableArguments {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    var memoryFolder: String? { memory ?? environmentVariable("STATE_DIRECTORY") }
-
-    func memoryFile(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> String? {
-        memoryFolder.map { "\($0)/\(name(plan, own))" }
-    }
-
-    /// Returns the file for drained servers. Without a memory, it is among the user's states, and belongs to one plan file.
-    func orderFile(_ plan: FailoverPlan, at path: String, _ own: FailoverPlan.Node) -> String? {
-        if let memory = memoryFile(plan, own) { return memory + ".orders" }
-        let states = environmentVariable("XDG_STATE_HOME") ?? environmentVariable("HOME").map { "\($0)/.local/state" }
-        var hash = FNVHash()
-        let folder = path.hasPrefix("/") ? "" : (environmentVariable("PWD") ?? "") + "/"
-        for byte in (folder + path).utf8 { hash.combine(UInt64(byte)) }
-        return states.map { "\($0)/opensips-bin/\(name(plan, own))-\(String(hash.value, radix: 16)).orders" }
-    }
-
-    private func name(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> String {
-        "failover-\(plan.cluster)-\(own.id)-\(own.gossip.port)"
+    /// Returns the settings of the node that these options describe.
+    func service(_ node: FailoverArguments) -> FailoverService {
+        var service = FailoverService(node: node.id)
+        (service.isWitness, service.adopts) = (witness, adopt)
+        service.memoryFolder = memory ?? environmentVariable("STATE_DIRECTORY")
+        service.logger = node.log.logger
+        service.prepareGossip = { [keys] configuration in
+            configuration.logger = node.log.quietLogger
+            try keys.apply(to: &configuration, insecure: node.certificates.insecure)
+        }
+        service.prepareMember = { configuration in
+            let member = configuration.member
+            try node.certificates.check(
+                [member.url] + member.nodes.map(\.url), listening: member.url.transport == .bins)
+            configuration.logger = node.log.quietLogger
+            try node.certificates.apply(to: &configuration)
+        }
+        return service
     }
 
     /// Returns the servers of `--etcd`, and the first login among them.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINGossip
 import BINNode
+import BINServices
 import BINWeb
 import BINWire
 import ClusterProtocol
@@ -35,11 +36,11 @@ struct GossipBesideArguments: ParsableArguments {
         }
     }
 
-    /// Returns a cluster node, which the caller must run, and a session that runs a gossip node at the same address.
+    /// Returns a cluster node, which the caller must run, and a part that runs a gossip node at the same address.
     func join(
         _ cluster: ClusterNode.Configuration, _ handlers: [any CapabilityHandler], _ printer: EventPrinter,
         _ metrics: PrometheusRegistry, _ membership: MembershipArguments
-    ) async throws -> (ClusterNode, GossipSession) {
+    ) throws -> (ClusterNode, ServicePart) {
         var member = GossipConfiguration(
             cluster: cluster.member.cluster, node: cluster.member.node, url: cluster.member.url)
         try duties.apply(to: &member)
@@ -50,9 +51,10 @@ struct GossipBesideArguments: ParsableArguments {
         try security.apply(to: &gossip)
         try keys.apply(to: &gossip, insecure: security.insecure)
         let both = try CoexistingNode(cluster: cluster, gossip: gossip, handlers: handlers, others: printer)
-        let session = try await GossipSession(
-            both.gossip, member, duties, keys, http, metrics, printer, membership.log
-        ) { try await both.runBeside() }
-        return (both.cluster, session)
+        let part = ServicePart.gossip(
+            both.gossip, member, run: both.runBeside,
+            etcd: duties.etcdOwnership(of: both.gossip, member, membership.log),
+            printer, reportsAllKeys: printer.isJSON, metrics, reload: keys.reloading(both.gossip))
+        return (both.cluster, part)
     }
 }

@@ -1,12 +1,8 @@
 import ArgumentParser
 import BINGossip
 import BINNode
-import BINTransport
-import BINWeb
+import BINServices
 import BINWire
-import Metrics
-import ServiceLifecycle
-import UnixSignals
 
 struct GossipCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -55,23 +51,13 @@ struct GossipRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let member = try membership.member()
-        let metrics = PrometheusRegistry()
-        // Metrics that are created before this call are lost.
-        if http != nil { MetricsSystem.bootstrap(metrics) }
+        let runner = membership.log.runner(at: http)
         var configuration = try membership.configuration(member)
         configuration.leavesAtEnd = !noLeave
         let node = try GossipNode(configuration)
-        let session = try await GossipSession(
-            node, member, membership.duties, membership.keys, http, metrics, EventPrinter(isJSON: json),
-            membership.log
-        ) { try await node.run() }
-        do {
-            try await ServiceGroup(
-                services: [session], gracefulShutdownSignals: [.sigint, .sigterm],
-                logger: membership.log.quietLogger
-            ).run()
-        } catch {
-            throw CommandFailure("cannot listen at \(member.url): \(SocketFailure(error))")
-        }
+        let part = ServicePart.gossip(
+            node, member, etcd: membership.duties.etcdOwnership(of: node, member, membership.log),
+            EventPrinter(isJSON: json), reportsAllKeys: json, runner.metrics, reload: membership.keys.reloading(node))
+        try await runner.run([part], serving: "page")
     }
 }

@@ -2,10 +2,9 @@ import ArgumentParser
 import BINFormats
 import BINGossip
 import BINNode
+import BINServices
 import BINWire
 import LibC
-import ServiceLifecycle
-import UnixSignals
 
 struct GossipKeyArguments: ParsableArguments {
     @Option(
@@ -57,20 +56,20 @@ struct GossipKeyArguments: ParsableArguments {
         }
     #endif
 
-    func reload(_ node: GossipNode) async {
+    /// Returns the action that gives a node the keys of the file again; nil without a file.
+    func reloading(_ node: GossipNode) -> ServicePart.Action? {
         #if Sodium
-            guard let keyFile else { return }
-            let signals = await UnixSignalsSequence(trapping: .sighup)
-            await cancelWhenGracefulShutdown {
-                for await _ in signals {
-                    do {
-                        await node.use(try keys())
-                        Terminal.complain("\(keyFile): read again")
-                    } catch {
-                        Terminal.complain("\(error); nothing is changed")
-                    }
+            guard let keyFile else { return nil }
+            return {
+                do {
+                    await node.use(try keys())
+                    Terminal.complain("\(keyFile): read again")
+                } catch {
+                    Terminal.complain("\(error); nothing is changed")
                 }
             }
+        #else
+            return nil
         #endif
     }
 }

@@ -16,11 +16,4 @@ extension CaptureSet {
             Terminal.complain("warning: \($0)")
         }
     }
-
-    /// Reads the files of a command that prints nothing before their end.
-    static func read(_ paths: [String], into sink: inout some PacketSink) throws(Failure) {
-        let progress = Progress(besideOutput: true)
-        defer { progress.finish() }
-        try CaptureSet(paths, for: .once, showing: progress).read(into: &sink, progress: progress.update)
-    }
 }

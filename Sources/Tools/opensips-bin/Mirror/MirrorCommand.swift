@@ -1,19 +1,9 @@
 import ArgumentParser
 import BINFormats
-import BINManagement
-import BINMessages
-import BINMirror
-import BINNode
 import BINProvisioning
-import BINReplica
 import BINServices
-import BINSources
 import BINStore
-import BINWeb
 import BINWire
-import ClusterProtocol
-import Metrics
-import ServiceLifecycle
 
 struct MirrorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -90,105 +80,32 @@ struct MirrorCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    private var joins: Bool {
-        get throws {
-            // A member may also be known only to the servers.
-            try servers.source(membership, hasFile: false) == .member
-                || !servers.isRequested && membership.provisioning().url != nil
-                    && membership.provisioning().isClosed == false
-        }
-    }
+    private var choice: SourceChoice { get throws { try SourceChoice([], servers, membership, for: .mirror) } }
 
     func validate() throws {
         if restore, replace { throw ValidationError("--restore and --replace exclude each other") }
-        if restore, case .memory = to.kind {
+        if restore, to.location == nil {
             throw ValidationError("--restore needs a store, but memory: stores nothing")
         }
-        guard try !joins else { return try validating { _ = try ClusterMember(member()) } }
-        if restore || hep != nil {
+        try choice.check()
+        if restore || hep != nil, try !choice.canSend {
             throw ValidationError("\(restore ? "--restore" : "--hep") joins the cluster: name its nodes with --from")
         }
     }
 
-    private func member() throws -> MemberConfiguration {
-        var cluster = try membership.provisioning()
-        // Releases from 3.3 on use the same messages about the cluster.
-        cluster.release = cluster.ownRelease ?? .newest
-        var member = try membership.member(cluster)
-        // This refuses a release without syncs.
-        for subject in ReplicaChunks.Subject.allCases {
-            member.replicate(subject.capability, syncs: true, serves: false)
-        }
-        member.attractsRoutes = false
-        return member
-    }
-
     func run() async throws {
         let settings = try membership.provisioning()
-        let metrics = PrometheusRegistry()
-        // Metrics that are created before this call are lost.
-        if http != nil { MetricsSystem.bootstrap(metrics) }
+        let runner = membership.log.runner(at: http)
         let printer = EventPrinter(isJSON: json, release: settings.ownRelease, hep: try hep?.open())
-        let follower = LiveFollower(
-            Follower(release: settings.release, matchesCallID: matchCallID, seed: .random(in: 0 ... .max)))
-        let mirror =
-            try joins
-            ? try await join(settings, follower, printer, metrics)
-            : try await observe(settings, follower, printer, metrics)
-        guard let status = mirror?.status else { return }
-        Terminal.complain("\(status.written) records written, \(status.waiting) not written")
-    }
-
-    private func join(
-        _ settings: Provisioning, _ follower: LiveFollower, _ printer: EventPrinter, _ metrics: PrometheusRegistry
-    ) async throws -> FollowingMirror? {
-        let member = try member()
-        let store = try await to.open(
-            cluster: member.cluster, writer: "\(member.node)", names: settings.scriptNames, mustExist: restore)
-        // Servers without a seed wait until a node offers its records.
-        let offer = CopyOffer(isStanding: false, seedDelay: member.timing.seedFallback)
-        let source = MemberSource(follower, offers: restore ? [.contact: offer, .dialog: offer] : [:])
-        var configuration = try membership.configuration(member)
-        let handlers = source.attach(to: &configuration)
+        var mirror = MirrorService(
+            restore ? .restore : replace ? .replace : .sweep, release: settings.release, matchesCallID: matchCallID)
         // The printer sees the packets only to send them to Homer.
-        let node = try ClusterNode(
-            configuration,
-            handlers: hep == nil ? handlers : handlers.map { PrintedHandler(handler: $0, printer: printer) })
-        let mirror = store.map {
-            FollowingMirror(
-                follower, to: $0, replaces: replace,
-                restoration: restore ? Restoration(over: node, source, names: settings.scriptNames) : nil,
-                servers: { source.roster.peers.filter(\.isServer).map(\.id) }, say: { $0.show(on: printer) })
-        }
-        let services = try await services(MirrorSession(follower, mirror, printer: printer), node, metrics)
-        try await membership.run(node, for: member, with: services, printer)
-        return mirror
-    }
-
-    private func observe(
-        _ settings: Provisioning, _ follower: LiveFollower, _ printer: EventPrinter, _ metrics: PrometheusRegistry
-    ) async throws -> FollowingMirror? {
-        let source = try await LocalSource(follower, of: servers.connect(membership))
-        let store = try await to.open(
-            cluster: source.cluster, writer: "\(source.id)", names: settings.scriptNames, mustExist: false)
-        let mirror = store.map {
-            FollowingMirror(
-                follower, to: $0, replaces: replace, servers: { [source.id] }, say: { $0.show(on: printer) })
-        }
-        Terminal.complain(
-            "the lists of a server lack variables and profiles of calls, and branch flags up to 3.5; "
-                + "stored records lose them, too, until their next change. A mirror that joins has all of them")
-        let services = try await services(MirrorSession(follower, mirror, printer: printer), nil, metrics)
-        try await membership.log.run([source] + services + [ServiceManager(isAlive: {})])
-        return mirror
-    }
-
-    private func services(
-        _ session: MirrorSession, _ node: ClusterNode?, _ metrics: PrometheusRegistry
-    ) async throws -> [any Service] {
-        guard let http else { return [session] }
-        let site = ClusterSite(of: node, metrics: metrics, problem: session.problem)
-        return [session, try await http.listen("nodes and metrics", membership.log, site.respond)]
+        let (source, running) = try await choice.open(for: mirror, printer, taps: hep != nil, runner.metrics)
+        let part = try await mirror.part(
+            of: source, to: to.location, names: settings.scriptNames, printer, runner.metrics)
+        try await runner.run([part, running], serving: "nodes and metrics")
+        guard let status = mirror.status else { return }
+        Terminal.complain("\(status.written) records written, \(status.waiting) not written")
     }
 }
 

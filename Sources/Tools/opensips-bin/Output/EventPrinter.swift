@@ -4,6 +4,7 @@ import BINFormats
 import BINMessages
 import BINNode
 import BINReports
+import BINServices
 import BINTransport
 import BINWeb
 import BINWire

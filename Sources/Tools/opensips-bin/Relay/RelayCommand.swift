@@ -1,15 +1,10 @@
 import ArgumentParser
-import BINFormats
 import BINMessages
 import BINNode
 import BINProvisioning
-import BINRelay
-import BINReports
-import BINWeb
+import BINServices
 import BINWire
 import ClusterProtocol
-import Metrics
-import ServiceLifecycle
 
 struct RelayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -33,7 +28,7 @@ struct RelayRunCommand: AsyncParsableCommand {
             All servers must know the relay as one more node of the cluster. Start it before you replace the first server, and stop \
             it after the last one. If neither the file nor --release states a release, the relay detects them. Otherwise, write the \
             new release of a server into the file and send SIGHUP, before you start the server. The file is that of 'join', with \
-            these keys in addition: self (id and url of the relay), flags (the branch flags in the order of their bits) and relays \
+            these keys in addition: flags (the branch flags in the order of their bits) and relays \
             (id and url of all relays, if there are several).
 
             Prints whether the next server can be replaced now, and if not, the reasons. With --json each line is an object with \
@@ -70,48 +65,13 @@ struct RelayRunCommand: AsyncParsableCommand {
         var member = try membership.member(cluster)
         let relays = cluster.relays.filter { $0.node != member.node }
         member.nodes += relays
-        let metrics = PrometheusRegistry()
-        // Metrics that are created before this call are lost.
-        if http != nil { MetricsSystem.bootstrap(metrics) }
+        let runner = membership.log.runner(at: http)
         let names = flags.map { $0.split(separator: ",").map(String.init) } ?? cluster.branchFlags
         let relay = try RelayNode(
             try membership.configuration(member), flags: names, relays: Set(relays.map(\.node)),
             detectsReleases: detectsReleases)
         let printer = EventPrinter(isJSON: json)
-        var services: [any Service] = [
-            relay, RelayReports(relay: relay, events: relay.relayEvents(), printer: printer),
-            CurrencyReports(printer) { relay.problem },
-        ]
-        if let http {
-            let site = RelaySite(relay, metrics: metrics)
-            services.append(try await http.listen("relay, nodes and metrics", membership.log, site.respond))
-        }
-        try await membership.run(relay.node, for: member, with: services, printer)
-    }
-}
-
-/// Prints the events of a relay, and whenever it changes whether the next server can be replaced.
-private struct RelayReports: Service {
-    let relay: RelayNode
-    let events: AsyncStream<RelayEvent>
-    let printer: EventPrinter
-
-    func run() async {
-        await withDiscardingTaskGroup { group in
-            group.addTask {
-                await cancelWhenGracefulShutdown { for await event in events { printer.show(EventReport(event)) } }
-            }
-            group.addTask {
-                await cancelWhenGracefulShutdown {
-                    var last: [RelayStatus.Obstacle]?
-                    while !Task.isCancelled {
-                        let status = relay.status
-                        if status.obstacles != last { printer.show(EventReport(status)) }
-                        last = status.obstacles
-                        try? await Task.sleep(for: .seconds(1))
-                    }
-                }
-            }
-        }
+        let node = try await membership.part(of: relay.node, printer, runner.metrics)
+        try await runner.run([.relay(relay, printer, runner.metrics), node], serving: "relay, nodes and metrics")
     }
 }

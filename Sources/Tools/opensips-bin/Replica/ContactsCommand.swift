@@ -1,9 +1,6 @@
 import ArgumentParser
-import BINAnalysis
-import BINFormats
-import BINManagement
-import BINQuestions
 import BINReplica
+import BINSources
 
 struct ContactsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -16,7 +13,7 @@ struct ContactsCommand: AsyncParsableCommand {
             opensips-bin contacts --store redis://127.0.0.1:6379
             opensips-bin contacts --store mirror.db
 
-            \(ServerArguments.discussion) Fields that servers do not list are null, and so is the expiry of an expired contact.
+            \(ServerArguments.discussion) Fields that are not read from servers are null, and so is the expiry of an expired contact.
 
             With --from: joins the cluster, fetches all data of the node, and leaves. The protocol has no message for \
             leaving, so the other nodes report this one as down afterwards.
@@ -30,7 +27,7 @@ struct ContactsCommand: AsyncParsableCommand {
             Exit status: 0 all contacts were printed, 1 they could not be read, 2 wrong usage.
             """)
 
-    @OptionGroup var source: ReplicaSource
+    @OptionGroup var source: RecordArguments
 
     @Flag(help: "Print one JSON object per line: the fields of a contact as inspect --json names them.")
     var json = false
@@ -44,38 +41,18 @@ struct ContactsCommand: AsyncParsableCommand {
     @Option(help: "Print only the contact with this id.")
     var contactID: UInt64?
 
-    func run() async throws { try await source.reading { try await list($0) } }
-
-    private func list(_ group: ServerGroup?) async throws {
-        let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
-        let fields = columns.map(\.field)
-        var printer = ResultPrinter(
-            columns.map(\.title), details: ["socket", "user agent", "CSeq", "from node", "Call-ID"], json: json)
+    func run() async throws {
         let user = aor.map(EnteredUser.init)
-        var total = 0
-        var similar: Set<String> = []
-        try await source.forEachContact(of: user, on: group) { record in
-            total += 1
-            if let user, case let aor = record.cell("aor"), !user.has(aor) {
-                if printer.count == 0, similar.count < 3, total < 10_000, user.resembles(aor) { similar.insert(aor) }
-                return true
-            }
-            let isWanted =
-                (callID == nil || record.cell("callid") == callID)
-                && (contactID == nil || record.number("contactId") == contactID.map { Int64(bitPattern: $0) })
-            return !isWanted || printer.print(record, fields: fields)
-        }
-        printer.finish()
-        let hint =
-            printer.count == 0 && !similar.isEmpty
-            ? "; similar names: \(similar.sorted().joined(separator: ", "))" : ""
-        Terminal.complain(printer.summary("contact", of: total) + hint)
+        try await source.print(
+            RecordQuestion(.contact, user.map { .user($0) } ?? .all), as: Self.table, json: json,
+            narrowing: "--aor USER@DOMAIN", filter: RecordFilter(user: user, callID: callID, contactID: contactID))
     }
 
-    private static let columns: [(title: String, field: String)] = [
-        ("AoR", "aor"), ("contact", "contact"), ("Call-ID", "callid"), ("CSeq", "cseq"), ("expires", "expires"),
-        ("user agent", "userAgent"), ("socket", "sock"), ("from node", "node"),
-    ]
+    private static let table = RecordTable(
+        columns: [
+            ("AoR", "aor"), ("contact", "contact"), ("Call-ID", "callid"), ("CSeq", "cseq"), ("expires", "expires"),
+            ("user agent", "userAgent"), ("socket", "sock"), ("from node", "node"),
+        ], details: ["socket", "user agent", "CSeq", "from node", "Call-ID"])
 }
 
 struct DialogsCommand: AsyncParsableCommand {
@@ -87,12 +64,13 @@ struct DialogsCommand: AsyncParsableCommand {
             opensips-bin dialogs x.pcap --at 12:01:56
             opensips-bin dialogs --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599
 
-            See contacts --help. Dialogs are replicated when they are confirmed.
+            See contacts --help. Dialogs are replicated when they are confirmed. Of several with one Call-ID, the management \
+            interface answers --call-id with the first.
 
             Exit status: 0 all dialogs were printed, 1 they could not be read, 2 wrong usage.
             """)
 
-    @OptionGroup var source: ReplicaSource
+    @OptionGroup var source: RecordArguments
 
     @Flag(help: "Print one JSON object per line: the fields of a dialog as inspect --json names them, and its id.")
     var json = false
@@ -100,24 +78,15 @@ struct DialogsCommand: AsyncParsableCommand {
     @Option(help: "Print only the dialog with this Call-ID.")
     var callID: String?
 
-    func run() async throws { try await source.reading { try await list($0) } }
-
-    private func list(_ group: ServerGroup?) async throws {
-        let columns = Self.columns + (source.listsHolders ? [("seen on", "on")] : [])
-        let fields = columns.map(\.field)
-        var printer = ResultPrinter(columns.map(\.title), details: ["from node", "time-out", "started"], json: json)
-        var total = 0
-        try await source.forEachDialog(callID: callID, on: group) { record in
-            total += 1
-            return (callID != nil && record.cell("callid") != callID)
-                || printer.print(record, fields: fields)
-        }
-        printer.finish()
-        Terminal.complain(printer.summary("dialog", of: total))
+    func run() async throws {
+        try await source.print(
+            RecordQuestion(.dialog, callID.map { .names([$0]) } ?? .all), as: Self.table, json: json,
+            narrowing: "--call-id", filter: RecordFilter(callID: callID))
     }
 
-    private static let columns: [(title: String, field: String)] = [
-        ("Call-ID", "callid"), ("from", "fromUri"), ("to", "toUri"), ("state", "state"), ("started", "startTs"),
-        ("time-out", "timeout"), ("from node", "node"),
-    ]
+    private static let table = RecordTable(
+        columns: [
+            ("Call-ID", "callid"), ("from", "fromUri"), ("to", "toUri"), ("state", "state"), ("started", "startTs"),
+            ("time-out", "timeout"), ("from node", "node"),
+        ], details: ["from node", "time-out", "started"])
 }

@@ -1,12 +1,11 @@
 import ArgumentParser
 import BINFormats
-import BINManagement
 import BINMessages
 import BINQuestions
 import BINReplica
 import BINStore
 
-struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
+struct ProfilesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "profiles",
         abstract: "Print the number of calls by dialog profile: of a live cluster, a node in a capture, or a store.",
@@ -16,13 +15,13 @@ struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
             opensips-bin profiles x.pcap --node 3 --at +60
             opensips-bin profiles --store mirror.db
 
-            \(CounterSource.discussion) The column 'dialogs' counts the calls of each profile in the table 'dialog', which the \
+            \(CounterArguments.discussion) The column 'dialogs' counts the calls of each profile in the table 'dialog', which the \
             database of a server has, too.
 
             Exit status: 0 printed, also if there are none; 1 the counters could not be read; 2 wrong usage.
             """)
 
-    @OptionGroup var source: ReplicaSource
+    @OptionGroup var source: RecordArguments
 
     @OptionGroup var counting: CounterArguments
 
@@ -36,14 +35,24 @@ struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
             """)
     var json = false
 
-    func run() async throws { try await source.reading { try await list($0) } }
+    func validate() throws { try counting.validate(with: source) }
 
-    private func list(_ group: ServerGroup?) async throws {
+    func run() async throws {
+        if let store = source.store {
+            let (profiles, calls) = try StoreLocation(argument: store).profiles()
+            return print(Counters(profiles: profiles), calls: calls)
+        }
+        try await counting.read(.profile, named: profile?.withoutReplicationSuffix, from: source) {
+            print($0, calls: nil)
+        }
+    }
+
+    /// - Parameter calls: the number of stored dialogs for each profile and value; nil if the source is not a store.
+    private func print(_ counters: Counters, calls: [ProfileLink: Int]?) {
         let profile = profile?.withoutReplicationSuffix
-        let counters = try await self.counters.read(.profiles, named: profile, on: group)
         var printer = CounterPrinter(
-            ["profile", "value"] + (counters.calls == nil ? [] : ["dialogs"]), names: counters.names, json: json)
-        for row in ProfileRow.rows(counters) where profile == nil || row.profile == profile {
+            ["profile", "value"] + (calls == nil ? [] : ["dialogs"]), names: counters.names, json: json)
+        for row in ProfileRow.rows(counters.profiles, calls) where profile == nil || row.profile == profile {
             var cells = [
                 ("profile", JSONValue.string(row.profile)), ("value", row.value.map { .string($0) } ?? .null),
             ]
@@ -54,7 +63,7 @@ struct ProfilesCommand: AsyncParsableCommand, ReadsCounters {
     }
 }
 
-struct PipesCommand: AsyncParsableCommand, ReadsCounters {
+struct PipesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pipes",
         abstract: "Print rate-limit pipes with their counters: of a live cluster, a node in a capture, or a store.",
@@ -64,12 +73,12 @@ struct PipesCommand: AsyncParsableCommand, ReadsCounters {
             opensips-bin pipes x.pcap --node 3 --at +60
             opensips-bin pipes --store mirror.db
 
-            \(CounterSource.discussion)
+            \(CounterArguments.discussion)
 
             Exit status: 0 printed, also if there are none; 1 the counters could not be read; 2 wrong usage.
             """)
 
-    @OptionGroup var source: ReplicaSource
+    @OptionGroup var source: RecordArguments
 
     @OptionGroup var counting: CounterArguments
 
@@ -79,10 +88,14 @@ struct PipesCommand: AsyncParsableCommand, ReadsCounters {
     @Flag(help: "Print one JSON object per line: pipe, algorithm, limit, flags, count, and nodes.")
     var json = false
 
-    func run() async throws { try await source.reading { try await list($0) } }
+    func validate() throws { try counting.validate(with: source) }
 
-    private func list(_ group: ServerGroup?) async throws {
-        let counters = try await self.counters.read(.pipes, named: pipe?.withoutReplicationSuffix, on: group)
+    func run() async throws {
+        if let store = source.store { return print(Counters(pipes: try StoreLocation(argument: store).pipes())) }
+        try await counting.read(.pipe, named: pipe?.withoutReplicationSuffix, from: source) { print($0) }
+    }
+
+    private func print(_ counters: Counters) {
         var printer = CounterPrinter(["pipe", "algorithm", "limit", "flags"], names: counters.names, json: json)
         for record in counters.pipes where pipe == nil || [pipe, pipe?.withoutReplicationSuffix].contains(record.name) {
             printer.print(record.columns, record.total, record.nodes)
@@ -100,15 +113,15 @@ private struct ProfileRow {
     var calls: Int?
 
     /// Returns one row per counter, and then one for each profile that occurs only in stored dialogs.
-    static func rows(_ counters: Counters) -> [ProfileRow] {
+    static func rows(_ counters: [ProfileRecord], _ stored: [ProfileLink: Int]?) -> [ProfileRow] {
         var calls: [[String]: Int] = [:]
         // Ignores the suffix of a profile name (`/b` or `/s`), which only tells how the profile is shared.
-        for (link, count) in counters.calls ?? [:] { calls[[link.profile, link.value], default: 0] += count }
-        var rows = counters.profiles.map { record in
+        for (link, count) in stored ?? [:] { calls[[link.profile, link.value], default: 0] += count }
+        var rows = counters.map { record in
             let count = calls.removeValue(forKey: [record.profile, record.value ?? ""])
             return ProfileRow(
                 profile: record.profile, value: record.value, record: record,
-                calls: counters.calls == nil ? nil : count ?? 0)
+                calls: stored == nil ? nil : count ?? 0)
         }
         for (name, count) in calls.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             rows.append(ProfileRow(profile: name[0], value: name[1].isEmpty ? nil : name[1], calls: count))

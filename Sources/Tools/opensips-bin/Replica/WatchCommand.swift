@@ -3,11 +3,8 @@ import BINCapture
 import BINFormats
 import BINManagement
 import BINMessages
-import BINNode
-import BINProvisioning
 import BINReplica
 import BINStore
-import ClusterProtocol
 import OpenSIPSBIN
 
 struct WatchCommand: AsyncParsableCommand {
@@ -58,34 +55,13 @@ struct WatchCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let source = try servers.source(membership, hasFile: !capture.isEmpty)
-        if !capture.isEmpty {
-            let progress = Progress()
-            defer { progress.finish() }
-            return try await print(
-                Cluster.changes(
-                    in: { [capture] in CaptureSet(capture, for: .streaming, showing: progress) }, of: only,
-                    cluster: membership.cluster, release: membership.release, progress: { progress.update($0, $1, $2) })
-            )
-        }
-        do { try await interruptible { try await follow(source) } } catch is Interrupted {}
-    }
-
-    private func follow(_ source: Source) async throws {
-        var options = Cluster.Options()
+        let choice = try SourceChoice(capture, servers, membership, for: .stream)
+        try choice.check()
+        var options = Cluster.Options(release: try choice.release)
         options.matchesCallID = matchCallID
-        guard source == .member else {
-            return try await Cluster.observe(servers.connect(membership), options) {
-                try await print($0.changes(of: only))
-            }
-        }
-        try membership.check()
-        let cluster = try membership.provisioning()
-        guard cluster.nodes.contains(where: \.isEnabled) else { throw ValidationError(MembershipArguments.missing) }
-        var member = try membership.observer(of: cluster)
-        (member.admitsStrangers, member.isSeed, member.tags) = (cluster.isClosed == false, false, [])
-        options.release = cluster.release
-        try await Cluster.join(membership.configuration(member), options) { try await print($0.changes(of: only)) }
+        do {
+            try await choice.using { [options] in try await Cluster.changes(of: only, in: $0, options, print) }
+        } catch is Interrupted {}
     }
 
     private func print(_ changes: ClusterChanges) async throws {

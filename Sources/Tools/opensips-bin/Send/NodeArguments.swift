@@ -70,7 +70,7 @@ struct NodeArguments: ParsableArguments {
             release: try routing().release)
         member.nodes = [NodeConfiguration(node: toNode, url: target)]
         member.relays = false
-        member.takesPings = false
+        member.becomeHarmless()
         return member
     }
 }

@@ -1,4 +1,8 @@
 import ArgumentParser
+import BINFormats
+import BINServices
+import BINWeb
+import BINWire
 import Logging
 
 struct LogArguments: ParsableArguments {
@@ -19,6 +23,16 @@ struct LogArguments: ParsableArguments {
 
     /// A logger for commands that print events themselves. By default it logs only errors.
     var quietLogger: Logger { logger(default: .error) }
+
+    /// Returns the runner of a service, which serves HTTP if there is an address.
+    func runner(at address: HostAndPort?, _ certificates: PageCertificates? = nil) -> ServiceRunner {
+        let http = address.map { address in
+            var configuration = HTTPListener.Configuration(address)
+            certificates?.apply(to: &configuration)
+            return configuration
+        }
+        return ServiceRunner(http: http, logger: quietLogger) { Terminal.complain($0) }
+    }
 
     private func logger(default level: Logger.Level) -> Logger {
         let level = self.level.flatMap { Logger.Level(rawValue: $0) } ?? level

@@ -1,20 +1,20 @@
-import BINMessages
-import BINNode
-import BINReplica
 import BINWeb
 import NIOHTTP1
+import OpenSIPSBIN
 
-/// Answers `GET /contacts?user=alice` for other programs, and `/nodes`, `/metrics` and `/healthz` like `ClusterSite`.
+/// Answers `GET /contacts?user=alice` for other programs, but never from a copy that may be stale.
 struct RegistrationSite {
-    let replica: LiveReplica
-    let cluster: ClusterSite
+    let cluster: Cluster
 
     @Sendable func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        guard request.path == "/contacts" else { return await cluster.respond(request) }
+        guard request.path == "/contacts" else { return .text(.notFound, "unknown path") }
         guard let user = request.value("user") else { return .text(.badRequest, "the parameter 'user' is missing") }
-        let contacts = replica.snapshot().contacts
-        guard let record = contacts.addressOfRecord(user) else { return .text(.notFound, "\(user) is not registered") }
-        let addresses = contacts.contacts(of: record).compactMap { contacts.copy(of: $0)?.uri }
-        return .text(.ok, addresses.joined(separator: " "))
+        do {
+            let addresses = try await cluster.contacts(of: user).map(\.uri)
+            guard !addresses.isEmpty else { return .text(.notFound, "\(user) is not registered") }
+            return .text(.ok, addresses.joined(separator: " "))
+        } catch {
+            return .text(.serviceUnavailable, "\(error)")
+        }
     }
 }

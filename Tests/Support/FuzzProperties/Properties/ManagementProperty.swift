@@ -18,7 +18,8 @@ extension FuzzProperty {
                 try require((-1...1000).contains(contact.q), "q is \(contact.q)")
             }
             _ = (
-                Dialog(listed: value), PipeCount(listed: value), Release(version: value),
+                Dialog(listed: value), PipeRecord(listed: value, at: ReplicaTime(milliseconds: 0)),
+                Release(version: value),
                 ServerStatistics(value).contacts
             )
             _ = ClusterListing.clusters(nodes: value, topology: value, capabilities: value, tags: value)

@@ -12,11 +12,11 @@ public struct LiveClusterObserver: Sendable {
     private let clusterID: Int32
     private let node: Int32
     private let address: IPEndpoint
-    private let release: Release?
+    let release: Release?
     /// The nodes that the operator named.
-    private let namedNodes: Set<Int32>
+    package var namedNodes: Set<Int32>
     private let start: CaptureTime
-    private var now: CaptureTime
+    private(set) var now: CaptureTime
     /// Reads the packets of the recent past. Its successor takes over when it is old, so that the memory stays small
     /// and old evidence is forgotten.
     private var packets: ClusterObserver
@@ -24,8 +24,9 @@ public struct LiveClusterObserver: Sendable {
     private var successorStart: CaptureTime
     private var nodes: [Int32: ObservedCluster.Node] = [:]
     private var live = LiveObservations()
-    private var comparison = DataComparison()
-    private var sites: [Int32: String] = [:]
+    /// The comparison that a program has begun; nil if none has.
+    var comparison: OneReading?
+    private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
     /// The sockets of all dialogs that each node had in the latest comparison.
@@ -79,7 +80,7 @@ public struct LiveClusterObserver: Sendable {
         }
         if sender == local?.node, nodes[sender]?.address == nil { nodes[sender]?.address = source }
         local?.notePacket(of: sender, at: time)
-        comparison.receive(bytes, header, kind, from: sender, release(of: sender), at: time)
+        comparison?.receive(bytes, header, from: source, at: time)
     }
 
     /// Returns the newest release that fits the packets of a node.
@@ -120,7 +121,7 @@ public struct LiveClusterObserver: Sendable {
     public mutating func note(_ report: ServerReport, of id: Int32) {
         now = max(now, report.time)
         var report = report
-        // The observer itself is not a part of the cluster.
+        // The member itself is not a part of the cluster.
         report.links[node] = nil
         live.servers[id] = report
         live.silences[id] = nil
@@ -145,7 +146,7 @@ public struct LiveClusterObserver: Sendable {
             links.merge(report.neighbours) { $0.union($1) }
             for (id, state) in report.links where state == "Up" { links[id] = links[id] ?? [] }
         }
-        // Tools report no links (GU-1), so the report of either end counts.
+        // Guests report no links (GU-1), so the report of either end counts.
         for (from, others) in links { for to in others { links[to]?.insert(from) } }
         nodes = nodes.filter { listed.contains($0.key) }
         live.unreached = live.unreached.filter { listed.contains($0.key) && links[$0.key] == nil }
@@ -167,8 +168,19 @@ public struct LiveClusterObserver: Sendable {
     /// Lets time pass, so that nodes cease to count as running when all sources are silent.
     package mutating func advance(to time: CaptureTime) { now = max(now, time) }
 
-    /// Replaces the differences between the data of the nodes.
-    package mutating func note(_ differences: [LiveObservations.DataDifference]) { live.differences = differences }
+    /// Replaces the results of the latest comparison.
+    /// - Parameter synced: the dialogs that nodes have sent in syncs. Lists do not name sockets as packets do.
+    package mutating func note(_ differences: [LiveObservations.DataDifference], dialogsOf synced: ClusterData) {
+        live.differences = differences
+        dialogSockets = [:]
+        for node in synced.nodes {
+            for dialog in node.dialogs.handles.compactMap(node.dialogs.dialog) {
+                for socket in Set([dialog.text(\.caller.socket), dialog.text(\.callee.socket)]) where !socket.isEmpty {
+                    dialogSockets[node.id, default: [:]][socket, default: .init(first: now, count: 0)].count += 1
+                }
+            }
+        }
+    }
 
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
     public mutating func noteSilence(of id: Int32) { live.servers[id] = nil }
@@ -226,22 +238,6 @@ public struct LiveClusterObserver: Sendable {
         live.missingLinks = missing
     }
 
-    // MARK: Data
-
-    /// Begins to compare the data of all nodes. Until ``endComparison()``, syncs that the member gets are kept.
-    public mutating func beginComparison() { comparison.begin(at: now) }
-
-    /// Records that the node sent all its data of a capability.
-    public mutating func noteSynced(_ capability: String, from donor: Int32) {
-        comparison.finish(capability, of: donor)
-    }
-
-    /// Ends the comparison, and releases the data.
-    public mutating func endComparison() {
-        dialogSockets = comparison.sockets
-        live.differences = comparison.end(at: now, sites: sites)
-    }
-
     // MARK: Result
 
     /// Returns the cluster as observed so far.
@@ -264,7 +260,7 @@ public struct LiveClusterObserver: Sendable {
             cluster.nodes[id] = node
         }
         cluster.roles = packets.roles.dictionary
-        // While a named node runs, its packets show whether it is a tool.
+        // While a named node runs, its packets show whether it is a guest.
         for id in namedNodes where !(nodes[id]?.isRunning(at: now) ?? false) { cluster.roles[id] = .server }
         cluster.pipes = packets.pipes.mapValues { $0.filter { $0.key != node } }
         (cluster.pipeLoads, cluster.gateways) = (packets.pipeLoads, packets.gateways)

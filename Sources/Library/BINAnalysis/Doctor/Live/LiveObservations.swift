@@ -72,8 +72,6 @@ public struct ServerReport: Hashable, Sendable {
     public var tags: [String: Bool] = [:]
     /// The number of stored contacts.
     public var contacts: Int?
-    /// The id that the server gives itself.
-    package var node: Int32?
     package var release: Release?
     /// The links of the server, and of each node to which it has a route.
     package var neighbours: [Int32: Set<Int32>] = [:]

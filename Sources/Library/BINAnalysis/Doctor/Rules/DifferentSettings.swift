@@ -14,12 +14,12 @@ extension DiagnosticRule {
             Compare the configurations, and restart the node that differs. The packets do not show which side is right.
             """
     ) { cluster in
-        let tools = cluster.bystanders
+        let guests = cluster.guests
         return cluster.settings.values.sorted { $0.key < $1.key }.compactMap { subject, nodes in
             // A node that has shown several values may have all of them, or was changed meanwhile.
             guard nodes.values.allSatisfy({ $0.count == 1 }) else { return nil }
             let shown = nodes.dictionary.compactMapValues { $0.dictionary.first }.filter {
-                !tools.contains($0.key) && $0.value.value.count >= subject.fewestSigns
+                !guests.contains($0.key) && $0.value.value.count >= subject.fewestSigns
             }
             let sides = Dictionary(grouping: shown.keys.sorted()) { shown[$0]?.key ?? "" }
                 .sorted { ($0.value.count, $1.value[0]) < ($1.value.count, $0.value[0]) }

@@ -14,9 +14,9 @@ extension DiagnosticRule {
             Give the SIP socket the same tag on every node, or let the nodes share an address.
             """
     ) { cluster in
-        let absent = cluster.bystanders.union(cluster.live.unreached.keys).union(cluster.live.lostNodes.keys)
+        let absent = cluster.guests.union(cluster.live.unreached.keys).union(cluster.live.lostNodes.keys)
         let nodes = cluster.ids.filter { !absent.contains($0) }.compactMap { cluster.nodes[$0] }.filter { node in
-            // A node that never ran may be the row of a tool.
+            // A node that never ran may be the row of a guest.
             (node.lastSign != nil || node.isIDCertain && cluster.live.urls.isEmpty && !cluster.live.isPassive)
                 && cluster.roles[node.id] != .requester
                 && (!node.hasAnnouncedAll || node.capabilities[CapabilityName.dialogs] != nil)

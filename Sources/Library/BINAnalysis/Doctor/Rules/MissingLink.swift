@@ -57,7 +57,7 @@ extension DiagnosticRule {
         }
     }
 
-    /// Returns findings for nodes that accept connections, but have a link neither to the observer nor to another node.
+    /// Returns findings for nodes that accept connections, but have a link neither to the member nor to another node.
     private static func nodesWithoutLinks(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.lostNodes.sorted { $0.key < $1.key }.compactMap { id, lost in
             guard lost.result == .accepted, lost.attempts.count > 1, lost.attempts.duration > patience else {

@@ -24,7 +24,7 @@ extension DiagnosticRule {
             """
     ) { cluster in
         let captured = cluster.ids.compactMap { stoppedNode($0, in: cluster) } + absentNodes(in: cluster)
-        // A node that only asked for data before the capture was probably a tool.
+        // A node that only asked for data before the capture was probably a guest.
         let servers = captured.filter { finding in
             finding.severity > .notice || finding.place.node.map { cluster.roles[$0] != .requester } ?? true
         }
@@ -135,7 +135,7 @@ extension DiagnosticRule {
             var result = finding(id, named: name, since: since, isConnected: false, evidence, in: cluster)
             result.summary =
                 "\(name.capitalizedFirst) does not run, or is cut off from \(cluster.names(states.map(\.key)))."
-            // The list of a server does not tell an idle tool from a dead server.
+            // The list of a server does not tell an idle guest from a dead server.
             guard result.severity == .notice else { return result }
             result.severity = .warning
             result.effect = "If it is a server, phones cannot register there. None if it is an idle tool."

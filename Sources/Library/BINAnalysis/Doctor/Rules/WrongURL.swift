@@ -62,7 +62,7 @@ extension DiagnosticRule {
     /// The time for which a link must be missing, in seconds. New nodes need some seconds for their links.
     private static let patience = 8.0
 
-    /// Returns findings for servers that list another port for a node than the one at which the observer reaches it.
+    /// Returns findings for servers that list another port for a node than the one at which the member reaches it.
     private static func wrongPorts(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.missingLinks.sorted { $0.key < $1.key }.compactMap { pair, missing in
             // A node can have several addresses and transports, so only another port of the same transport is wrong.

@@ -1,0 +1,158 @@
+package import BINCapture
+package import BINMessages
+import BINReplica
+package import BINWire
+
+/// The data of all nodes of a live cluster: what each node sent in its latest sync, with all changes since.
+package struct NodeCopies: CollectingSink, Sendable {
+    private struct Source: Hashable {
+        var node: Int32
+        var subject: ReplicaChunks.Subject
+    }
+
+    private struct Sync {
+        var replica: Replica
+        /// The time of the latest packet.
+        var latest: CaptureTime
+    }
+
+    var problems = CaptureProblems()
+    private(set) var nodes: CaptureNodes
+    private var replicas: [Source: Replica] = [:]
+    /// The syncs that have not ended.
+    private var incoming: [Source: Sync] = [:]
+    /// The counters of all nodes.
+    private var counters: Replica
+    private var ignored = ReplicaChanges()
+    private var cleanedMinute: UInt64 = 0
+    var recordsChanges = false
+    var changes: [MemberHistory.Change] = []
+
+    private static let nodeLimit = 64
+    private static let changeLimit = 4096
+
+    /// - Parameter listsFields: whether ``changes`` can be recorded.
+    package init(release: Release?, listsFields: Bool = false) {
+        nodes = CaptureNodes(release: release, listsFields: listsFields)
+        counters = Replica(.exact(release ?? .newest))
+    }
+
+    /// The memory of all data, in bytes.
+    var size: Int {
+        (Array(replicas.values) + incoming.values.map(\.replica)).reduce(0) {
+            $0 + $1.contacts.reservedBytes + $1.dialogs.bytes
+        }
+    }
+
+    /// Applies a packet of a sync, or a change.
+    package mutating func take(_ bytes: RawSpan, _ header: PacketHeader, from address: IPAddress, at time: CaptureTime)
+    {
+        let source = IPEndpoint(address, port: 0)
+        receive(bytes, header, from: PacketOrigin(time: time, transport: .tcp, source: source, destination: source))
+    }
+
+    mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        nodes.receive(bytes, header, from: origin)
+        guard !nodes.description.hasFailure, let kind = nodes.description.candidate?.kind,
+            case .node(_, let sender) = nodes.description.sender
+        else { return }
+        let release = nodes.interpreter.forcedRelease ?? nodes.description.releases.newest ?? .newest
+        let now = ReplicaTime(origin.time)
+        defer { ignored.removeAll() }
+        switch kind {
+        case .syncPacket, .syncEnd:
+            guard let subject = NodeCopies.subject(of: bytes, header, isEnd: kind == .syncEnd, release) else { return }
+            let source = Source(node: sender, subject: subject)
+            if let latest = incoming[source]?.latest, origin.time > latest.adding(seconds: MemberHistory.syncTimeout) {
+                incoming[source] = nil
+            }
+            if kind == .syncEnd {
+                endSync(of: subject, from: sender, release)
+            } else if incoming[source] != nil || incoming.count < NodeCopies.nodeLimit {
+                incoming[source, default: Sync(replica: Replica(.exact(release)), latest: origin.time)].latest =
+                    origin.time
+                incoming[source]?.replica.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
+            }
+        case _ where kind.recordKind?.subject != nil:
+            applyToAll(kind.recordKind == .contact ? .contacts : .dialogs, bytes, header, sender, release, now)
+            note(kind, sender, bytes, origin.time)
+        default: counters.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
+        }
+        // Like a server, removes expired records at intervals.
+        if now.seconds / 60 > cleanedMinute {
+            cleanedMinute = now.seconds / 60
+            for source in Array(replicas.keys) { replicas[source]?.advance(to: now, into: &ignored) }
+            counters.advance(to: now, into: &ignored)
+        }
+    }
+
+    private static func subject(
+        of bytes: RawSpan, _ header: PacketHeader, isEnd: Bool, _ release: Release
+    ) -> ReplicaChunks.Subject? {
+        guard let packet = try? OpenedPacket(bytes, header),
+            let layout = ClustererLayout.allCases.first(where: { $0.releases.contains(release) })
+        else { return nil }
+        let name =
+            isEnd
+            ? try? SyncEnd(decoding: packet, in: layout).capability
+            : try? SyncPacket(decoding: packet, in: layout).capability
+        return name?.string(in: bytes).flatMap(ReplicaChunks.Subject.init)
+    }
+
+    /// Replaces the records of a node by those of its sync.
+    private mutating func endSync(of subject: ReplicaChunks.Subject, from node: Int32, _ release: Release) {
+        let source = Source(node: node, subject: subject)
+        let replica = incoming.removeValue(forKey: source)?.replica ?? Replica(.exact(release))
+        if replicas[source] != nil || replicas.count < 2 * NodeCopies.nodeLimit { replicas[source] = replica }
+    }
+
+    /// Ends a sync whose last packet may not have been passed.
+    mutating func finishSync(of subject: ReplicaChunks.Subject, from node: Int32) {
+        let source = Source(node: node, subject: subject)
+        if incoming[source] != nil || replicas[source] == nil { endSync(of: subject, from: node, .newest) }
+    }
+
+    /// Removes the data of stopped nodes, and of senders that do not belong to the cluster.
+    mutating func removeNodes(except running: Set<Int32>) {
+        for source in Array(replicas.keys) where !running.contains(source.node) { replicas[source] = nil }
+        for source in Array(incoming.keys) where !running.contains(source.node) { incoming[source] = nil }
+    }
+
+    /// Applies a packet to the data of all nodes. Its sender sends it to every node, so it counts as received there.
+    private mutating func applyToAll(
+        _ subject: ReplicaChunks.Subject, _ bytes: RawSpan, _ header: PacketHeader, _ sender: Int32, _ release: Release,
+        _ now: ReplicaTime
+    ) {
+        // Copies the keys, because their collection would share the replicas and cause copies of them.
+        for source in Array(replicas.keys) where source.subject == subject {
+            replicas[source]?.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
+        }
+        for source in Array(incoming.keys) where source.subject == subject {
+            incoming[source]?.replica.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
+        }
+    }
+
+    private mutating func note(_ kind: MessageKind, _ sender: Int32, _ bytes: RawSpan, _ time: CaptureTime) {
+        guard recordsChanges, changes.count < NodeCopies.changeLimit else { return }
+        changes.append(
+            MemberHistory.Change(
+                time: time, node: sender, kind: kind, fields: nodes.description.nodes.filter(\.isField),
+                bytes: bytes.array))
+    }
+
+    package func data(at time: CaptureTime) -> ClusterData {
+        let now = ReplicaTime(time)
+        var ignored = ReplicaChanges()
+        var counters = counters
+        counters.advance(to: now, into: &ignored)
+        let ids = Set(replicas.keys.map(\.node)).sorted()
+        let empty = Replica(.exact(.newest))
+        return ClusterData(
+            ids.map { id in
+                ClusterData.Node(
+                    id: id, name: "\(id)",
+                    contacts: (replicas[Source(node: id, subject: .contacts)] ?? empty).contacts,
+                    dialogs: (replicas[Source(node: id, subject: .dialogs)] ?? empty).dialogs)
+            }, counters: [counters], at: time)
+    }
+}

@@ -1,0 +1,101 @@
+package import BINCapture
+package import BINMessages
+package import BINReplica
+
+/// The contacts or answered calls on which any number of nodes disagree.
+///
+/// Nodes are read at different times. So a difference counts only if a second reading shows it unchanged.
+package struct Survey: Sendable {
+    package struct Difference: Sendable {
+        /// The record on the first node that has it.
+        package let record: ClusterRecord
+        /// The record on each node; nil where it is missing.
+        package let versions: [ClusterRecord?]
+        /// The fields that differ among the nodes that have a contact.
+        package let fields: [ContactComparison.Field]
+        fileprivate let id: ClusterRecord.ID
+
+        /// The address of record, or the Call-ID of a dialog.
+        package var name: String { id.parts[record.kind == .contact ? 1 : 0] }
+
+        fileprivate var revisions: [Int32?] {
+            versions.map { $0.map { if case .contact(let contact) = $0 { contact.cseq } else { 0 } } }
+        }
+    }
+
+    package let kind: ClusterRecord.Kind
+    package private(set) var differences: [Difference] = []
+    /// The number of records on each node.
+    package private(set) var counts: [Int] = []
+    /// The number of differences that were left out, because the record changed between the readings.
+    package private(set) var changed = 0
+    private let ids: [Int32]
+    private let fields: [ContactComparison.Field]
+    private let tolerance: UInt64
+
+    /// Each node removes expired contacts at a time of its own, so those that have expired at the time of `data` do not count.
+    /// - Parameters:
+    ///   - fields: the fields of contacts to compare.
+    ///   - tolerance: the number of seconds by which times of expiry may differ.
+    package init(
+        of kind: ClusterRecord.Kind, in data: ClusterData, comparing fields: [ContactComparison.Field] = [],
+        tolerance: UInt64 = 0
+    ) {
+        (self.kind, ids, self.fields, self.tolerance) = (kind, data.nodes.map(\.id), fields, tolerance)
+        (differences, counts) = compare(data)
+    }
+
+    /// Keeps the differences that a second reading shows unchanged. It must have at least their records.
+    package mutating func confirm(with data: ClusterData) {
+        let before = Dictionary(differences.map { ($0.id, $0.revisions) }) { $1 }
+        differences = compare(data).differences.filter { before[$0.id] == $0.revisions }
+        changed += max(0, before.count - differences.count)
+    }
+
+    mutating func leaveOut(_ names: Set<String>) { differences.removeAll { names.contains($0.name) } }
+
+    private func compare(_ data: ClusterData) -> (differences: [Difference], counts: [Int]) {
+        var (found, counts) = ([Difference](), data.nodes.map { _ in 0 })
+        func note(_ copies: [(node: Int, record: ClusterRecord)], _ unequal: [ContactComparison.Field]) {
+            guard let first = copies.first?.record, copies.count < counts.count || !unequal.isEmpty else { return }
+            let versions = counts.indices.map { node in copies.first { $0.node == node }?.record }
+            found.append(Difference(record: first, versions: versions, fields: unequal, id: data.id(of: first)))
+        }
+        guard kind == .contact else {
+            for copies in data.dialogCopies(where: { (3...4).contains($0.state.state) }) {
+                for copy in copies { counts[copy.node] += 1 }
+                note(copies.map { ($0.node, .dialog($0.dialog)) }, [])
+            }
+            return (found, counts)
+        }
+        let time = ReplicaTime(data.time).seconds + tolerance
+        data.forEachContact(at: 0) { copies in
+            for copy in copies { counts[copy.node] += 1 }
+            guard copies.count < counts.count || !fields.isEmpty else { return true }
+            let contacts = copies.compactMap { data.nodes[$0.node].contacts.copy(of: $0.handle) }
+            guard contacts.contains(where: { $0.isValid(at: time) }) else { return true }
+            note(zip(copies, contacts).map { ($0.node, .contact($1)) }, fields.differing(in: contacts, by: tolerance))
+            return true
+        }
+        return (found, counts)
+    }
+
+    /// Returns the nodes whose records differ from those of most others.
+    package func outliers(at time: CaptureTime) -> [LiveObservations.DataDifference] {
+        var (missing, surplus) = (ids.map { _ in Set<String>() }, ids.map { _ in Set<String>() })
+        for difference in differences {
+            // A record that most nodes lack was removed, and the removal did not reach the others. Of two nodes, the
+            // one without the record counts as wrong.
+            let isRemoved = difference.versions.count { $0 != nil } * 2 < ids.count
+            for (node, version) in difference.versions.enumerated() {
+                if isRemoved, version != nil { surplus[node].insert(difference.name) }
+                if !isRemoved, version == nil { missing[node].insert(difference.name) }
+            }
+        }
+        return ids.indices.filter { !missing[$0].isEmpty || !surplus[$0].isEmpty }.sorted { ids[$0] < ids[$1] }.map {
+            LiveObservations.DataDifference(
+                node: ids[$0], capability: kind.capability, time: time, missing: missing[$0].sorted(),
+                surplus: surplus[$0].sorted(), count: counts[$0])
+        }
+    }
+}

@@ -1,0 +1,136 @@
+package import BINAnalysis
+import BINCapture
+import BINManagement
+import BINMessages
+package import BINReplica
+package import BINSources
+import ManagementProtocol
+
+/// A contact or dialog in the answer to a question.
+package struct FoundRecord: Sendable {
+    package let record: ClusterRecord
+    /// Whether it comes from a list, which lacks some fields.
+    package let isListed: Bool
+    /// The name of the node that sent its latest change; nil if that is unknown.
+    package var sender: String?
+    /// The names of the nodes that have it; empty unless records are merged.
+    package var holders: [String] = []
+}
+
+extension ClusterSource {
+    /// Passes the records of the named nodes to `body`, until it returns false. It may pass more than `question` asks for.
+    /// - Parameter merges: whether to pass each record once, with the nodes that have it. Otherwise a list is passed on
+    ///   as it arrives.
+    package func forEachRecord(
+        _ question: RecordQuestion, of nodes: [SourceNode], merges: Bool, _ body: (FoundRecord) -> Bool
+    )
+        async throws
+    {
+        var copies: [NodeCopy] = []
+        for node in nodes {
+            if merges {
+                copies.append(try await copy(question, of: node))
+                continue
+            }
+            try await read(question, on: node) { snapshot in
+                switch snapshot {
+                case .record(let record): return body(FoundRecord(record: record, isListed: true))
+                case .copy(let copy): return [copy].forEachRecord(of: question.kind, on: [node], merges: false, body)
+                }
+            }
+        }
+        _ = copies.forEachRecord(of: question.kind, on: nodes, merges: true, body)
+    }
+
+    /// Returns the number of records that one of the nodes would have to list, if that keeps it busy for many seconds.
+    package func longList(of kind: ClusterRecord.Kind, on nodes: [SourceNode]) async throws -> Int? {
+        for node in nodes {
+            if let count = try await listLength(of: kind, on: node), count > ManagementClient.casualListLimit {
+                return count
+            }
+        }
+        return nil
+    }
+
+    /// Compares the records of nodes, and reads those that differ once more.
+    /// - Parameter first: the first reading, if the caller has one.
+    package func survey(
+        _ kind: ClusterRecord.Kind, on nodes: [SourceNode], comparing fields: [ContactComparison.Field] = [],
+        from first: ClusterData? = nil
+    ) async throws -> Survey {
+        let data = if let first { first } else { try await data(RecordQuestion(kind), of: nodes) }
+        // Servers list the remaining seconds, each by its own clock (MI-8).
+        var survey = Survey(of: kind, in: data, comparing: fields, tolerance: nodes.contains(where: \.isListed) ? 3 : 0)
+        guard !survey.differences.isEmpty else { return survey }
+        let names = Set(survey.differences.map(\.name))
+        let aors = survey.differences.compactMap {
+            if case .contact(let contact) = $0.record { contact.aor } else { nil }
+        }
+        // Of several dialogs with one Call-ID, a server names only the first.
+        let hasTwins = names.contains { name in data.nodes.contains { $0.dialogs.dialogs(callID: name).count > 1 } }
+        let part: RecordQuestion.Part = kind == .contact ? .addresses(Set(aors)) : hasTwins ? .all : .names(names)
+        try await Task.sleep(for: Survey.settling)
+        survey.confirm(with: try await self.data(RecordQuestion(kind, part), of: nodes))
+        return survey
+    }
+
+    private func data(_ question: RecordQuestion, of nodes: [SourceNode]) async throws -> ClusterData {
+        try await nodes.reading { try await copy(question, of: $0) }.data(on: nodes)
+    }
+}
+
+extension Survey {
+    /// The time in which a change reaches all nodes.
+    static let settling = Duration.seconds(1)
+}
+
+extension [SourceNode] {
+    /// Reads from each node. Servers make their lists at the same time, but a member gets one sync after the other.
+    func reading<Value: Sendable>(_ read: @escaping @Sendable (SourceNode) async throws -> Value) async throws
+        -> [Value]
+    {
+        if allSatisfy(\.isListed) { return try await concurrentMap(read) }
+        var values: [Value] = []
+        for node in self { values.append(try await read(node)) }
+        return values
+    }
+}
+
+extension [NodeCopy] {
+    fileprivate func data(on nodes: [SourceNode]) -> ClusterData {
+        let parts = zip(nodes, map(\.replica)).map {
+            ClusterData.Node(id: $0.id ?? 0, name: $0.name, contacts: $1.contacts, dialogs: $1.dialogs)
+        }
+        return ClusterData(parts, at: .now)
+    }
+
+    /// Returns false if `body` has.
+    fileprivate func forEachRecord(
+        of kind: ClusterRecord.Kind, on nodes: [SourceNode], merges: Bool, _ body: (FoundRecord) -> Bool
+    ) -> Bool {
+        let (data, senders, isListed) = (data(on: nodes), first?.senders, nodes.contains(where: \.isListed))
+        // Most records have the same sender and holders as the one before.
+        var last: (sender: Int32?, holders: [Int], senderName: String?, holderNames: [String]) = (nil, [], nil, [])
+        var isWanted = true
+        func pass(_ record: ClusterRecord, from sender: Int32?, on holders: some Collection<Int>) -> Bool {
+            if sender != last.sender || !holders.elementsEqual(last.holders) {
+                let name = senders.flatMap { names in sender.map { names[$0] ?? "\($0)" } }
+                last = (sender, [Int](holders), name, merges ? holders.map { nodes[$0].name } : [])
+            }
+            isWanted = body(
+                FoundRecord(record: record, isListed: isListed, sender: last.senderName, holders: last.holderNames))
+            return isWanted
+        }
+        guard kind == .contact else {
+            return data.dialogCopies().allSatisfy {
+                pass(.dialog($0[0].dialog), from: $0[0].dialog.sender, on: $0.lazy.map(\.node))
+            }
+        }
+        data.forEachContact(at: first?.time?.seconds ?? 0) { copies in
+            guard let (contact, sender) = data.nodes[copies[0].node].contacts.copyWithSender(of: copies[0].handle)
+            else { return true }
+            return pass(.contact(contact), from: sender, on: copies.lazy.map { $0.node })
+        }
+        return isWanted
+    }
+}

@@ -1,0 +1,169 @@
+public import BINAnalysis
+import BINCapture
+public import BINManagement
+public import BINMember
+public import BINMessages
+import BINReplica
+package import BINSources
+import BINWire
+import ClusterProtocol
+
+/// Observes a live cluster: as a member without data, and through the management interfaces of its servers.
+///
+/// ```swift
+/// let doctor = ClusterDoctor(configuration)
+/// let findings = try await doctor.run {
+///     try await doctor.look(for: .seconds(30))
+///     return doctor.cluster.findings()
+/// }
+/// ```
+///
+/// The member takes no pings and attracts no routes, but its arrival makes servers sync their dialogs (DL-35).
+public final class ClusterDoctor: Sendable {
+    public struct Configuration: Sendable {
+        public var cluster: Int32
+        /// The member that observes; nil to use only the management interfaces.
+        public var member: ClusterNode.Configuration?
+        /// The release of all nodes; nil to detect it.
+        public var release: Release?
+        /// The management interfaces of servers, by node id.
+        public var servers: [Int32: ManagementClient] = [:]
+        /// Whether ``compareData()`` also reads the data of a cluster with one node, where there is nothing to compare.
+        public var readsSingleNode = false
+        /// The timeout for reaching the first node.
+        public var timeout: Duration = .seconds(20)
+
+        public init(cluster: Int32) { self.cluster = cluster }
+    }
+
+    package let source: any ClusterSource
+    package let copies: LiveCopies
+    package let id: Int32
+    let evidence: Evidence
+    private let readsAll: Bool
+    /// Why the records of a kind were not compared in the latest attempt.
+    private let obstacles = SharedValue<[ClusterRecord.Kind: String]>([:])
+    private var node: ClusterNode? { (source as? MemberSource)?.node }
+
+    /// - Throws: see ``BINNode/ClusterNode/init(_:handlers:others:)``.
+    public convenience init(_ configuration: Configuration) throws {
+        var options = MemberSource.Options()
+        (options.release, options.timeout) = (configuration.release, configuration.timeout)
+        if !configuration.servers.isEmpty { options.poll = ServerPoll(ServerGroup(), others: configuration.servers) }
+        let source: any ClusterSource =
+            try configuration.member.map { try MemberSource(diagnosing: $0, options) }
+            ?? ServerSource(ServerGroup(), cluster: configuration.cluster, others: configuration.servers)
+        self.init(
+            of: configuration.cluster, in: source, release: configuration.release,
+            servers: Set(configuration.servers.keys), readsAll: configuration.readsSingleNode)
+    }
+
+    /// Begins to observe one cluster of a live source that does not run yet.
+    /// - Parameter keeper: gets the records of all nodes, and their changes.
+    package init(
+        of cluster: Int32, in source: any ClusterSource, release: Release?, servers: Set<Int32> = [],
+        readsAll: Bool = false, keeper: LiveCopies.Keeper? = nil
+    ) {
+        (id, self.source, self.readsAll) = (cluster, source, readsAll || keeper != nil)
+        evidence = Evidence(of: cluster, in: source, release: release, servers: servers)
+        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper)
+        source.add(evidence)
+        source.add(copies)
+    }
+
+    /// The cluster as observed so far.
+    public var cluster: ObservedCluster { evidence.observed }
+
+    /// The nodes, links and findings as observed so far.
+    public var picture: ClusterPicture {
+        get async { ClusterPicture(cluster, await node?.snapshot) }
+    }
+
+    /// The events of the member; nil without one.
+    public func events() -> AsyncStream<NodeEvent>? { node?.events() }
+
+    /// The servers whose management interface did not answer the latest request, with the reason.
+    public var silent: [Int32: ManagementError] { evidence.state.act { $0.silent } }
+
+    /// The reason why the member reached no node; nil if it reached one.
+    public var joinFailure: SessionError? { evidence.state.act { $0.joinFailure } }
+
+    /// What could not be observed, as phrases after "not checked".
+    package func blindSpots(of cluster: ObservedCluster, beside findings: [Finding]) -> [String] {
+        evidence.state.act { $0.unidentified } + cluster.blindSpots(beside: findings)
+            + [evidence.blindSpot].compactMap { $0 }
+            + obstacles.act { $0.map { "the \($0)s one by one: \($1)" }.sorted() }
+    }
+
+    /// Joins the cluster, observes it while `task` runs, and leaves.
+    /// - Throws: ``BINNode/SessionError``, or the error of `task`.
+    public func run<Result: Sendable>(_ task: @escaping @Sendable () async throws -> Result) async throws -> Result {
+        try await source.run(while: task)
+    }
+
+    /// Observes the cluster for a time, and compares the data of its nodes once. Call this inside ``run(_:)``.
+    /// Returns at once if neither a node nor a management interface answers.
+    /// - Throws: ``BINNode/SessionError/notReached(_:)`` if no node can be reached, and no management interface is known.
+    public func look(for duration: Duration) async throws {
+        let end = ContinuousClock.now + duration
+        let isReached = try await source.reach {
+            Set(self.cluster.findings().filter { $0.rule == "node-down" }.compactMap(\.place.node))
+        }
+        guard isReached else { return }
+        if joinFailure == nil {
+            // Nodes need time to link to a member. A capture must run before the lists, or it would miss changes.
+            try await Task.sleep(
+                for: source.member == nil ? min(duration, .seconds(1)) : min(duration / 4, .seconds(5)))
+            try await compareData()
+        }
+        try await Task.sleep(until: end)
+    }
+
+    /// Gets the contacts and dialogs of each node, and compares them.
+    public func compareData() async throws {
+        var (wanted, reasons) = ([ClusterRecord.Kind: [SourceNode]](), [ClusterRecord.Kind: String]())
+        for kind in LiveCopies.kinds {
+            let donors = source.donors(of: kind).filter { $0.cluster == id }.sorted { $0.id ?? 0 < $1.id ?? 0 }
+            if donors.count > 1 { reasons[kind] = await obstacle(toListing: kind, on: donors) }
+            if readsAll || (donors.count > 1 && reasons[kind] == nil) { wanted[kind] = donors }
+        }
+        let (data, failures) = try await copies.read(wanted, from: source)
+        var differences: [LiveObservations.DataDifference] = []
+        for kind in LiveCopies.kinds where reasons[kind] == nil {
+            reasons[kind] = failures[kind]?.values.min()
+            let read = (wanted[kind] ?? []).filter { node in
+                failures[kind]?[node] == nil && data.nodes.contains { $0.id == node.id }
+            }
+            for (_, site) in Dictionary(grouping: read, by: \.site).sorted(by: { $0.key < $1.key }) where site.count > 1
+            {
+                do {
+                    let survey = try await source.survey(kind, on: site, from: data.only(site.compactMap(\.id)))
+                    differences += survey.outliers(at: .now)
+                } catch {
+                    reasons[kind] = reasons[kind] ?? "\(error)"
+                }
+            }
+        }
+        try Task.checkCancellation()
+        let synced = data.only((wanted[.dialog] ?? []).filter { !$0.isListed }.compactMap(\.id))
+        evidence.state.act { $0.observer.note(differences, dialogsOf: synced) }
+        obstacles.act { $0 = reasons }
+    }
+
+    private func obstacle(toListing kind: ClusterRecord.Kind, on nodes: [SourceNode]) async -> String? {
+        // A server that does not answer fails again in its list, and the others are compared without it.
+        let counts = try? await nodes.concurrentMap { [source] in try? await source.longList(of: kind, on: [$0]) }
+        guard counts?.contains(where: { $0 != nil }) == true else { return nil }
+        return "listing more than \(ManagementClient.casualListLimit) delays SIP"
+            + (kind == .contact ? "; diff does it" : "")
+    }
+}
+
+extension MemberSource {
+    /// Creates a member for a ``ClusterDoctor``.
+    package convenience init(diagnosing configuration: ClusterNode.Configuration, _ options: Options) throws {
+        var configuration = configuration
+        configuration.member.timing.syncTimeout = .seconds(MemberHistory.syncTimeout)
+        try self.init(configuration, options)
+    }
+}

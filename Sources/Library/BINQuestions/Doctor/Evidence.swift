@@ -1,0 +1,122 @@
+import BINAnalysis
+import BINCapture
+import BINManagement
+import BINMember
+import BINMessages
+package import BINSources
+package import BINWire
+import ClusterProtocol
+
+/// Collects what a live source shows about the health of one cluster.
+final class Evidence: SourceObserver {
+    struct State {
+        var observer: LiveClusterObserver
+        /// The servers that count as a part of this cluster.
+        var asked: Set<Int32> = []
+        /// The servers that have named only other clusters.
+        var elsewhere: Set<Int32> = []
+        var silent: [Int32: ManagementError] = [:]
+        /// The failures of management interfaces whose node is unknown, so that no finding can name it.
+        var unidentified: [String] = []
+        var joinFailure: SessionError?
+        var trafficObstacle: String?
+        var hasPackets = false
+        var hasLostFrames = false
+    }
+
+    let state: SharedValue<State>
+    private let cluster: Int32
+    private let isPassive: Bool
+
+    /// - Parameter servers: the servers that belong to the cluster even if they say otherwise.
+    init(of cluster: Int32, in source: any ClusterSource, release: Release?, servers: Set<Int32>) {
+        let member = source.member
+        (self.cluster, isPassive) = (cluster, member == nil)
+        let observer = LiveClusterObserver(
+            cluster: cluster, node: member?.node ?? 0, address: source.endpoint, release: release,
+            namedNodes: servers.union(member?.nodes.map(\.node) ?? []), at: .now)
+        state = SharedValue(State(observer: observer, asked: servers))
+    }
+
+    var interests: Interests { [.traffic, .health] }
+
+    var observed: ObservedCluster {
+        state.act { state in
+            if isPassive { state.observer.advance(to: .now) }
+            return state.observer.cluster()
+        }
+    }
+
+    /// The part of the traffic that could not be observed, as a phrase after "not checked".
+    var blindSpot: String? {
+        guard isPassive else { return nil }
+        return state.act { state in
+            if let reason = state.hasPackets
+                ? nil : state.trafficObstacle ?? "no packet of the cluster passed this machine"
+            {
+                return "the traffic (silent nodes, releases, formats and limits), because \(reason)"
+            }
+            return state.hasLostFrames ? "a part of the traffic, because the system dropped frames of the capture" : nil
+        }
+    }
+
+    func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        guard !isPassive || (try? OpenedPacket(bytes, header))?.cluster == cluster else { return }
+        state.act { state in
+            // Only a part of the packets of an encrypted cluster can be read.
+            state.hasPackets = state.trafficObstacle != LocalTraffic.encrypted
+            state.observer.receive(bytes, header, from: origin.source.address, at: .now)
+        }
+    }
+
+    func note(_ event: SourceEvent) {
+        state.act { state in
+            switch event {
+            case .member(let snapshot): state.observer.note(snapshot, at: .now)
+            case .server(let server, let contacts): note(server, contacts, &state)
+            case .silent((let id?, let client), let error): note(error, of: id, client, &state)
+            case .silent((nil, let client), let error): state.unidentified.append("\(client): \(error)")
+            case .notJoined(let error): state.joinFailure = error
+            case .local(let id, _): state.observer.local = LocalLinks(of: id)
+            case .noTraffic(let reason, let id) where id ?? cluster == cluster:
+                (state.trafficObstacle, state.hasPackets) = (reason, false)
+            case .framesLost:
+                state.hasLostFrames = true
+                state.observer.local?.noteGap(at: .now)
+            case .blocked(let bytes): state.observer.local?.noteBlocked(bytes, at: .now)
+            case .probed(let id, let url, let isRefused):
+                let result: LiveObservations.ConnectionResult =
+                    isRefused.map { $0 ? .refused : .unanswered } ?? .accepted
+                state.observer.noteConnection(to: id, at: url, result, at: .now)
+            default: break
+            }
+        }
+    }
+
+    private func note(_ server: Server, _ contacts: Int?, _ state: inout State) {
+        guard let id = server.id else { return }
+        guard var report = ServerReport(of: cluster, in: server.clusters) else {
+            guard state.asked.contains(id) || server.clusters.isEmpty else { return _ = state.elsewhere.insert(id) }
+            return note(
+                .refused(Server.absence(from: cluster, in: server.clusters.keys)), of: id, server.client, &state)
+        }
+        (report.release, report.contacts) = (server.release, contacts)
+        state.asked.insert(id)
+        state.observer.namedNodes.insert(id)
+        state.observer.note(report, of: id)
+        state.silent[id] = nil
+    }
+
+    private func note(_ error: ManagementError, of id: Int32, _ client: ManagementClient, _ state: inout State) {
+        guard state.asked.contains(id) || !state.elsewhere.contains(id) else { return }
+        state.asked.insert(id)
+        state.observer.namedNodes.insert(id)
+        state.observer.noteSilence(of: id, reason: "\(client): \(error)", at: .now)
+        state.silent[id] = error
+    }
+}
+
+extension ClusterSource {
+    /// The endpoint at which packets for the source arrive.
+    package var endpoint: IPEndpoint { member?.endpoint ?? IPEndpoint(IPAddress(127, 0, 0, 1), port: 0) }
+}

@@ -1,0 +1,168 @@
+package import BINAnalysis
+package import BINCapture
+import BINMember
+import BINMessages
+package import BINReplica
+package import BINSources
+import BINTransport
+package import BINWire
+
+/// Keeps the records of each node of a live cluster: its latest sync, with all changes since.
+package final class LiveCopies: SourceObserver {
+    /// A place that keeps the copies between two readings, such as the history of a console.
+    package struct Keeper: Sendable {
+        let take: @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
+        let data: @Sendable () -> ClusterData
+
+        package init(
+            take: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void,
+            data: @escaping @Sendable () -> ClusterData
+        ) { (self.take, self.data) = (take, data) }
+    }
+
+    private struct State {
+        /// The copies of the running reading, if there is no keeper.
+        var copies: NodeCopies?
+        /// The changes that wait while servers list their records; nil if none does.
+        var held: [(bytes: [UInt8], header: PacketHeader, address: IPAddress)]?
+        var heldBytes = 0
+        /// The time that the lists of the latest reading took.
+        var listTime = Duration.zero
+
+        mutating func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress, _ keeper: Keeper?) {
+            keeper?.take(bytes, header, address)
+            copies?.take(bytes, header, from: address, at: .now)
+        }
+    }
+
+    private static let heldLimit = 64 << 20
+    /// The timeout for a sync. A list has a timeout of its own.
+    private static let syncLimit = Duration.seconds(60)
+    static let kinds: [ClusterRecord.Kind] = [.contact, .dialog]
+
+    let keeper: Keeper?
+    private let cluster: Int32
+    private let release: Release?
+    private let isMember: Bool
+    private let state = SharedValue(State())
+    /// A follower without records. It decides whether the copies are current, and when to read them again.
+    private let schedule = LiveFollower(Follower(release: nil, seed: 0))
+
+    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?) {
+        (self.cluster, self.release, self.keeper, isMember) = (cluster, release, keeper, source.member != nil)
+        schedule.act { $0.follow(Self.kinds) }
+    }
+
+    /// Why the copies may be stale; nil if they are current.
+    package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
+
+    /// Whether a reading would make the copies current.
+    package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
+
+    /// The pause that servers need after a reading. Lists may take a twentieth of their time.
+    package var rest: Duration { state.act { $0.listTime * 20 } }
+
+    // MARK: Observing
+
+    package var interests: Interests { keeper == nil ? [.traffic, .changes] : [.traffic, .changes, .gaps] }
+
+    private var isKeeping: Bool { keeper != nil || state.act { $0.copies != nil } }
+
+    package func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        guard isKeeping, let packet = try? OpenedPacket(bytes, header), packet.cluster ?? cluster == cluster else {
+            return
+        }
+        // Changes come on their own. The syncs in the traffic of a server are not ours.
+        let isChange = packet.capability.validatedString().flatMap(ClusterRecord.Kind.init(capability:)) != nil
+        if packet.belongsToCluster ? isMember : !isChange { take(bytes, header, origin.source.address) }
+    }
+
+    package func change(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress
+    ) {
+        guard isKeeping, let packet = try? OpenedPacket(bytes, header), packet.cluster ?? cluster == cluster,
+            packet.capability.validatedString() == kind?.capability
+        else { return }
+        state.act { state in
+            guard state.held != nil, kind?.subject != nil else { return state.take(bytes, header, address, keeper) }
+            state.heldBytes += bytes.byteCount
+            if state.heldBytes <= Self.heldLimit { state.held?.append((bytes.array, header, address)) }
+        }
+    }
+
+    package func note(_ event: SourceEvent) {
+        // The records of a server that has not synced are what it has, so that is no gap here.
+        switch event {
+        case .gap: schedule.note(event)
+        case .tick: schedule.tick()
+        default: break
+        }
+    }
+
+    private func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress) {
+        state.act { $0.take(bytes, header, address, keeper) }
+    }
+
+    // MARK: Reading
+
+    /// Reads the records of nodes anew.
+    /// - Returns: the copies, and the reason for each node whose copy is not complete.
+    func read(
+        _ nodes: [ClusterRecord.Kind: [SourceNode]], from source: any ClusterSource
+    ) async throws -> (data: ClusterData, failures: [ClusterRecord.Kind: [SourceNode: String]]) {
+        state.act { if keeper == nil { $0.copies = NodeCopies(release: release) } }
+        defer { state.act { $0.copies = nil } }
+        // A reading that is not due cannot make the copies current.
+        schedule.act { for kind in $0.due { $0.beginReading(kind) } }
+        var failures: [ClusterRecord.Kind: [SourceNode: String]] = [:]
+        let start = ContinuousClock.now
+        for kind in Self.kinds {
+            let nodes = nodes[kind] ?? []
+            // A list may be older than the changes that arrive before it.
+            if nodes.contains(where: \.isListed) { state.act { ($0.held, $0.heldBytes) = ([], 0) } }
+            let reasons = try await nodes.reading { await self.read(kind, of: $0, from: source) }
+            releaseHeld()
+            for case (let node, let reason?) in zip(nodes, reasons) { failures[kind, default: [:]][node] = reason }
+            let failure = failures[kind]?.min { $0.key.name < $1.key.name }
+            schedule.act { $0.endReading(kind, failure: failure.map { ClusterGap($0.value, node: $0.key.id) }) }
+            try Task.checkCancellation()
+        }
+        if nodes.values.joined().allSatisfy(\.isListed) {
+            state.act { $0.listTime = .now - start }
+        } else {
+            // Changes from the last moment may still be on their way.
+            try await Task.sleep(for: Survey.settling)
+        }
+        let data = keeper?.data() ?? state.act { $0.copies?.data(at: .now) } ?? ClusterData([], at: .now)
+        return (data, failures)
+    }
+
+    private func read(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async -> String?
+    {
+        do {
+            return try await race([
+                {
+                    // The syncs of a member are in its traffic.
+                    try await source.sync(kind, from: node) { if node.isListed { self.take($0, $1, .unspecified) } }
+                    return nil
+                },
+                {
+                    try await Task.sleep(for: node.isListed ? .seconds(1 << 30) : Self.syncLimit)
+                    return "\(node.phrase): its sync takes more than a minute"
+                },
+            ])
+        } catch {
+            return "\(node.phrase): \(error)"
+        }
+    }
+
+    private func releaseHeld() {
+        let isComplete = state.act { state in
+            for change in state.held.take() ?? [] {
+                state.take(change.bytes.span.bytes, change.header, change.address, keeper)
+            }
+            return exchange(&state.heldBytes, with: 0) <= Self.heldLimit
+        }
+        if !isComplete { schedule.act { $0.note(ClusterGap("too much changed while the state was read")) } }
+    }
+}

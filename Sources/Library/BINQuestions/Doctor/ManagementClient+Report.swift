@@ -1,0 +1,32 @@
+public import BINAnalysis
+import BINCapture
+public import BINManagement
+import ManagementProtocol
+
+extension ManagementClient {
+    /// Asks a server for its links, capabilities, sharing tags and number of contacts.
+    /// - Throws: `ManagementError`, also if the server does not belong to the cluster.
+    public func report(
+        of cluster: Int32, within timeout: Duration = .seconds(5)
+    ) async throws(ManagementError) -> ServerReport {
+        guard let clusters = try await clusters(within: timeout) else { throw .refused(Server.withoutClusterer) }
+        guard var report = ServerReport(of: cluster, in: clusters) else {
+            throw .refused(Server.absence(from: cluster, in: clusters.keys))
+        }
+        report.contacts = try await contactCount(within: timeout)
+        return report
+    }
+}
+
+extension ServerReport {
+    /// Returns nil if the server does not list the cluster.
+    init?(of cluster: Int32, in clusters: [Int32: ClusterListing]) {
+        guard let listing = clusters[cluster] else { return nil }
+        self.init(at: .now)
+        links = listing.peers.mapValues { $0.isEnabled ? $0.link : "disabled" }
+        urls = listing.peers.compactMapValues(\.url)
+        neighbours = listing.neighbours
+        capabilities = listing.capabilities
+        for (tag, isActive) in listing.tags { tags["\(tag)/\(cluster)"] = isActive }
+    }
+}

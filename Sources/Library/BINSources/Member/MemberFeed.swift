@@ -1,0 +1,101 @@
+import BINMember
+import BINMessages
+import BINReplica
+import BINTransport
+import BINWire
+import ClusterProtocol
+
+/// The part of a ``MemberSource`` that its node calls in order with the packets: it finds the changes and the gaps.
+final class MemberFeed: LinkObserver {
+    typealias Kind = ClusterRecord.Kind
+
+    /// A sync that the source has requested.
+    struct Read {
+        let receive: SyncReceiver
+        let steps: AsyncStream<SyncStep>.Continuation
+    }
+
+    struct State {
+        var observers = SourceObservers()
+        var roster = Roster()
+        /// The nodes that have sent contacts since they came up. Gaps of a producer matter like those of a server.
+        var senders = SortedIDs()
+        var guards: [Int32: CrashGuard] = [:]
+        var reads: [Kind: Read] = [:]
+    }
+
+    let state = SharedValue(State())
+    /// The follower whose copy other nodes may sync from.
+    let served: LiveFollower?
+
+    init(serving served: LiveFollower?) { self.served = served }
+
+    var observers: SourceObservers { state.act { $0.observers } }
+
+    func tick(_ member: inout ClusterMember, at now: Instant) {
+        var (observers, roster, senders) = state.act { ($0.observers, $0.roster, $0.senders) }
+        roster.update(from: member)
+        for kind in Kind.allCases {
+            if let gap = roster.obstacle(to: kind, sends: { kind == .contact && senders.contains($0) }) {
+                observers.note(.gap(gap, [kind]))
+            } else if kind.subject != nil, !roster.servers(of: kind.capability).isEmpty,
+                roster.donors(of: kind.capability).isEmpty
+            {
+                observers.note(.unsynced(ClusterGap("no server has synced its \(kind)s"), kind))
+            }
+        }
+        // The gaps come first. Otherwise an observer could take the lack of a donor for a lack of records.
+        let reading = state.act { state in
+            state.roster = roster
+            return Set(state.reads.keys)
+        }
+        if observers.interests.contains(.traffic) { observers.note(.member(member.snapshot)) }
+        observers.note(.tick)
+        served?.updateOffers(of: &member, roster, reading: reading, at: now)
+    }
+
+    func batchEnded() { observers.note(.pause) }
+
+    func note(_ event: ClusterEvent) {
+        switch event {
+        case .nodeDown(let node), .nodeRemoved(let node): state.act { _ = $0.senders.remove(node) }
+        case .sync(let name, let step):
+            if let kind = Kind(capability: "\(name)") { state.act { $0.reads[kind] }?.steps.yield(step) }
+        default: break
+        }
+    }
+
+    func noteBreak(of node: Int32) {
+        let (observers, kinds): (SourceObservers, [Kind]) = state.act { state in
+            state.guards[node] = nil
+            let isServer = state.roster.peers.contains { $0.id == node && $0.isServer }
+            return (state.observers, isServer ? Kind.allCases : state.senders.contains(node) ? [.contact] : [])
+        }
+        observers.note(.replaced(node))
+        if !kinds.isEmpty { observers.note(.gap(ClusterGap(interruptedLinkWith: node), kinds)) }
+    }
+
+    struct Handler: CapabilityHandler {
+        let capability: String
+        let kind: Kind
+        let feed: MemberFeed
+
+        func receive(_ delivery: Delivery, on connection: PacketConnection?) {
+            let (packet, header, node) = (delivery.packet, delivery.header, delivery.source)
+            let observers = feed.state.act { state in
+                if kind == .contact { state.senders.insert(node) }
+                if kind == .profile { state.guards[node, default: CrashGuard()].learn(from: packet.span.bytes, header) }
+                return state.observers
+            }
+            let address = connection.map { IPAddress($0.remoteAddress) } ?? .unspecified
+            observers.change(packet.span.bytes, header, of: kind, by: node, at: address)
+        }
+
+        func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
+            feed.state.act { $0.reads[kind] }?.receive(part.packet.span.bytes, part.header)
+            return part.count ?? 0
+        }
+
+        func chunks(for node: Int32) -> SyncChunkSource? { feed.served?.chunks(of: kind, for: node) }
+    }
+}

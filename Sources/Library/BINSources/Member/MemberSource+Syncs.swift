@@ -1,0 +1,90 @@
+import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import BINTransport
+import BINWire
+import ClusterProtocol
+
+extension MemberSource {
+    private struct BrokenSync: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    package func sync(_ kind: Kind, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
+        guard let turns = turns[kind] else { return }
+        await turns.take()
+        let name = WireName(kind.capability)
+        let (steps, continuation) = AsyncStream.makeStream(of: SyncStep.self)
+        feed.state.act { $0.reads[kind] = MemberFeed.Read(receive: receive, steps: continuation) }
+        defer {
+            feed.state.act { $0.reads[kind] = nil }
+            turns.pass()
+        }
+        var failure = "it does not send them"
+        if await node.requestSync(name, from: donor.id) {
+            waiting: for await step in steps {
+                switch step {
+                case .finished(_?, _): return
+                case .failed:
+                    failure = "it did not send all of them"
+                    break waiting
+                case .waiting where !options.isBrief: break waiting
+                default: continue
+                }
+            }
+        }
+        // Otherwise the member would repeat the request by itself. The offer of a served copy does the same.
+        if options.served?.offers(kind) != true { await node.setSynced(name, true) }
+        try Task.checkCancellation()
+        throw BrokenSync(description: failure)
+    }
+
+    /// Passes a copy of all contacts or dialogs. Nodes give no counters on request.
+    package func read(_ question: RecordQuestion, on donor: SourceNode, _ body: (Snapshot) -> Bool) async throws {
+        let kind = question.kind
+        guard kind.subject != nil, let id = donor.id else { return }
+        guard options.isBrief else { return _ = body(.copy(NodeCopy(try await copy(kind, of: id)))) }
+        try await node.reach(id, within: options.timeout)
+        let replica: Replica = try await race([
+            {
+                while true {
+                    do { return try await self.copy(kind, of: id) } catch is BrokenSync {
+                        try await Task.sleep(for: .milliseconds(500))
+                    }
+                }
+            },
+            { [options] in
+                try await Task.sleep(for: options.timeout)
+                throw SessionError.noData(from: id, capability: kind.capability, reason: "its data are not complete")
+            },
+            { throw try await self.lack(of: kind.capability, on: id) },
+        ])
+        _ = body(.copy(NodeCopy(replica)))
+    }
+
+    private func copy(_ kind: Kind, of id: Int32) async throws -> Replica {
+        let stated = configuration.member.nodes.first { $0.node == id }?.release ?? options.release
+        let copy = SharedValue(ExactCopy(release: stated))
+        try await sync(kind, from: SourceNode(id)) { bytes, header in copy.act { $0.apply(bytes, header, from: id) } }
+        let result = copy.act { $0 }
+        if let loss = result.loss {
+            throw SessionError.noData(from: id, capability: kind.capability, reason: "\(loss)")
+        }
+        return result.replica
+    }
+
+    /// Waits until it is certain that a node does not share a capability, and returns the error that says so.
+    private func lack(of capability: String, on id: Int32) async throws -> SessionError {
+        let start = ContinuousClock.now
+        while true {
+            try await Task.sleep(for: .milliseconds(200))
+            let names = await node.snapshot.nodes.first { $0.node == id }?.capabilities.map { "\($0.name)" } ?? []
+            // Nodes list all their capabilities when a link comes up (CL-30), and send nothing if they have none.
+            guard !names.contains(capability), .now - start > .seconds(names.isEmpty ? 5 : 1) else { continue }
+            return .noData(
+                from: id, capability: capability,
+                reason: names.isEmpty ? "it shares no data" : "it shares only \(names.joined(separator: ", "))")
+        }
+    }
+}

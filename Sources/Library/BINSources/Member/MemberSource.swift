@@ -1,0 +1,154 @@
+import BINCapture
+import BINManagement
+package import BINMember
+package import BINMessages
+package import BINReplica
+package import BINWire
+package import ClusterProtocol
+
+/// A node that joins the cluster to look at it. It gets every field of every change, and takes no work from the servers.
+package final class MemberSource: ClusterSource {
+    package typealias Kind = ClusterRecord.Kind
+
+    package struct Options: Sendable {
+        /// The kinds of records to receive.
+        package var kinds = Kind.allCases
+        /// Whether the member asks a question and leaves. It then waits for a donor, and reports no gaps in time.
+        package var isBrief = false
+        /// The timeout for reaching a node and, in a brief stay, again for its records.
+        package var timeout = Duration.seconds(20)
+        /// The release of the nodes that have none of their own; nil to detect it.
+        package var release: Release?
+        /// The follower whose offered records other nodes may sync from.
+        package var served: LiveFollower?
+        /// Servers that are also asked for their reports.
+        package var poll: ServerPoll?
+        /// The work that the member does besides looking.
+        package var duties: [MemberConfiguration.Duty] = []
+
+        package init() {}
+    }
+
+    package let node: ClusterNode
+    let configuration: ClusterNode.Configuration
+    let options: Options
+    let feed: MemberFeed
+    /// A member can have one sync of a kind at a time.
+    let turns = [Kind.contact: Turns(), .dialog: Turns()]
+
+    /// - Parameter makeNode: creates the node, which must have the given handlers.
+    package init(
+        _ configuration: ClusterNode.Configuration, _ options: Options = Options(),
+        makeNode: (ClusterNode.Configuration, [any CapabilityHandler]) throws -> ClusterNode = {
+            try ClusterNode($0, handlers: $1)
+        }
+    ) throws {
+        let feed = MemberFeed(serving: options.served)
+        var configuration = configuration
+        configuration.member.becomeHarmless(keeping: options.duties)
+        configuration.sendsDirectly = true
+        if options.isBrief {
+            configuration.observer = feed
+            // A donor that missed the end of an earlier stay may ignore the first request.
+            configuration.member.timing.syncTimeout = .seconds(5)
+        } else {
+            configuration.report(to: feed)
+        }
+        let release = configuration.member.release
+        for kind in options.kinds where kind.subject != nil || options.isBrief {
+            configuration.member.receive(
+                kind.capability(in: release), serving: options.served?.offers(kind) == true, announced: options.isBrief)
+        }
+        if options.isBrief {
+            // Fails before joining if the release cannot sync the records.
+            var requester = configuration.member
+            for index in requester.capabilities.indices {
+                requester.capabilities[index].syncsAtStart = options.kinds.contains { $0.subject != nil }
+            }
+            _ = try ClusterMember(requester)
+        }
+        let (observePacket, address) = (configuration.observePacket, configuration.member.endpoint)
+        configuration.observePacket = { bytes, header, source in
+            observePacket?(bytes, header, source)
+            guard let observers = feed.state.act({ $0.observers.interests.contains(.traffic) ? $0.observers : nil })
+            else { return }
+            let origin = PacketOrigin(
+                time: .now, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address)
+            observers.receive(bytes, header, from: origin)
+        }
+        let handlers = options.kinds.map {
+            MemberFeed.Handler(capability: $0.capability(in: release), kind: $0, feed: feed)
+        }
+        node = try makeNode(configuration, handlers)
+        (self.configuration, self.options, self.feed) = (configuration, options, feed)
+    }
+
+    package var clusters: [Int32] { [configuration.member.cluster] }
+    package var member: MemberConfiguration? { configuration.member }
+    package var servers: [Int32] { roster.peers.filter(\.isServer).map(\.id) }
+    package var roster: Roster { feed.state.act { $0.roster } }
+
+    /// Returns a guard that knows the profiles which a node has broadcast since its link came up.
+    package func crashGuard(of node: Int32) -> CrashGuard { feed.state.act { $0.guards[node] } ?? CrashGuard() }
+
+    package func add(_ observer: any SourceObserver) {
+        feed.state.act { $0.observers.add(observer) }
+        for node in configuration.member.nodes {
+            if let release = node.release { observer.note(.release(release, of: node.node)) }
+        }
+        options.poll?.introduce(to: observer)
+    }
+
+    @Sendable package func run() async throws {
+        let observers = feed.observers
+        async let _ = options.poll?.run(for: observers)
+        async let _ = observers.interests.contains(.health) ? probeLostNodes(for: observers) : ()
+        try await node.join()
+    }
+
+    package func namedNodes(for kind: Kind) -> [SourceNode] {
+        namedIDs.map { id in
+            var node = SourceNode(id)
+            node.release = configuration.member.nodes.first { $0.node == id }?.release ?? configuration.member.release
+            return node
+        }
+    }
+
+    var namedIDs: [Int32] { configuration.member.nodes.filter(\.isEnabled).map(\.node) }
+
+    package func donors(of kind: Kind) -> [SourceNode] {
+        guard kind.subject != nil else { return [] }
+        let roster = roster
+        let all = roster.donors(of: kind.capability)
+        let allowed = configuration.member.capabilities.first { $0.name == WireName(kind.capability) }?.donors
+        let chosen = all.filter { allowed?.contains($0) != false }
+        // If none is allowed, the sync fails. An empty list would mean that the cluster has no such records.
+        return (chosen.isEmpty ? all : chosen).compactMap { id in roster.peers.first { $0.id == id } }.map { peer in
+            var node = SourceNode(peer.id)
+            (node.cluster, node.site, node.isGuest) = (configuration.member.cluster, peer.site, peer.isGuest)
+            return node
+        }
+    }
+}
+
+extension MemberConfiguration {
+    /// The endpoint at which the member listens.
+    package var endpoint: IPEndpoint {
+        IPEndpoint(IPAddress(url.host) ?? IPAddress(127, 0, 0, 1), port: UInt16(clamping: url.port))
+    }
+
+    /// Lets the member get the packets and syncs of a capability. The source decides when to sync, and merges both.
+    fileprivate mutating func receive(_ name: String, serving: Bool, announced: Bool) {
+        var capability = CapabilityConfiguration(WireName(name))
+        if let configured = capabilities.first(where: { $0.name == capability.name }) {
+            capability.donors = configured.donors
+            capability.syncsFromOwnSiteOnly = configured.syncsFromOwnSiteOnly
+        }
+        (capability.delaysLivePackets, capability.repeatsSyncs) = (false, false)
+        (capability.servesSync, capability.startsUnsynced) = (serving, serving)
+        // A donor that missed the end of an earlier stay answers only after an announcement.
+        capability.isAnnounced = serving || announced
+        capabilities.removeAll { $0.name == capability.name }
+        capabilities.append(capability)
+    }
+}

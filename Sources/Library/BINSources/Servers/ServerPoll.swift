@@ -1,0 +1,109 @@
+package import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import ManagementProtocol
+
+/// Asks servers again and again for their nodes, links and capabilities.
+package final class ServerPoll: Sendable {
+    private struct State {
+        /// The latest answers, also of servers that have failed since.
+        var servers: [Int32: Server] = [:]
+        /// The outcome of the latest request to each server; nil after an answer.
+        var errors: [Int32: ManagementError?] = [:]
+        var lists: [Int32: Int] = [:]
+    }
+
+    private let group: ServerGroup
+    private let clients: [Int32: ManagementClient]
+    private let state = SharedValue(State())
+
+    /// - Parameter others: further servers by id, which have not been asked yet.
+    package init(_ group: ServerGroup, others: [Int32: ManagementClient] = [:]) {
+        var clients = others
+        for case ((let id?, let client), _) in group.failures { clients[id] = client }
+        for server in group.servers {
+            guard let id = server.id else { continue }
+            clients[id] = server.client
+            state.act { $0.servers[id] = server }
+        }
+        (self.group, self.clients) = (group, clients)
+    }
+
+    /// The servers that have answered at some time, ordered by id.
+    var servers: [Server] { state.act { $0.servers.sorted { $0.key < $1.key }.map(\.value) } }
+
+    /// Returns why a server cannot know and show all changes, by its latest answer.
+    func obstacles(of id: Int32) -> [SourceEvent] {
+        func gap(_ reason: String) -> ClusterGap { ClusterGap("node \(id) \(reason)", node: id) }
+        let (server, error) = state.act { ($0.servers[id], $0.errors[id] ?? nil) }
+        if let error { return [.gap(gap("cannot be asked: \(error)"), ClusterRecord.Kind.allCases)] }
+        return ClusterRecord.Kind.allCases.compactMap { kind in
+            guard let cluster = server?.cluster(sharing: kind).flatMap({ server?.clusters[$0] }) else { return nil }
+            guard cluster.peers.values.contains(where: { $0.link == "Up" }) else {
+                return .gap(gap("has no link to another node, so it sends no changes"), [kind])
+            }
+            return cluster.capabilities[kind.capability] == false
+                ? .unsynced(gap("has not synced its \(kind)s"), kind) : nil
+        }
+    }
+
+    /// Tells a new observer what the servers said at the start.
+    func introduce(to observer: any SourceObserver) {
+        for server in group.servers { observer.note(.server(server, contacts: nil)) }
+        for (interface, error) in group.failures { observer.note(.silent(interface, error)) }
+    }
+
+    /// Waits for the first answer. Returns false if all servers have failed.
+    func waitForAnswer() async throws -> Bool {
+        while true {
+            let errors = state.act { Array($0.errors.values) }
+            if errors.contains(nil) { return true }
+            if errors.count == clients.count { return false }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+    }
+
+    /// Leaves a server alone while `body` runs. It answers one request at a time, so a list would make it look dead.
+    func whileListing<Result>(on id: Int32?, _ body: () async throws -> Result) async rethrows -> Result {
+        state.act { $0.lists[id ?? 0, default: 0] += 1 }
+        defer { state.act { $0.lists[id ?? 0, default: 0] -= 1 } }
+        return try await body()
+    }
+
+    /// Asks until the task is cancelled. A server that does not answer delays no other.
+    /// - Parameter followed: the server whose links decide about gaps. It is asked every second.
+    func run(for observers: SourceObservers, following followed: Int32? = nil) async {
+        await withDiscardingTaskGroup { tasks in
+            for (id, client) in clients where id == followed || observers.interests.contains(.health) {
+                tasks.addTask {
+                    repeat {
+                        await self.ask(client, id, observers)
+                    } while (try? await Task.sleep(for: .seconds(id == followed ? 1 : 2))) != nil
+                }
+            }
+        }
+    }
+
+    private func ask(_ client: ManagementClient, _ id: Int32, _ observers: SourceObservers) async {
+        var isListing: Bool { state.act { $0.lists[id] ?? 0 > 0 } }
+        guard !isListing else { return }
+        let isThorough = observers.interests.contains(.health)
+        let timeout = isThorough ? .seconds(5) : group.timeout
+        do throws(ManagementError) {
+            var release = state.act { $0.servers[id]?.release }
+            if isThorough { release = try await client.release(within: timeout) }
+            guard let clusters = try await client.clusters(within: timeout) else {
+                throw .refused(Server.withoutClusterer)
+            }
+            let server = try Server(client, claimed: id, release: release, clusters: clusters)
+            let contacts = isThorough ? try await client.contactCount(within: timeout) : nil
+            observers.note(.server(server, contacts: contacts))
+            state.act { ($0.servers[id], $0.errors[id]) = (server, .some(nil)) }
+        } catch {
+            guard !Task.isCancelled, !isListing else { return }
+            observers.note(.silent((id, client), error))
+            state.act { $0.errors[id] = error }
+        }
+    }
+}

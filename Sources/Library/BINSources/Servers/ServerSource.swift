@@ -1,0 +1,196 @@
+import BINCapture
+package import BINManagement
+import BINMember
+import BINMessages
+package import BINReplica
+import BINWire
+import ManagementProtocol
+
+/// Running servers: their management interfaces, and the traffic of the one on this machine. The cluster notices nothing.
+package final class ServerSource: ClusterSource {
+    private let group: ServerGroup
+    /// The only cluster to show; nil for all.
+    private let cluster: Int32?
+    private let poll: ServerPoll
+    private let observers = SharedValue(SourceObservers())
+    private let traffic = SharedValue<LocalTraffic?>(nil)
+
+    /// - Parameter others: further servers by id, which have not been asked yet.
+    package init(_ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:]) {
+        (self.group, self.cluster) = (group, cluster)
+        poll = ServerPoll(group, others: others)
+    }
+
+    /// Creates a source for a follower. Throws an error unless the traffic of a server can be read.
+    /// - Parameter frames: takes the place of the network interfaces.
+    package convenience init(following group: ServerGroup, frames: LocalTraffic.Frames? = nil) async throws {
+        _ = try group.clusters(only: nil)
+        guard var local = await LocalTraffic(of: group) else { throw ServerFailure(LocalTraffic.elsewhere) }
+        guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
+        if let frames { local.frames = frames }
+        do { try await local.check() } catch { throw ServerFailure("cannot read the traffic of node \(id): \(error)") }
+        self.init(group, cluster: nil)
+        traffic.act { $0 = local }
+    }
+
+    package var clusters: [Int32] { (try? group.clusters(only: cluster)) ?? [cluster ?? 1] }
+    package var servers: [Int32] { traffic.act { [$0?.server.id].compactMap { $0 } } }
+    package var failures: [String] { group.failureSentences }
+
+    package func add(_ observer: any SourceObserver) {
+        observers.act { $0.add(observer) }
+        poll.introduce(to: observer)
+    }
+
+    package func reach(unless down: (@Sendable () -> Set<Int32>)?) async throws -> Bool {
+        observers.act { $0.interests.contains(.health) } ? try await poll.waitForAnswer() : true
+    }
+
+    // MARK: Traffic
+
+    @Sendable package func run() async {
+        let observers = observers.act { $0 }
+        guard !observers.interests.isEmpty else { return }
+        var found = traffic.act { $0 }
+        if found == nil { found = await LocalTraffic(of: group) }
+        guard let local = found, let id = local.server.id else {
+            observers.note(.noTraffic(LocalTraffic.elsewhere, cluster: nil))
+            async let _ = poll.run(for: observers)
+            return await tick(observers) { [.gap(Self.betweenLists, ClusterRecord.Kind.allCases)] }
+        }
+        traffic.act { $0 = local }
+        observers.note(.local(id, local.listening))
+        for cluster in clusters where local.isEncrypted(in: cluster) {
+            observers.note(.noTraffic(LocalTraffic.encrypted, cluster: cluster))
+        }
+        let (changes, start) = (SharedValue(LocalChanges(of: id, release: local.server.release)), ContinuousClock.now)
+        await withDiscardingTaskGroup { [poll] tasks in
+            tasks.addTask { await poll.run(for: observers, following: observers.interests.contains(.gaps) ? id : nil) }
+            tasks.addTask { await self.capture(local, changes, observers) }
+            tasks.addTask {
+                while observers.interests.contains(.health), let bytes = await local.blockedBytes() {
+                    observers.note(.blocked(bytes))
+                    guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
+                }
+            }
+            await tick(observers) {
+                let gaps = changes.act {
+                    $0.tick(at: .now - start)
+                    return exchange(&$0.gaps, with: [])
+                }
+                return gaps.map { .gap($0, $1) } + poll.obstacles(of: id)
+            }
+        }
+    }
+
+    private static let betweenLists = ClusterGap("no traffic shows the changes between two lists")
+
+    private func tick(_ observers: SourceObservers, after events: @Sendable () -> [SourceEvent]) async {
+        repeat {
+            for event in events() + [.tick] { observers.note(event) }
+        } while (try? await Task.sleep(for: .milliseconds(100))) != nil
+    }
+
+    private func capture(_ traffic: LocalTraffic, _ changes: SharedValue<LocalChanges>, _ observers: SourceObservers)
+        async
+    {
+        @Sendable func act<Result: Sendable>(_ body: (inout LocalChanges) -> Result) -> Result {
+            let (result, gaps) = changes.act { (body(&$0), exchange(&$0.gaps, with: [])) }
+            for (gap, kinds) in gaps { observers.note(.gap(gap, kinds)) }
+            return result
+        }
+        @Sendable func lost() {
+            observers.note(.framesLost)
+            act { $0.framesLost() }
+        }
+        repeat {
+            do throws(ServerFailure) {
+                try await traffic.watch(cluster: cluster, gap: lost) { peer, lacksBytes in
+                    act { lacksBytes ? $0.framesLost() : $0.connectionEnded(with: peer) }
+                } receive: { bytes, header, origin in
+                    observers.receive(bytes, header, from: origin)
+                    guard let (kind, node) = act({ $0.receive(bytes, header) }) else { return }
+                    observers.change(bytes, header, of: kind, by: node, at: origin.source.address)
+                    observers.note(.pause)
+                }
+            } catch {
+                observers.note(.noTraffic(error.description, cluster: nil))
+            }
+            act { $0.captureEnded() }
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    // MARK: Records
+
+    package func namedNodes(for kind: ClusterRecord.Kind) -> [SourceNode] { group.servers.map(Self.node) }
+
+    package func donors(of kind: ClusterRecord.Kind) -> [SourceNode] {
+        poll.servers.compactMap { server in
+            var node = Self.node(server)
+            node.cluster = server.cluster(sharing: kind)
+            return node.cluster == nil || kind.subject == nil ? nil : node
+        }
+    }
+
+    private static func node(_ server: Server) -> SourceNode {
+        var node = SourceNode(server.id, name: server.id == nil ? server.name : nil)
+        (node.isListed, node.release) = (true, server.release)
+        return node
+    }
+
+    private func server(_ node: SourceNode) throws -> Server {
+        guard let server = (poll.servers + group.servers).first(where: { $0.name == node.phrase }) else {
+            throw ServerFailure("\(node.phrase) has no management interface")
+        }
+        return server
+    }
+
+    package func listLength(of kind: ClusterRecord.Kind, on node: SourceNode) async throws -> Int? {
+        let statistics = try await server(node).ask { try await $0.statistics(within: group.timeout) }
+        return kind == .contact ? statistics.contacts : statistics.dialogs
+    }
+
+    package func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws
+    {
+        guard let subject = kind.subject else { return }
+        let leftOut = try await poll.whileListing(on: node.id) {
+            try await server(node).sync(subject, in: node.cluster ?? 1, within: group.listTimeout, receive)
+        }
+        if leftOut > 0 { throw ServerFailure("\(leftOut.counted("record")) cannot be read") }
+    }
+
+    package func read(_ question: RecordQuestion, on node: SourceNode, _ body: (Snapshot) -> Bool) async throws {
+        let (short, long) = (group.timeout, group.listTimeout)
+        func pass(_ records: [ClusterRecord]) -> Bool { records.allSatisfy { body(.record($0)) } }
+        try await poll.whileListing(on: node.id) {
+            try await server(node).ask { client in
+                switch (question.kind, question.part) {
+                case (.contact, .user(let user)):
+                    _ = pass(try await client.contacts(of: user, within: long).map(ClusterRecord.contact))
+                case (.contact, .addresses(let aors)):
+                    for aor in aors {
+                        let contacts = try await client.contacts(of: aor, within: short) ?? []
+                        guard pass(contacts.map(ClusterRecord.contact)) else { return }
+                    }
+                case (.contact, _): try await client.forEachContact(within: long) { body(.record(.contact($0))) }
+                case (.dialog, .names(let callIDs)):
+                    for callID in callIDs {
+                        guard let dialog = try await client.dialog(callID: callID, within: short) else { continue }
+                        guard pass([.dialog(dialog)]) else { return }
+                    }
+                case (.dialog, _): try await client.forEachDialog(within: long) { body(.record(.dialog($0))) }
+                case (.profile, let part):
+                    _ = pass(try await client.profiles(named: part.onlyName, within: short).map(ClusterRecord.profile))
+                case (.pipe, let part):
+                    _ = pass(try await client.pipes(named: part.onlyName, within: long).map(ClusterRecord.pipe))
+                }
+            }
+        }
+    }
+}
+
+extension RecordQuestion.Part {
+    fileprivate var onlyName: String? {
+        if case .names(let names) = self, names.count == 1 { names.first } else { nil }
+    }
+}

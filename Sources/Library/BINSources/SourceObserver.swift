@@ -1,0 +1,146 @@
+package import BINCapture
+package import BINManagement
+package import BINMember
+package import BINMessages
+package import BINReplica
+package import BINWire
+package import ClusterProtocol
+
+/// Learns from a ``ClusterSource`` what happens in a cluster. Calls come from any thread, and must return soon.
+package protocol SourceObserver: Sendable {
+    var interests: Interests { get }
+
+    /// Receives each packet that the source sees, also further copies and those of strangers.
+    func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin)
+
+    /// Receives each change of records once.
+    /// - Parameter kind: nil if the source cannot tell it.
+    func change(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress)
+
+    func note(_ event: SourceEvent)
+}
+
+extension SourceObserver {
+    package func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {}
+
+    package func change(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress
+    ) {}
+}
+
+/// The things that an observer needs. A source does no work, and asks no server, for the others.
+package struct Interests: OptionSet, Sendable {
+    package let rawValue: UInt8
+
+    package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    package static let traffic = Interests(rawValue: 1)
+    package static let changes = Interests(rawValue: 2)
+    package static let gaps = Interests(rawValue: 4)
+    /// The reports of all servers, and tests of connections.
+    package static let health = Interests(rawValue: 8)
+}
+
+package enum SourceEvent: Sendable {
+    // MARK: Changes and gaps
+
+    /// Changes may be missing. While the cause lasts, this is repeated before each ``tick``.
+    case gap(ClusterGap, [ClusterRecord.Kind])
+    /// The servers themselves say that they lack records. This is repeated in the same way.
+    case unsynced(ClusterGap, ClusterRecord.Kind)
+    /// A tenth of a second has passed in a live cluster.
+    case tick
+    /// A source that is not live has reached this time.
+    case time(ReplicaTime)
+    /// No further change is waiting.
+    case pause
+
+    // MARK: Nodes
+
+    /// The user has stated the release of a node.
+    case release(Release, of: Int32)
+    /// A node may have restarted, also with another release.
+    case replaced(Int32)
+    case member(ClusterSnapshot)
+    /// A server has answered. The number of its contacts is known only with ``Interests/health``.
+    case server(Server, contacts: Int?)
+    case silent(ServerGroup.Interface, ManagementError)
+    /// The server whose traffic is read, and the addresses at which it listens.
+    case local(Int32, [BINEndpoint])
+    /// The member has reached no node, so only the management interfaces tell something.
+    case notJoined(SessionError)
+
+    // MARK: Connections
+
+    /// The traffic of a cluster, or of all, cannot be read. The reason is a phrase after "because".
+    case noTraffic(String, cluster: Int32?)
+    case framesLost
+    /// The number of bytes that TCP cannot deliver, by peer of the local server.
+    case blocked([Int32: Int])
+    /// A test of a node to which no other node has a link: nil if it accepts connections, otherwise whether it refuses.
+    case probed(Int32, BINEndpoint, isRefused: Bool?)
+    case notice(CaptureNotice, PacketOrigin)
+    case ended(PacketOrigin)
+    case connection(ConnectionEvent, PacketOrigin)
+}
+
+/// The observers of one source.
+struct SourceObservers: Sendable {
+    private(set) var interests: Interests = []
+    private var all: [any SourceObserver] = []
+    private var ofTraffic: [any SourceObserver] = []
+    private var ofChanges: [any SourceObserver] = []
+
+    mutating func add(_ observer: any SourceObserver) {
+        interests.formUnion(observer.interests)
+        all.append(observer)
+        if observer.interests.contains(.traffic) { ofTraffic.append(observer) }
+        if observer.interests.contains(.changes) { ofChanges.append(observer) }
+    }
+
+    func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        for observer in ofTraffic { observer.receive(bytes, header, from: origin) }
+    }
+
+    func change(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress
+    ) {
+        for observer in ofChanges { observer.change(bytes, header, of: kind, by: node, at: address) }
+    }
+
+    func note(_ event: SourceEvent) { for observer in all { observer.note(event) } }
+}
+
+/// An observer that passes the traffic to a packet sink.
+package final class SinkObserver<Sink: PacketSink & Sendable>: SourceObserver {
+    private let value: SharedValue<Sink>
+
+    package init(_ sink: Sink) { value = SharedValue(sink) }
+
+    package var interests: Interests { .traffic }
+    package var sink: Sink { value.act { $0 } }
+
+    package func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        value.act { $0.receive(bytes, header, from: origin) }
+    }
+
+    package func note(_ event: SourceEvent) {
+        switch event {
+        case .notice(let notice, let origin): value.act { $0.notice(notice, from: origin) }
+        case .ended(let origin): value.act { $0.ended(from: origin) }
+        case .connection(let event, let origin): value.act { $0.connection(event, from: origin) }
+        default: break
+        }
+    }
+}
+
+extension ClusterSource {
+    /// Returns `sink` after it has got all traffic of a source that is not live.
+    package func traffic<Sink: PacketSink & Sendable>(into sink: Sink) async throws -> Sink {
+        let observer = SinkObserver(sink)
+        add(observer)
+        _ = try await advance { false }
+        return observer.sink
+    }
+}

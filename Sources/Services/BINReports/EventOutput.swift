@@ -1,6 +1,0 @@
-/// The place where a service reports what happens.
-package protocol EventOutput: Sendable {
-    func show(_ report: EventReport)
-    /// Reports something that is not an event of the cluster, such as a failure of the service itself.
-    func complain(_ sentence: String)
-}

@@ -1,0 +1,229 @@
+package import BINAnalysis
+package import BINCapture
+import BINFormats
+import BINMessages
+import BINNode
+import BINQuestions
+import BINReplica
+import BINReports
+import BINSources
+import BINStore
+import BINWeb
+import BINWire
+import ClusterProtocol
+import NIOPosix
+
+/// A live cluster for the console, observed by a ``ClusterDoctor``.
+package final class LiveConsole: ConsoleModel {
+    private let doctor: ClusterDoctor
+    private let history: SharedValue<MemberHistory>
+    /// The packets that have left the memory; nil to forget them.
+    private let file: HistoryFile?
+    package let events: EventLog
+    private let records = RecentAnswers<ClusterData>()
+    private let hosts = HostDirectory()
+
+    /// The pause between two looks at the nodes and findings.
+    private static let pause = Duration.seconds(1)
+    /// The pause between two syncs of all data. Changes arrive at once, so a sync only finds what got lost.
+    private static let syncPause = Duration.seconds(600)
+    /// The time before a moment whose packets are read to rebuild its data, in nanoseconds. It contains a whole sync.
+    private static let rebuiltTime = 2 * syncPause.components.seconds * 1_000_000_000
+    /// The thread that answers questions about the past. A long history takes minutes, which would block the threads that all
+    /// others share.
+    private static let reader = {
+        let pool = NIOThreadPool(numberOfThreads: 1)
+        pool.start()
+        return pool
+    }()
+    /// The pause before another sync if a node did not send its data.
+    private static let retryPause = Duration.seconds(60)
+
+    /// Begins to observe the first cluster of a source that does not run yet.
+    /// - Parameters:
+    ///   - release: the release of all nodes; nil to detect it.
+    ///   - memory: the maximum number of bytes for the past.
+    ///   - file: keeps the packets that leave the memory.
+    init(of source: any ClusterSource, release: Release?, memory: Int, history file: HistoryFile?) {
+        var past = MemberHistory(at: source.endpoint, release: release, memory: memory, since: .now)
+        past.keepsForgotten = file != nil
+        let (history, events) = (SharedValue(past), EventLog())
+        let keeper = LiveCopies.Keeper { packet, header, address in
+            let isWanted = events.isWanted
+            let changes = history.act { history in
+                history.recordsChanges = isWanted
+                history.receive(packet, header, from: address, at: .now)
+                return history.takeChanges()
+            }
+            for change in changes { events.append(change) }
+        } data: {
+            history.act { $0.data(at: nil, now: .now) }
+        }
+        (self.history, self.file, self.events) = (history, file, events)
+        doctor = ClusterDoctor(of: source.clusters.first ?? 1, in: source, release: release, keeper: keeper)
+    }
+
+    /// Returns the services that keep the console up to date.
+    /// - Parameter report: called when a part of the cluster cannot be observed, with a phrase after "not checked".
+    func jobs(report: @escaping @Sendable (String) -> Void) -> [Job] {
+        let stream = doctor.events()
+        return [
+            Job { try await self.fetchData(report) }, Job { try await self.observe() },
+            Job.once { if let stream { await self.reportEvents(stream) } },
+            Job.once { if let file = self.file { try await self.save(to: file) } },
+            Job {
+                while true {
+                    try await Task.sleep(for: .seconds(10))
+                    self.events.wakeClients()
+                }
+            },
+        ]
+    }
+
+    /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
+    private func fetchData(_ report: (String) -> Void) async throws {
+        var known: Set<Int32> { Set(history.act { $0.data(at: nil, now: .now) }.nodes.map(\.id)) }
+        try await doctor.look(for: .seconds(1))
+        var (reported, last, asked) = (Set<String>(), ContinuousClock.now, known)
+        while true {
+            // Waits five seconds, unless the data must be read again earlier.
+            for _ in 0..<10 {
+                try await Task.sleep(for: .milliseconds(500))
+                if doctor.copies.isDue, .now - last > doctor.copies.rest { break }
+            }
+            let cluster = doctor.cluster
+            let spots = doctor.blindSpots(of: cluster, beside: cluster.findings())
+            for spot in spots where !reported.contains(spot) {
+                report(spot)
+                events.append("not_checked", [("text", .string("not checked: \(spot)"))], at: .now)
+            }
+            reported = Set(spots)
+            let donors = [ClusterRecord.Kind.contact, .dialog].flatMap(doctor.source.donors)
+            let running = Set(await doctor.picture.nodes.filter(\.isRunning).map(\.id))
+            let holders = running.intersection(donors.filter { $0.cluster == doctor.id }.compactMap(\.id))
+            // A node that stopped is asked again after its return.
+            asked.formIntersection(holders)
+            var pause = known.isSuperset(of: holders) ? LiveConsole.syncPause : LiveConsole.retryPause
+            // Without the traffic, only lists show changes.
+            if staleness != nil, donors.contains(where: \.isListed) { pause = .seconds(10) }
+            if doctor.copies.isDue { pause = .zero }
+            guard !asked.isSuperset(of: holders) || .now - last > max(pause, doctor.copies.rest) else { continue }
+            try await doctor.compareData()
+            (asked, last) = (holders, .now)
+        }
+    }
+
+    private func observe() async throws {
+        var watch = FindingWatch()
+        var lastReason = staleness
+        while true {
+            if case let reason = staleness, reason != lastReason {
+                let report = EventReport(staleBecause: reason)
+                events.append(report.name, report.values + [("text", .string(report.sentence))], at: .now)
+                lastReason = reason
+            }
+            let picture = await doctor.picture
+            hosts.note(doctor.cluster, picture.nodes)
+            history.act { $0.note(picture) }
+            for event in watch.update(picture.findings, at: picture.time) {
+                switch event {
+                case .found(let finding): events.append("found", finding, "found: ", at: picture.time)
+                case .over(let finding): events.append("over", finding, "over: ", at: picture.time)
+                }
+            }
+            try await Task.sleep(for: LiveConsole.pause)
+        }
+    }
+
+    /// Writes the packets that have left the memory.
+    private func save(to file: HistoryFile) async throws {
+        while true {
+            try await Task.sleep(for: .seconds(1))
+            for packets in history.act({ $0.takeForgotten() }) {
+                try await NIOThreadPool.singleton.runIfActive {
+                    try file.append(packets.bytes, from: packets.start.nanosecondsSinceEpoch)
+                }
+            }
+        }
+    }
+
+    private func reportEvents(_ stream: AsyncStream<NodeEvent>) async {
+        for await event in stream {
+            // The steps between up and down change several times a second.
+            if case .linkChanged(_, let state) = event.event, state != .up, state != .down { continue }
+            guard let report = event.event.report else { continue }
+            events.append(report.name, report.values + [("text", .string(report.sentence))], at: .now)
+        }
+    }
+
+    // MARK: State
+
+    package var isLive: Bool { true }
+    package var staleness: String? { doctor.copies.gap?.reason }
+    package var rates: TrafficRates { history.act { $0.rates } }
+
+    package var period: ClosedRange<CaptureTime> {
+        let inMemory = history.act { $0.start }
+        let start = file?.start.map { min(inMemory, CaptureTime(nanosecondsSinceEpoch: $0)) } ?? inMemory
+        return start...max(start, .now)
+    }
+
+    package func hostNames() -> [Int32: String] { hosts.names }
+
+    package func picture(at time: CaptureTime?) async throws -> ClusterPicture { history.act { $0.picture(at: time) } }
+
+    package func data(at time: CaptureTime?) async throws -> any ConsoleData {
+        guard let time else { return history.act { $0.data(at: nil, now: .now) } }
+        return try await records.answer(at: time) { [history, file] time in
+            // Works on a copy, so that the member can go on.
+            let copy = history.act { $0 }
+            return try await LiveConsole.reader.runIfActive {
+                guard let file, time < copy.start else { return copy.data(at: time, now: time) }
+                var past = copy.forgottenData()
+                let end = time.nanosecondsSinceEpoch
+                let start = max(end, .min + LiveConsole.rebuiltTime) - LiveConsole.rebuiltTime
+                try file.forEachPart(in: start...end) { past.read($0, to: time) }
+                return past.data(at: time)
+            }
+        }
+    }
+
+    package func story(of subject: Timeline.Subject) async throws -> ClusterStory {
+        let copy = history.act { $0 }
+        return try await LiveConsole.reader.runIfActive { [file] in
+            let end = copy.start.nanosecondsSinceEpoch - 1
+            return try copy.story(of: subject) { body throws(StoreFailure) in
+                try file?.forEachPart(in: .min...end, body)
+            }
+        }
+    }
+}
+
+extension EventLog {
+    fileprivate func append(_ name: String, _ finding: Finding, _ prefix: String, at time: CaptureTime) {
+        append(name, [("finding", finding.json), ("text", .string(prefix + finding.summary))], at: time)
+    }
+
+    /// Appends a change of a contact or dialog, with the most important fields.
+    fileprivate func append(_ change: MemberHistory.Change) {
+        let words: (subject: String, verb: String)? =
+            switch change.kind {
+            case .contactInsert: ("aor", "registers")
+            case .contactUpdate: ("aor", "registers again")
+            case .contactDelete: ("aor", "leaves")
+            case .dialogCreated: ("callid", "begins")
+            case .dialogUpdated: ("callid", "goes on")
+            case .dialogDeleted: ("callid", "ends")
+            default: nil
+            }
+        guard let words else { return }
+        let record = ListedRecord(bytes: change.bytes, fields: change.fields)
+        var values: [(name: String, value: JSONValue)] = [("node", .of(change.node))]
+        let known = Set(change.fields.map(\.name.description))
+        for name in ["aor", "contact", "callid", "expires", "fromUri", "toUri", "state"] where known.contains(name) {
+            values.append((name, record.json(of: name)))
+        }
+        values.append(("text", .string("\(record.cell(words.subject)) \(words.verb) on node \(change.node)")))
+        append(change.kind.name, values, at: change.time)
+    }
+}

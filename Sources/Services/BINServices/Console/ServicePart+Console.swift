@@ -1,0 +1,49 @@
+import BINAnalysis
+package import BINMessages
+package import BINSources
+package import BINStore
+package import BINWeb
+
+/// The settings of a console that shows a source.
+package struct ConsoleOptions: Sendable {
+    /// The release of all nodes; nil to detect it.
+    package var release: Release?
+    /// The names of the files of a capture, for messages.
+    package var files: [String] = []
+    /// The maximum number of bytes for the past of a live cluster.
+    package var memory = 1 << 30
+    /// The SQLite file for the past that no longer fits into the memory.
+    package var history: String?
+
+    package init() {}
+}
+
+extension ServicePart {
+    /// Shows a cluster in the browser. A capture is read at once. A live source is a part of its own.
+    /// - Parameter complain: receives sentences about what cannot be observed.
+    package static func console(
+        of source: any ClusterSource, _ options: ConsoleOptions, access: ConsoleAccess,
+        complain: @escaping @Sendable (String) -> Void
+    ) async throws -> ServicePart {
+        guard source.isLive else {
+            let reader = try await source.traffic(into: CapturedCluster.Reader(release: options.release))
+            return console(CaptureConsole(try CapturedCluster(reader, of: options.files)), access)
+        }
+        for other in source.clusters.dropFirst() { complain("not checked: cluster \(other); --cluster chooses it") }
+        // Each part of the file has about 1 MB.
+        let file = try options.history.map { try HistoryFile(path: $0, limit: 10_000) }
+        let live = LiveConsole(of: source, release: options.release, memory: options.memory, history: file)
+        return console(live, access, live.jobs { complain("not checked: \($0)") })
+    }
+
+    /// Shows the records in the store of a mirror. Throws at once if it cannot be read.
+    package static func console(of store: StoreLocation, access: ConsoleAccess) throws -> ServicePart {
+        _ = try store.page(of: .contacts, StoreQuery(limit: 1, at: 0))
+        return console(StoreConsole(store), access)
+    }
+
+    private static func console(_ model: any ConsoleModel, _ access: ConsoleAccess, _ jobs: [Job] = []) -> ServicePart {
+        // All clients behind a proxy have the same address.
+        ServicePart(services: jobs, site: ConsoleSite(model, access: access).respond, connections: 2048)
+    }
+}

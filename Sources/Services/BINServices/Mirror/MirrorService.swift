@@ -1,0 +1,89 @@
+import BINMember
+package import BINMessages
+import BINMirror
+import BINReplica
+import BINReports
+package import BINSources
+package import BINStore
+package import BINWeb
+import ClusterProtocol
+import Metrics
+
+/// A mirror with its reports of progress and health.
+package struct MirrorService: Sendable {
+    /// What the first sync does with the stored records that the cluster lacks.
+    package enum Start: Sendable {
+        /// Sets them aside, unless they are most of the contacts.
+        case sweep
+        /// Sends them to the servers. This needs a member.
+        case restore
+        case replace
+    }
+
+    /// The follower, which a member must serve for a restore.
+    package let follower: LiveFollower
+    private let start: Start
+    private var mirror: ClusterMirror?
+
+    /// - Parameters:
+    ///   - release: the release of the servers; nil to detect it.
+    ///   - matchesCallID: whether they tell contacts apart by their Call-IDs.
+    package init(_ start: Start, release: Release?, matchesCallID: Bool) {
+        // Servers without a seed wait until a node offers its records.
+        let offer = CopyOffer(isStanding: false, seedDelay: ClusterTiming().seedFallback)
+        follower = LiveFollower(
+            Follower(release: release, matchesCallID: matchesCallID, seed: .random(in: 0 ... .max)),
+            offers: start == .restore ? [.contact: offer, .dialog: offer] : [:])
+        self.start = start
+    }
+
+    /// The progress of the mirror; nil without a store.
+    package var status: Mirror.Status? { mirror?.status }
+
+    /// Opens the store, and returns the part that writes to it. The source is a part of its own.
+    /// - Parameter location: nil to keep the records only in memory.
+    package mutating func part(
+        of source: any ClusterSource, to location: StoreLocation?, names: ScriptNames, _ output: any EventOutput,
+        _ metrics: PrometheusRegistry
+    ) async throws -> ServicePart {
+        let cluster = source.clusters.first ?? 1
+        let writer = "\(cluster)-\(source.member?.node ?? source.servers.first ?? 0)"
+        follower.attach(to: source)
+        follower.act { $0.follow(ClusterRecord.Kind.allCases) }
+        if let store = try await location?.open(as: writer, names: names, mustExist: start == .restore) {
+            // The store of another cluster is refused before a member joins.
+            try await store.claim(cluster: cluster)
+            let member = start == .restore ? source as? MemberSource : nil
+            mirror = ClusterMirror(
+                follower, of: source, to: store, replaces: start == .replace,
+                restoration: member.map { Restoration(of: follower, over: $0, names: names) }
+            ) { $0.show(on: output) }
+        }
+        let service = self
+        return ServicePart(
+            services: [
+                Job.once { try await service.mirror?.run() }, Job { await service.follower.recover(from: source) },
+                CurrencyReports(output, problem: problem), Job { try await service.report(to: output) },
+            ], site: ClusterSite(of: nil, metrics: metrics, problem: problem).respond)
+    }
+
+    @Sendable private func problem() -> String? {
+        guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
+        return mirror.problem(remedyForLoss: "start again with --restore or --replace")
+    }
+
+    private func report(to output: any EventOutput) async throws {
+        let (metrics, lost) = (MirrorMetrics(), Gauge(label: "bin_mirror_contacts_lost"))
+        var last: (status: Mirror.Status, sequence: UInt64, counts: [Int]) = (Mirror.Status(), 0, [0, 0, 0, 0])
+        while true {
+            try await Task.sleep(for: .seconds(1))
+            let status = status ?? Mirror.Status()
+            let (counts, sequence) = follower.act { (MirroredCounts($0.replica), $0.replica.sequence) }
+            metrics.record(status, counts)
+            lost.record(mirror?.lostContacts ?? 0)
+            let next = (status, sequence, counts.counts.map(\.count))
+            if next != last { output.show(EventReport(status, counts)) }
+            last = next
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import BINFormats
+import BINReports
+import Metrics
+import ServiceLifecycle
+
+/// Says when a copy becomes current or stale, as events and as the metric `bin_copy_current`.
+struct CurrencyReports: Service {
+    private let printer: any EventOutput
+    private let problem: @Sendable () -> String?
+
+    /// - Parameter problem: returns why the copy may be wrong; nil if it is current.
+    init(_ printer: any EventOutput, problem: @escaping @Sendable () -> String?) {
+        self.printer = printer
+        self.problem = problem
+    }
+
+    func run() async {
+        await cancelWhenGracefulShutdown {
+            let gauge = Gauge(label: "bin_copy_current")
+            var last = problem()
+            repeat {
+                let reason = problem()
+                gauge.record(reason == nil ? 1 : 0)
+                if reason != last { printer.show(EventReport(staleBecause: reason)) }
+                last = reason
+            } while (try? await Task.sleep(for: .milliseconds(250))) != nil
+        }
+    }
+}
+
+extension EventReport {
+    /// - Parameter reason: why a copy may be wrong; nil if it is current.
+    init(staleBecause reason: String?) {
+        guard let reason else {
+            self.init("the copy is current", "current", [])
+            return
+        }
+        self.init("the copy may be stale: \(reason)", "stale", [("reason", .string(reason))])
+    }
+}

@@ -1,0 +1,59 @@
+import BINTransport
+package import BINWeb
+import ServiceLifecycle
+
+/// One thing that a process does for as long as it runs. A ``ServiceRunner`` runs any number of parts together.
+package struct ServicePart: Sendable {
+    package typealias Site = @Sendable (HTTPRequest) async -> HTTPResponse
+    package typealias Action = @Sendable () async -> Void
+
+    /// The services, in the order in which they start. They stop in the opposite order.
+    var services: [any Service]
+    /// Answers HTTP requests, and those for other parts with status 404 or 405.
+    var site: Site?
+    /// The number of HTTP connections that the part needs, also from one address; nil for the usual limits.
+    var connections: Int?
+    /// The actions for SIGHUP.
+    var reloads: [Action] = []
+    /// Returns if the part works, and hangs if it hangs.
+    var check: Action = {}
+}
+
+/// A service that is cancelled when its turn to stop comes. If it ends before, the process ends.
+struct Job: Service {
+    private let body: @Sendable () async throws -> Void
+
+    init(_ body: @escaping @Sendable () async throws -> Void) { self.body = body }
+
+    /// Returns a service that does not end the process when its work is done.
+    static func once(_ body: @escaping @Sendable () async throws -> Void) -> Job {
+        Job {
+            try await body()
+            while true { try await Task.sleep(for: .seconds(3600)) }
+        }
+    }
+
+    func run() async throws {
+        try await cancelWhenGracefulShutdown {
+            do { try await body() } catch  where Task.isCancelled {}
+        }
+    }
+}
+
+/// The reason why a service cannot run, as a sentence.
+package struct ServiceFailure: Error, CustomStringConvertible {
+    package let description: String
+}
+
+/// Gives the failure of a socket a sentence that says what was tried.
+struct Listening: Service {
+    let service: any Service
+    /// A phrase such as "cannot listen at bin:10.0.0.1:5555".
+    let failure: String
+
+    func run() async throws {
+        do { try await service.run() } catch {
+            throw ServiceFailure(description: "\(failure): \(SocketFailure(error))")
+        }
+    }
+}

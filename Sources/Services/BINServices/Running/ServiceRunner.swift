@@ -1,0 +1,105 @@
+import BINTransport
+package import BINWeb
+import BINWire
+import LibC
+package import Logging
+import Metrics
+import NIOCore
+import NIOHTTP1
+import ServiceLifecycle
+import UnixSignals
+
+/// Runs parts in one process: it has the signals, the notices to systemd, the metrics and the HTTP port of all of them.
+package struct ServiceRunner: Sendable {
+    package let metrics: PrometheusRegistry
+    private let http: HTTPListener.Configuration?
+    private let logger: Logger
+    private let complain: @Sendable (String) -> Void
+
+    /// The registry of this process. Metrics that are created before its first use are lost.
+    private static let processMetrics = {
+        let registry = PrometheusRegistry()
+        MetricsSystem.bootstrap(registry)
+        return registry
+    }()
+
+    /// Creates a runner. Do this before the parts are created, because they create their metrics.
+    /// - Parameters:
+    ///   - http: the port for the sites of the parts; nil for none.
+    ///   - complain: receives sentences for the operator.
+    package init(http: HTTPListener.Configuration?, logger: Logger, complain: @escaping @Sendable (String) -> Void) {
+        metrics = http == nil ? PrometheusRegistry() : Self.processMetrics
+        (self.http, self.logger, self.complain) = (http, logger, complain)
+    }
+
+    /// Runs the parts until one of them ends, or the process receives SIGINT or SIGTERM. The last part stops first.
+    /// - Parameter subject: what the HTTP port serves, such as "nodes and metrics".
+    package func run(_ parts: [ServicePart], serving subject: String) async throws {
+        var services: [any Service] = []
+        if let http { services.append(try await listen(http, for: parts, subject)) }
+        services.append(ServiceManager { for part in parts { await part.check() } })
+        if case let reloads = parts.flatMap(\.reloads), !reloads.isEmpty {
+            let signals = await UnixSignalsSequence(trapping: .sighup)
+            services.append(Job { for await _ in signals { for reload in reloads { await reload() } } })
+        }
+        let (ends, ended) = AsyncStream<Void>.makeStream()
+        services = (services + parts.flatMap(\.services)).map { InTurn(service: $0, ended: ended) }
+        services.append(Job { for await _ in ends { return } })
+        let all = services.map {
+            ServiceGroupConfiguration.ServiceConfiguration(
+                service: $0, successTerminationBehavior: .gracefullyShutdownGroup)
+        }
+        try await ServiceGroup(
+            configuration: .init(services: all, gracefulShutdownSignals: [.sigint, .sigterm], logger: logger)
+        ).run()
+    }
+
+    private func listen(_ http: HTTPListener.Configuration, for parts: [ServicePart], _ subject: String) async throws
+        -> HTTPListener
+    {
+        var http = http
+        http.logger = logger
+        if let count = parts.compactMap(\.connections).max() {
+            (http.connections, http.connectionsPerAddress) = (count, count)
+            // Many systems allow only 1,024 open files, unless a program asks for more.
+            OpenFiles.allow(2 * count)
+        }
+        let (sites, address) = (parts.compactMap(\.site), http.address)
+        do {
+            let listener = try await HTTPListener.bind(http) { await Self.respond(to: $0, with: sites) }
+            complain(
+                "\(subject) at \(http.scheme)://\(HostAndPort(address.host, listener.localAddress.port ?? address.port))/"
+            )
+            return listener
+        } catch {
+            throw ServiceFailure(description: "cannot listen at \(http.scheme)://\(address): \(SocketFailure(error))")
+        }
+    }
+
+    /// Returns the answer of the first site that knows the path. Health and metrics concern all sites, so each is asked,
+    /// and the first complaint counts.
+    private static func respond(to request: HTTPRequest, with sites: [ServicePart.Site]) async -> HTTPResponse {
+        let isCommon = request.path == "/healthz" || request.path == "/metrics"
+        var answers: [HTTPResponse] = []
+        for site in sites {
+            let answer = await site(request)
+            if !isCommon, answer.status != .notFound, answer.status != .methodNotAllowed { return answer }
+            answers.append(answer)
+        }
+        return answers.first { $0.status == .serviceUnavailable } ?? answers.last { $0.status == .ok }
+            ?? answers.first { $0.status == .notFound } ?? answers.first ?? .text(.notFound, "unknown path")
+    }
+}
+
+/// Reports the end of a service, and then waits for its turn to stop. A group would fail if a service ended while it
+/// stops another, as the reader of a node's events does.
+private struct InTurn: Service {
+    let service: any Service
+    let ended: AsyncStream<Void>.Continuation
+
+    func run() async throws {
+        try await service.run()
+        ended.yield()
+        try? await gracefulShutdown()
+    }
+}

@@ -1,0 +1,220 @@
+import ArgumentParser
+import BINCapture
+import BINFormats
+import BINManagement
+import BINMember
+import BINMessages
+import BINProvisioning
+import BINQuestions
+import BINReplica
+import BINServices
+import BINSources
+import BINWeb
+import ClusterProtocol
+
+/// The one place that turns a command line into a source. Commands do not ask which one they have.
+struct SourceChoice: Sendable {
+    enum Purpose: Sendable {
+        /// The records of one kind. A member asks only the first named node for them.
+        case records(ClusterRecord.Kind)
+        /// The contacts of all named nodes.
+        case comparison
+        /// The nodes and their tags.
+        case topology
+        /// A diagnosis, for which a member can also ask servers. If it `waits`, they may all be down at the start.
+        case diagnosis(waits: Bool)
+        /// A stream of all changes.
+        case stream
+        case mirror
+    }
+
+    private enum Origin { case file, servers, member }
+
+    private let origin: Origin
+    private let purpose: Purpose
+    private let files: [String]
+    private let servers: ServerArguments
+    private let membership: MembershipArguments
+    /// The timeout for answers, in seconds; nil for the default of the source.
+    var timeout: Int?
+    /// The options that say which nodes of a capture to rebuild, and how.
+    var capture: (arguments: CaptureArguments, counterExpiry: UInt64?)?
+
+    /// - Parameter hasStore: whether the command line names a store, which the command reads by itself.
+    init(
+        _ files: [String], hasStore: Bool = false, _ servers: ServerArguments, _ membership: MembershipArguments,
+        for purpose: Purpose
+    ) throws {
+        (self.files, self.servers, self.membership, self.purpose) = (files, servers, membership, purpose)
+        let combines = if case .diagnosis = purpose { true } else { false }
+        if !files.isEmpty || hasStore {
+            guard !servers.isRequested else {
+                throw ValidationError("--mi and --local are for running servers, without a file")
+            }
+            origin = .file
+        } else if !membership.neighbours.isEmpty {
+            guard !servers.local, combines || servers.mi.isEmpty else {
+                throw ValidationError(
+                    "--from joins the cluster, so it cannot be combined with \(servers.local ? "--local" : "--mi")")
+            }
+            origin = .member
+        } else if servers.local || (!servers.mi.isEmpty && !(combines && membership.isRequested)) {
+            origin = .servers
+        } else if membership.id != nil || membership.listen != nil {
+            origin = .member
+        } else {
+            let file = try membership.provisioning()
+            // A mirror may also be known only to the servers.
+            let isInvited = if case .mirror = purpose { file.url != nil && file.isClosed == false } else { false }
+            origin = isInvited || (!file.nodes.isEmpty && file.management.isEmpty) ? .member : .servers
+        }
+    }
+
+    // MARK: Before the source is open
+
+    /// Throws an error unless the options are complete.
+    func check() throws {
+        guard origin == .member else { return }
+        switch purpose {
+        case .topology: _ = try session.target()
+        case .mirror: try membership.validating { _ = try ClusterMember(mirrorMember()) }
+        default: try membership.check()
+        }
+    }
+
+    /// Whether the source can send packets to the cluster.
+    var canSend: Bool { origin == .member }
+
+    /// The number of running nodes that the command line names.
+    var namedNodes: Int {
+        get throws {
+            origin == .member
+                ? try membership.provisioning().nodes.count(where: \.isEnabled)
+                : try servers.interfaces(membership).count
+        }
+    }
+
+    /// Whether the records come from several nodes.
+    var merges: Bool {
+        get throws { origin == .servers ? try namedNodes > 1 : !files.isEmpty && capture?.arguments.node == nil }
+    }
+
+    /// The release of all nodes; nil to detect it.
+    var release: Release? {
+        get throws {
+            guard origin == .member else { return origin == .file ? membership.release : nil }
+            let file = try membership.provisioning()
+            return if case .stream = purpose { file.release } else { file.ownRelease }
+        }
+    }
+
+    // MARK: Opening
+
+    /// Opens the source, and calls `body`. A signal lets the requests to a live source end in order.
+    func using<Result: Sendable>(_ body: @escaping @Sendable (any ClusterSource) async throws -> Result) async throws
+        -> Result
+    {
+        guard origin == .file else {
+            return try await interruptible { try await body(origin == .member ? memberSource() : serverSource()) }
+        }
+        let isStream = if case .stream = purpose { true } else { false }
+        let progress = Progress(besideOutput: !isStream)
+        defer { progress.finish() }
+        let source = CaptureSource(
+            { CaptureSet(files, for: isStream ? .streaming : .once, showing: progress) }, cluster: membership.cluster,
+            progress: { progress.update($0, $1, $2) },
+            rebuild: {
+                try capture?.arguments.copies(of: $0, release: membership.release, expiry: capture?.counterExpiry) ?? []
+            })
+        return try await body(source)
+    }
+
+    /// Answers a question with the nodes that can be asked, and then fails if any cannot.
+    func ask(_ body: @escaping @Sendable (any ClusterSource) async throws -> Void) async throws {
+        try await using { source in
+            try await body(source)
+            if !source.failures.isEmpty { throw CommandFailure(source.failures.joined(separator: "; ")) }
+        }
+    }
+
+    /// Opens the source of a mirror, and returns it with the part that runs it.
+    /// - Parameter taps: whether the printer also gets the packets of a member.
+    func open(
+        for mirror: MirrorService, _ printer: EventPrinter, taps: Bool, _ metrics: PrometheusRegistry
+    ) async throws -> (source: any ClusterSource, part: ServicePart) {
+        guard origin == .member else {
+            let source = try await serverSource()
+            Terminal.complain(
+                "a mirror that does not join reads no variables and profiles of calls, and no branch flags up to 3.5; "
+                    + "stored records lose them, too, until their next change. A mirror that joins has all of them")
+            return (source, .source(source))
+        }
+        var options = MemberSource.Options()
+        (options.served, options.duties) = (mirror.follower, [.settings])
+        let source = try MemberSource(membership.configuration(mirrorMember()), options) { configuration, handlers in
+            try ClusterNode(
+                configuration,
+                handlers: taps ? handlers.map { PrintedHandler(handler: $0, printer: printer) } : handlers)
+        }
+        return (source, try await membership.part(of: source.node, printer, metrics))
+    }
+
+    private func serverSource() async throws -> ServerSource {
+        let group = try await servers.connect(membership, timeout: timeout)
+        switch purpose {
+        case .stream, .mirror: return try await ServerSource(following: group)
+        case .records, .comparison:
+            if membership.cluster != nil || group.servers.isEmpty { _ = try group.clusters(only: membership.cluster) }
+        case .topology: _ = try group.clusters(only: membership.cluster)
+        case .diagnosis(let waits):
+            let isEarly = waits && group.servers.isEmpty && group.failures.allSatisfy { $0.interface.id != nil }
+            if !isEarly { _ = try group.clusters(only: membership.cluster) }
+            try group.requireIDs()
+        }
+        return ServerSource(group, cluster: membership.cluster)
+    }
+
+    private var session: BriefSession { BriefSession(membership, timeout: timeout) }
+
+    private func memberSource() async throws -> MemberSource {
+        var options = MemberSource.Options()
+        options.release = try release
+        let file = try membership.provisioning()
+        var target: Int32?
+        switch purpose {
+        case .diagnosis:
+            let member = try membership.guest(of: file)
+            if !servers.mi.isEmpty {
+                let group = try await servers.connect(membership)
+                if !group.servers.isEmpty { _ = try group.clusters(only: member.cluster) }
+                try group.requireIDs()
+                options.poll = ServerPoll(group)
+            }
+            return try MemberSource(diagnosing: membership.configuration(member), options)
+        case .stream, .mirror:
+            guard file.nodes.contains(where: \.isEnabled) else { throw ValidationError(MembershipArguments.missing) }
+            var member = try membership.guest(of: file)
+            member.admitsStrangers = file.isClosed == false
+            options.timeout = .seconds(30)
+            return try MemberSource(membership.configuration(member), options)
+        case .records(let kind):
+            let first = try session.target()
+            // Each node broadcasts its own counters.
+            (options.kinds, target) = ([kind], kind.subject == nil ? nil : first)
+        case .comparison: options.kinds = [.contact]
+        case .topology: options.kinds = []
+        }
+        (options.isBrief, options.timeout) = (true, .seconds(session.timeout))
+        return try MemberSource(session.configuration(knowing: target), options)
+    }
+
+    private func mirrorMember() throws -> MemberConfiguration {
+        var cluster = try membership.provisioning()
+        // Releases from 3.3 on use the same messages about the cluster.
+        cluster.release = cluster.ownRelease ?? .newest
+        var member = try membership.member(cluster)
+        // This refuses a release without syncs.
+        for subject in ReplicaChunks.Subject.allCases { member.replicate(subject.capability, serves: false) }
+        return member
+    }
+}

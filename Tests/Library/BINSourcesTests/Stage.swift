@@ -1,0 +1,177 @@
+import BINFormats
+import BINMember
+import BINMessages
+import BINReplica
+import BINWeb
+import BINWire
+import ClusterProtocol
+import Logging
+import NIOHTTP1
+import TestSupport
+import Testing
+
+/// Three stand-ins for servers, which speak BIN on loopback addresses. Server 1 has a management interface and a tap.
+///
+/// A change reaches the records of all running servers in any case, so that there is one right answer. Its packets
+/// go only where a link is up.
+actor Stage {
+    private struct Server {
+        let node: ClusterNode
+        let task: Task<Void, Never>
+    }
+
+    nonisolated let tap = Tap()
+    nonisolated let port = TestPort.next()
+    private var servers: [Int32: Server] = [:]
+    private var replicas: [Int32: LiveReplica] = [:]
+    private var cut: Set<Int32> = []
+    private static let release = Release(4, 0, 1)
+    private static let contacts = WireName(CapabilityName.contacts)
+
+    private nonisolated func address(_ id: Int32) -> IPAddress { IPAddress(127, 0, 0, UInt8(id)) }
+
+    nonisolated func configuration(_ id: Int32) -> ClusterNode.Configuration {
+        func url(_ id: Int32) -> BINEndpoint { BINEndpoint(host: "\(address(id))", port: port) }
+        var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: Self.release)
+        member.nodes = [1, 2, 3].filter { $0 != id }.map { NodeConfiguration(node: $0, url: url($0)) }
+        member.discoversNodes = true
+        member.timing.pingInterval = .seconds(1)
+        member.timing.nodeTimeout = .seconds(1)
+        var configuration = ClusterNode.Configuration(member: member)
+        configuration.logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+        return configuration
+    }
+
+    // MARK: Servers
+
+    /// - Parameter isEmpty: whether the server has lost its records, and gets them from another one.
+    func start(_ id: Int32, isEmpty: Bool) throws {
+        if isEmpty || replicas[id] == nil {
+            replicas[id] = LiveReplica(standingIn: ReplicaConfiguration(release: Self.release, seed: 1))
+        }
+        var configuration = configuration(id)
+        var capability = CapabilityConfiguration(Self.contacts)
+        (capability.isAnnounced, capability.servesSync, capability.syncsAtStart) = (true, true, isEmpty)
+        configuration.member.capabilities = [capability]
+        let (own, first) = (IPEndpoint(address(id), port: UInt16(port)), address(1))
+        configuration.observePacket = { [tap] bytes, _, source in
+            if own.address == first || source == first { tap.record(bytes.array, from: source, to: own) }
+        }
+        let node = try ClusterNode(configuration, handlers: replicas[id]?.handlers ?? [])
+        servers[id] = Server(node: node, task: Task { try? await node.run() })
+    }
+
+    func stop(_ id: Int32) async {
+        guard let server = servers.removeValue(forKey: id) else { return }
+        server.task.cancel()
+        await server.task.value
+        tap.reset(address(id))
+    }
+
+    /// Drops the records of a server, and stops it.
+    func kill(_ id: Int32) async {
+        replicas[id] = nil
+        await stop(id)
+    }
+
+    func setReachable(_ isReachable: Bool, _ id: Int32) async {
+        if isReachable { cut.remove(id) } else { cut.insert(id) }
+        await servers[id]?.node.setEnabled(isReachable)
+    }
+
+    func sync(_ id: Int32, from donor: Int32) async { await servers[id]?.node.requestSync(Self.contacts, from: donor) }
+
+    /// Waits until the running servers have their records, and links to each other.
+    func settle() async throws {
+        let (nodes, ids) = (servers.values.map(\.node), Set(servers.keys))
+        try #require(
+            await happens {
+                for node in nodes {
+                    let snapshot = await node.snapshot
+                    let linked = snapshot.nodes.filter { $0.link == .up }.map(\.node) + [snapshot.node]
+                    guard ids.isSubset(of: linked), snapshot.capabilities.allSatisfy(\.isSynced) else { return false }
+                }
+                return true
+            })
+    }
+
+    // MARK: Phones
+
+    /// - Parameter missing: a server that gets neither the change nor its packet.
+    func change(_ user: String, registers: Bool, on id: Int32, missing: Int32?) async throws {
+        var producer = try ReplicationProducer(
+            for: Self.release, routing: Routing(cluster: 1, source: id, destination: id))
+        let contact = Contact(AddressOfRecord(user), uri: "sip:\(user)@192.0.2.1", expires: 0)
+        let packet = registers ? try producer.insert(contact) : try producer.delete(contact.key)
+        let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        for (other, replica) in replicas where other != missing {
+            _ = replica.apply(packet, header, from: id, chunks: nil)
+        }
+        guard let node = servers[id]?.node else { return }
+        // The packet has arrived, and is in the tap, when a later PING is answered.
+        @Sendable func deliver(to peer: Int32) async -> Bool {
+            guard (try? await node.send(packet, to: peer)) != nil else { return false }
+            return (try? await node.settle(peer)) != nil
+        }
+        for peer in await node.snapshot.nodes.map(\.node) where peer != missing {
+            if servers[peer] == nil || !cut.isDisjoint(with: [id, peer]) {
+                _ = await deliver(to: peer)
+            } else {
+                // On a busy machine, a link between servers can be down for a moment.
+                try #require(await happens { await deliver(to: peer) })
+            }
+        }
+    }
+
+    // MARK: The management interface of server 1
+
+    func listen() async throws -> (HTTPListener, ManagementClient) {
+        let address = HostAndPort("127.0.0.1", port + 1)
+        let listener = try await HTTPListener.bind(.init(address)) { request in
+            guard let result = await self.result(of: (try? JSONParser.parse(request.body))?["method"]?.string ?? "")
+            else { return .text(.serviceUnavailable, "the server is down") }
+            return .json(JSONValue.object([("result", result)]).text)
+        }
+        return (listener, ManagementClient(address, path: "/mi"))
+    }
+
+    private func result(of method: String) async -> JSONValue? {
+        guard let snapshot = await servers[1]?.node.snapshot, let store = replicas[1]?.snapshot().contacts else {
+            return nil
+        }
+        func cluster(_ name: String, _ items: [JSONValue]) -> JSONValue {
+            ["Clusters": [["cluster_id": 1, name: .array(items)]]]
+        }
+        switch method {
+        case "version", "core:version": return ["Server": "OpenSIPS (4.0.1 (x86_64/linux))"]
+        case "core:which": return ["clusterer:list"]
+        case "clusterer:list":
+            return cluster(
+                "Nodes",
+                snapshot.nodes.map {
+                    [
+                        "node_id": .of($0.node), "url": .string("\($0.url)"),
+                        "link_state": $0.link == .up ? "Up" : "Down",
+                    ]
+                })
+        case "clusterer:list_topology": return cluster("Nodes", [["node_id": 1]])
+        case "clusterer:list_cap":
+            let state: JSONValue = snapshot.capabilities.allSatisfy(\.isSynced) ? "Ok" : "not synced"
+            return cluster("Capabilities", [["name": .string(CapabilityName.contacts), "state": state]])
+        case "usrloc:dump":
+            let aors = store.registered(at: 0).compactMap { store.copy(of: $0) }.map { contact -> JSONValue in
+                [
+                    "AOR": .string(contact.aor.name),
+                    "Contacts": [
+                        [
+                            "Contact": .string(contact.uri), "Callid": .string(contact.callID),
+                            "Cseq": .of(contact.cseq), "Expires": "permanent",
+                        ]
+                    ],
+                ]
+            }
+            return ["Domains": [["name": "location", "AORs": .array(aors)]]]
+        default: return .null
+        }
+    }
+}
