@@ -14,9 +14,12 @@ for program in sorted(HERE.glob("examples/*/*")):
     with tempfile.TemporaryDirectory() as folder:
         # The ending .txt keeps formatters and renamings away from them.
         files = [shutil.copy(file, Path(folder, file.stem)) for file in program.glob("*.swift.txt")]
+        for library in program.glob("libraries/*.swift.txt"):
+            source = shutil.copy(library, Path(folder, library.stem))
+            subprocess.run(["swiftc", "-emit-module", "-parse-as-library", source], cwd=folder, check=True)
         mode = [] if Path(folder, "main.swift") in files else ["-parse-as-library"]
         command = ["swiftc", "-emit-sil", "-wmo", "-swift-version", "6", "-suppress-warnings", "-o", f"{folder}/sil"]
-        command += ["-enable-upcoming-feature", "MemberImportVisibility"]
+        command += ["-enable-upcoming-feature", "MemberImportVisibility", "-I", folder]
         if subprocess.run([*command, *mode, *module_options(), *files]).returncode:
             faults.append(f"{program.relative_to(HERE)} does not compile")
 finish("example programs", faults)
