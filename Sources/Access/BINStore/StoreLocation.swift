@@ -5,6 +5,8 @@ package enum StoreLocation: Sendable {
     case sqlite(path: String)
     case redis(RedisLocation)
 
+    package static let schemes = ["sqlite:", "redis:", "rediss:"]
+
     /// Parses `sqlite:FILE`, or the URL of Redis.
     package init?(url: String) {
         if url.hasPrefix("sqlite:") {

@@ -104,7 +104,7 @@ extension [NodeCopy] {
         return ClusterData(parts, at: .now)
     }
 
-    /// Returns false if `body` has.
+    /// Returns false if `body` returned false.
     fileprivate func forEachRecord(
         of kind: ClusterRecord.Kind, on nodes: [SourceNode], merges: Bool, _ body: (FoundRecord) -> Bool
     ) -> Bool {

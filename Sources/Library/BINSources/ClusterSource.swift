@@ -10,9 +10,12 @@ package import ClusterProtocol
 /// A source has two sides. It tells its observers what happens: packets, changes, gaps and the state of nodes. And it
 /// gives the records of one node on request. Add all observers first, and then use the source inside ``run(while:)``.
 ///
+/// A live source sends ``SourceEvent/tick`` ten times a second, and ``SourceEvent/pause`` after changes. Without ticks, no
+/// copy becomes current. A follower reads only from ``donors(of:)`` that are among ``servers``.
+///
 /// The scenarios in `Tests/Library/BINSourcesTests` say what each source must report.
 package protocol ClusterSource: Sendable {
-    /// Whether the cluster goes on by itself. A source that is not live goes on only in ``advance(until:)``.
+    /// Whether events arrive in real time. Otherwise they arrive only during ``advance(until:)``.
     var isLive: Bool { get }
     /// The ids of the clusters that it shows. One that shares contacts comes first.
     var clusters: [Int32] { get }

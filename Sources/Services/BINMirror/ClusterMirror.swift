@@ -136,7 +136,10 @@ public final class ClusterMirror: Sendable {
         for kind in RecordKind.allCases where restoration.isPending(kind.followed) {
             guard follower.act({ $0.gap(in: [kind.followed]) == nil }) else { continue }
             let now = follower.act { $0.replica.time.seconds }
-            guard let stored = await insist({ () throws(StoreFailure) in try await store.recoverable(kind, at: now) })
+            guard
+                let stored = await writer.insist(on: { () throws(StoreFailure) in
+                    try await store.recoverable(kind, at: now)
+                })
             else { return }
             for line in await restoration.restore(kind.followed, from: stored) { say(.remark(line)) }
         }
@@ -166,7 +169,7 @@ public final class ClusterMirror: Sendable {
     /// Notes that the store has all records of a kind. After the first sync, it sweeps those of earlier runs.
     private func settle(_ kind: Kind, afterGaps gaps: Int) async {
         if state.act({ $0.written[kind] != gaps }) {
-            // Another mirror may have had the work of this one during the gap.
+            // Another mirror may have taken over the share of this one during the gap.
             if kind.subject != nil { await maintain(atOnce: true) }
             if let kind = RecordKind(kind), !status.synced.contains(kind) { await endFirstSync(of: kind) }
             state.act { $0.written[kind] = gaps }
@@ -178,7 +181,7 @@ public final class ClusterMirror: Sendable {
     private func endFirstSync(of kind: RecordKind) async {
         guard follower.act({ !$0.unshared.contains(kind.followed) }) else { return }
         let replica = follower.act { $0.replica }
-        let result = await insist { () throws(StoreFailure) -> (kept: Int?, swept: Int) in
+        let result = await writer.insist { () throws(StoreFailure) -> (kept: Int?, swept: Int) in
             let kept = replaces ? nil : try await store.outnumbering(kind, of: replica)
             // Calls are set aside all the same: they are too short for their number to prove a loss.
             if kind == .contacts, let kept { return (kept, 0) }
@@ -201,7 +204,8 @@ public final class ClusterMirror: Sendable {
         let (now, oldest) = follower.act {
             ($0.replica.time.seconds, kind == .dialogs ? $0.replica.dialogs.oldestStart : 0)
         }
-        await insist { () throws(StoreFailure) in try await store.discardSwept(kind, at: now, oldestCall: oldest) }
+        await writer.insist { () throws(StoreFailure) in try await store.discardSwept(kind, at: now, oldestCall: oldest)
+        }
         Counter(label: "bin_mirror_records_swept", dimensions: [("kind", kind.rawValue)]).increment(by: count)
         if kind == .contacts { state.act { $0.losses.note(swept: count, survivors: survivors, at: .now) } }
         say(.swept(count, kind))
@@ -209,9 +213,9 @@ public final class ClusterMirror: Sendable {
 
     // MARK: The store
 
-    /// Lets the store look after itself about once a second, and writes the records that it may have lost.
+    /// Runs the maintenance of the store about once a second, and writes the records that it may have lost.
     ///
-    /// A mirror that may be stale stays away. It then loses its share of a Redis store, and overwrites nothing.
+    /// A mirror that may be stale skips it. It then loses its share of a Redis store, and overwrites nothing.
     private func maintain(atOnce: Bool = false) async {
         let isCurrent = follower.act { $0.gap(in: [$0.unshared.contains(.contact) ? .dialog : .contact]) == nil }
         let mayLackRecords = await store.mayLackRecords
@@ -244,7 +248,7 @@ public final class ClusterMirror: Sendable {
     private func adaptTables() async {
         let ids = source.servers
         let releases = follower.act { follower in ids.map(follower.releases.possible) }
-        await insist { () throws(StoreFailure) in try await store.adapt(to: releases) }
+        await writer.insist { () throws(StoreFailure) in try await store.adapt(to: releases) }
     }
 
     private func flush(repairs: Bool) async {
@@ -254,11 +258,6 @@ public final class ClusterMirror: Sendable {
             }
             if await store.mayLackRecords { state.act { $0.isRewriting = true } }
         }
-    }
-
-    @discardableResult
-    private func insist<Result>(_ call: () async throws(StoreFailure) -> Result) async -> Result? {
-        await writer.insist(on: call)
     }
 
     private func timed<Result>(_ call: () async throws(StoreFailure) -> Result) async throws(StoreFailure) -> Result {

@@ -31,6 +31,14 @@ import Testing
         return ClusterData(parts, at: CaptureTime(nanosecondsSinceEpoch: second * 1_000_000_000))
     }
 
+    @Test func `a phone with thousands of contacts is kept whole`() {
+        var copy = ExactCopy(release: .newest)
+        for number in 0..<2000 {
+            copy.insert(.contact(Contact(AddressOfRecord("alice"), uri: "sip:\(number)", expires: 0)))
+        }
+        #expect(copy.loss == nil && copy.replica.contacts.count == 2000)
+    }
+
     @Test func `only differences that last are reported`() {
         let first = data(
             [

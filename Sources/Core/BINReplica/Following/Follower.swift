@@ -141,19 +141,18 @@ package struct Follower: Sendable {
     }
 
     /// Applies a sync packet of the running read.
-    /// - Returns: the number of its chunks, as far as they were read.
+    /// - Returns: false if a record of the packet is lost.
     @discardableResult
-    package mutating func read(_ bytes: RawSpan, _ header: PacketHeader, of kind: Kind, from node: Int32) -> Int {
-        guard var fresh = recoveries[kind]?.fresh.take() else { return 0 }
+    package mutating func read(_ bytes: RawSpan, _ header: PacketHeader, of kind: Kind, from node: Int32) -> Bool {
+        guard var fresh = recoveries[kind]?.fresh.take() else { return true }
         let release = releases.release(of: node, bytes, header, looksCloser: fresh.contacts.count == 0)
         changes.removeAll()
         fresh.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
         recoveries[kind]?.fresh = fresh
-        if let loss = changes.loss {
-            recoveries[kind]?.failures += 1
-            note(ClusterGap("\(kind)s of node \(node) are lost: \(loss)", node: node), in: [kind])
-        }
-        return changes.changes.count
+        guard let loss = changes.loss else { return true }
+        recoveries[kind]?.failures += 1
+        note(ClusterGap("\(kind)s of node \(node) are lost: \(loss)", node: node), in: [kind])
+        return false
     }
 
     /// Ends a read. The copy is current unless the read failed, or a gap came after its beginning.

@@ -11,7 +11,10 @@ package struct ExactCopy: Sendable {
 
     /// - Parameter release: the release of the node; nil to detect it.
     package init(release: Release?) {
-        replica = Replica(.exact(release ?? .newest))
+        var rules = ReplicaConfiguration.exact(release ?? .newest)
+        // A server has that many labels for the contacts of one AoR.
+        rules.contactLimits.contactsPerAoR = 1 << 14
+        replica = Replica(rules)
         releases.common = release
     }
 

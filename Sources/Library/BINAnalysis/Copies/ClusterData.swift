@@ -12,6 +12,8 @@ public struct ClusterData: Sendable {
         public var name: String
         public var contacts: ContactStore
         public var dialogs: DialogStore
+        /// Why the latest sync of a kind is not complete.
+        package var losses: [ReplicaChunks.Subject: ReplicaChange.Reason] = [:]
 
         package init(id: Int32, name: String, contacts: ContactStore, dialogs: DialogStore) {
             (self.id, self.name, self.contacts, self.dialogs) = (id, name, contacts, dialogs)

@@ -14,11 +14,13 @@ package struct NodeCopies: CollectingSink, Sendable {
         var replica: Replica
         /// The time of the latest packet.
         var latest: CaptureTime
+        var loss: ReplicaChange.Reason?
     }
 
     var problems = CaptureProblems()
     private(set) var nodes: CaptureNodes
     private var replicas: [Source: Replica] = [:]
+    private var losses: [Source: ReplicaChange.Reason] = [:]
     /// The syncs that have not ended.
     private var incoming: [Source: Sync] = [:]
     /// The counters of all nodes.
@@ -53,7 +55,8 @@ package struct NodeCopies: CollectingSink, Sendable {
 
     mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         nodes.receive(bytes, header, from: origin)
-        guard !nodes.description.hasFailure, let kind = nodes.description.candidate?.kind,
+        // A sync packet with an unreadable chunk is applied, so that its loss is known.
+        guard let kind = nodes.description.candidate?.kind, kind == .syncPacket || !nodes.description.hasFailure,
             case .node(_, let sender) = nodes.description.sender
         else { return }
         let release = nodes.interpreter.forcedRelease ?? nodes.description.releases.newest ?? .newest
@@ -72,6 +75,7 @@ package struct NodeCopies: CollectingSink, Sendable {
                 incoming[source, default: Sync(replica: Replica(.exact(release)), latest: origin.time)].latest =
                     origin.time
                 incoming[source]?.replica.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
+                if let loss = ignored.loss { incoming[source]?.loss = loss }
             }
         case _ where kind.recordKind?.subject != nil:
             applyToAll(kind.recordKind == .contact ? .contacts : .dialogs, bytes, header, sender, release, now)
@@ -102,8 +106,9 @@ package struct NodeCopies: CollectingSink, Sendable {
     /// Replaces the records of a node by those of its sync.
     private mutating func endSync(of subject: ReplicaChunks.Subject, from node: Int32, _ release: Release) {
         let source = Source(node: node, subject: subject)
-        let replica = incoming.removeValue(forKey: source)?.replica ?? Replica(.exact(release))
-        if replicas[source] != nil || replicas.count < 2 * NodeCopies.nodeLimit { replicas[source] = replica }
+        let sync = incoming.removeValue(forKey: source)
+        guard replicas[source] != nil || replicas.count < 2 * NodeCopies.nodeLimit else { return }
+        (replicas[source], losses[source]) = (sync?.replica ?? Replica(.exact(release)), sync?.loss)
     }
 
     /// Ends a sync whose last packet may not have been passed.
@@ -114,7 +119,9 @@ package struct NodeCopies: CollectingSink, Sendable {
 
     /// Removes the data of stopped nodes, and of senders that do not belong to the cluster.
     mutating func removeNodes(except running: Set<Int32>) {
-        for source in Array(replicas.keys) where !running.contains(source.node) { replicas[source] = nil }
+        for source in Array(replicas.keys) where !running.contains(source.node) {
+            (replicas[source], losses[source]) = (nil, nil)
+        }
         for source in Array(incoming.keys) where !running.contains(source.node) { incoming[source] = nil }
     }
 
@@ -149,10 +156,12 @@ package struct NodeCopies: CollectingSink, Sendable {
         let empty = Replica(.exact(.newest))
         return ClusterData(
             ids.map { id in
-                ClusterData.Node(
+                var node = ClusterData.Node(
                     id: id, name: "\(id)",
                     contacts: (replicas[Source(node: id, subject: .contacts)] ?? empty).contacts,
                     dialogs: (replicas[Source(node: id, subject: .dialogs)] ?? empty).dialogs)
+                for (source, loss) in losses where source.node == id { node.losses[source.subject] = loss }
+                return node
             }, counters: [counters], at: time)
     }
 }

@@ -1,5 +1,5 @@
 package import BINCapture
-package import BINMessages
+import BINMessages
 package import BINReplica
 
 /// The contacts or answered calls on which any number of nodes disagree.

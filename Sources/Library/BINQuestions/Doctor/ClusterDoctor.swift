@@ -162,8 +162,9 @@ public final class ClusterDoctor: Sendable {
 extension MemberSource {
     /// Creates a member for a ``ClusterDoctor``.
     package convenience init(diagnosing configuration: ClusterNode.Configuration, _ options: Options) throws {
-        var configuration = configuration
+        var (configuration, options) = (configuration, options)
         configuration.member.timing.syncTimeout = .seconds(MemberHistory.syncTimeout)
+        options.keepsTimers = true
         try self.init(configuration, options)
     }
 }

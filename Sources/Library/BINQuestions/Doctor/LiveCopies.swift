@@ -36,8 +36,6 @@ package final class LiveCopies: SourceObserver {
     }
 
     private static let heldLimit = 64 << 20
-    /// The timeout for a sync. A list has a timeout of its own.
-    private static let syncLimit = Duration.seconds(60)
     static let kinds: [ClusterRecord.Kind] = [.contact, .dialog]
 
     let keeper: Keeper?
@@ -72,7 +70,7 @@ package final class LiveCopies: SourceObserver {
         guard isKeeping, let packet = try? OpenedPacket(bytes, header), packet.cluster ?? cluster == cluster else {
             return
         }
-        // Changes come on their own. The syncs in the traffic of a server are not ours.
+        // Changes arrive through `change`. The syncs in the traffic of a server are not ours.
         let isChange = packet.capability.validatedString().flatMap(ClusterRecord.Kind.init(capability:)) != nil
         if packet.belongsToCluster ? isMember : !isChange { take(bytes, header, origin.source.address) }
     }
@@ -91,7 +89,7 @@ package final class LiveCopies: SourceObserver {
     }
 
     package func note(_ event: SourceEvent) {
-        // The records of a server that has not synced are what it has, so that is no gap here.
+        // The copy of a server that has not synced is still accurate, so `unsynced` is no gap here.
         switch event {
         case .gap: schedule.note(event)
         case .tick: schedule.tick()
@@ -122,7 +120,12 @@ package final class LiveCopies: SourceObserver {
             if nodes.contains(where: \.isListed) { state.act { ($0.held, $0.heldBytes) = ([], 0) } }
             let reasons = try await nodes.reading { await self.read(kind, of: $0, from: source) }
             releaseHeld()
-            for case (let node, let reason?) in zip(nodes, reasons) { failures[kind, default: [:]][node] = reason }
+            let copies = data.nodes
+            for (node, reason) in zip(nodes, reasons) {
+                let loss = kind.subject.flatMap { subject in copies.first { $0.id == node.id }?.losses[subject] }
+                guard let reason = reason ?? loss.map({ "\(node.phrase): \($0)" }) else { continue }
+                failures[kind, default: [:]][node] = reason
+            }
             let failure = failures[kind]?.min { $0.key.name < $1.key.name }
             schedule.act { $0.endReading(kind, failure: failure.map { ClusterGap($0.value, node: $0.key.id) }) }
             try Task.checkCancellation()
@@ -133,8 +136,11 @@ package final class LiveCopies: SourceObserver {
             // Changes from the last moment may still be on their way.
             try await Task.sleep(for: Survey.settling)
         }
-        let data = keeper?.data() ?? state.act { $0.copies?.data(at: .now) } ?? ClusterData([], at: .now)
         return (data, failures)
+    }
+
+    private var data: ClusterData {
+        keeper?.data() ?? state.act { $0.copies?.data(at: .now) } ?? ClusterData([], at: .now)
     }
 
     private func read(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async -> String?
@@ -147,7 +153,7 @@ package final class LiveCopies: SourceObserver {
                     return nil
                 },
                 {
-                    try await Task.sleep(for: node.isListed ? .seconds(1 << 30) : Self.syncLimit)
+                    try await Task.sleep(for: node.isListed ? .seconds(1 << 30) : MemberSource.syncLimit)
                     return "\(node.phrase): its sync takes more than a minute"
                 },
             ])

@@ -93,7 +93,12 @@ final class MemberFeed: LinkObserver {
 
         func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
             feed.state.act { $0.reads[kind] }?.receive(part.packet.span.bytes, part.header)
-            return part.count ?? 0
+            if let count = part.count { return count }
+            // Chunks of sync v1 have no size, but each begins with the marker.
+            return part.chunks.dropLast(3).count { offset in
+                var cursor = FieldCursor(part.packet.span.bytes, range: offset..<offset + 4, framing: .v2_3)
+                return (try? cursor.readInt32()) == SyncChunks.marker
+            }
         }
 
         func chunks(for node: Int32) -> SyncChunkSource? { feed.served?.chunks(of: kind, for: node) }

@@ -7,6 +7,9 @@ import BINWire
 import ClusterProtocol
 
 extension MemberSource {
+    /// The time after which a question gives up a sync that still goes on.
+    package static let syncLimit = Duration.seconds(60)
+
     private struct BrokenSync: Error, CustomStringConvertible {
         let description: String
     }
@@ -34,7 +37,7 @@ extension MemberSource {
                 }
             }
         }
-        // Otherwise the member would repeat the request by itself. The offer of a served copy does the same.
+        // An unsynced member would repeat the request by itself. For a served copy, its offer sets this state.
         if options.served?.offers(kind) != true { await node.setSynced(name, true) }
         try Task.checkCancellation()
         throw BrokenSync(description: failure)
@@ -44,18 +47,17 @@ extension MemberSource {
     package func read(_ question: RecordQuestion, on donor: SourceNode, _ body: (Snapshot) -> Bool) async throws {
         let kind = question.kind
         guard kind.subject != nil, let id = donor.id else { return }
-        guard options.isBrief else { return _ = body(.copy(NodeCopy(try await copy(kind, of: id)))) }
-        try await node.reach(id, within: options.timeout)
+        if options.isBrief { try await node.reach(id, within: options.timeout) }
         let replica: Replica = try await race([
             {
                 while true {
-                    do { return try await self.copy(kind, of: id) } catch is BrokenSync {
+                    do { return try await self.copy(kind, of: id) } catch is BrokenSync where self.options.isBrief {
                         try await Task.sleep(for: .milliseconds(500))
                     }
                 }
             },
             { [options] in
-                try await Task.sleep(for: options.timeout)
+                try await Task.sleep(for: options.isBrief ? options.timeout : Self.syncLimit)
                 throw SessionError.noData(from: id, capability: kind.capability, reason: "its data are not complete")
             },
             { throw try await self.lack(of: kind.capability, on: id) },

@@ -13,9 +13,11 @@ package final class MemberSource: ClusterSource {
     package struct Options: Sendable {
         /// The kinds of records to receive.
         package var kinds = Kind.allCases
-        /// Whether the member asks a question and leaves. It then waits for a donor, and reports no gaps in time.
+        /// Whether the member asks a question and leaves. It then waits for a donor.
         package var isBrief = false
-        /// The timeout for reaching a node and, in a brief stay, again for its records.
+        /// Whether the member keeps its configured timers. Otherwise one that stays pings often, to notice gaps soon.
+        package var keepsTimers = false
+        /// The timeout for reaching a node. A brief member waits as long again for its records.
         package var timeout = Duration.seconds(20)
         /// The release of the nodes that have none of their own; nil to detect it.
         package var release: Release?
@@ -47,13 +49,13 @@ package final class MemberSource: ClusterSource {
         var configuration = configuration
         configuration.member.becomeHarmless(keeping: options.duties)
         configuration.sendsDirectly = true
-        if options.isBrief {
+        if options.isBrief || options.keepsTimers {
             configuration.observer = feed
-            // A donor that missed the end of an earlier stay may ignore the first request.
-            configuration.member.timing.syncTimeout = .seconds(5)
         } else {
             configuration.report(to: feed)
         }
+        // A donor that has not noticed the end of an earlier member with this id may ignore the first request.
+        if options.isBrief { configuration.member.timing.syncTimeout = .seconds(5) }
         let release = configuration.member.release
         for kind in options.kinds where kind.subject != nil || options.isBrief {
             configuration.member.receive(
@@ -146,7 +148,7 @@ extension MemberConfiguration {
         }
         (capability.delaysLivePackets, capability.repeatsSyncs) = (false, false)
         (capability.servesSync, capability.startsUnsynced) = (serving, serving)
-        // A donor that missed the end of an earlier stay answers only after an announcement.
+        // A donor that has not noticed the end of an earlier member answers only after an announcement.
         capability.isAnnounced = serving || announced
         capabilities.removeAll { $0.name == capability.name }
         capabilities.append(capability)

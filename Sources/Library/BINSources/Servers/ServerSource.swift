@@ -33,7 +33,13 @@ package final class ServerSource: ClusterSource {
         traffic.act { $0 = local }
     }
 
-    package var clusters: [Int32] { (try? group.clusters(only: cluster)) ?? [cluster ?? 1] }
+    package var clusters: [Int32] {
+        let all = (try? group.clusters(only: cluster)) ?? [cluster ?? 1]
+        // The changes come from the local server, so its cluster is first.
+        let own = traffic.act { $0.flatMap { $0.server.cluster(sharing: .contact) ?? $0.server.clusters.keys.min() } }
+        return all.filter { $0 == own } + all.filter { $0 != own }
+    }
+
     package var servers: [Int32] { traffic.act { [$0?.server.id].compactMap { $0 } } }
     package var failures: [String] { group.failureSentences }
 
@@ -115,6 +121,7 @@ package final class ServerSource: ClusterSource {
                 }
             } catch {
                 observers.note(.noTraffic(error.description, cluster: nil))
+                observers.note(.framesLost)
             }
             act { $0.captureEnded() }
         } while (try? await Task.sleep(for: .seconds(1))) != nil

@@ -9,7 +9,7 @@ package struct ServicePart: Sendable {
 
     /// The services, in the order in which they start. They stop in the opposite order.
     var services: [any Service]
-    /// Answers HTTP requests, and those for other parts with status 404 or 405.
+    /// Answers HTTP requests. Returns status 404 or 405 for the paths of other parts.
     var site: Site?
     /// The number of HTTP connections that the part needs, also from one address; nil for the usual limits.
     var connections: Int?

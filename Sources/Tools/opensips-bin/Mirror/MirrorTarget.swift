@@ -14,7 +14,7 @@ struct MirrorTarget: ExpressibleByArgument {
 extension StoreLocation {
     /// Parses a store to read: a path, `sqlite:FILE` or `redis://HOST:PORT[,HOST:PORT…]`.
     init(argument text: String) throws {
-        let isURL = ["redis:", "rediss:", "sqlite:"].contains(where: text.hasPrefix)
+        let isURL = Self.schemes.contains(where: text.hasPrefix)
         guard let location = isURL ? StoreLocation(url: text) : .sqlite(path: text) else {
             throw ValidationError("'\(text)' is not a store: name a file, or redis://HOST:PORT[,HOST:PORT…]")
         }

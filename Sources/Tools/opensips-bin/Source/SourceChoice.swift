@@ -12,7 +12,7 @@ import BINSources
 import BINWeb
 import ClusterProtocol
 
-/// The one place that turns a command line into a source. Commands do not ask which one they have.
+/// The one place that turns a command line into a source.
 struct SourceChoice: Sendable {
     enum Purpose: Sendable {
         /// The records of one kind. A member asks only the first named node for them.
