@@ -3,7 +3,11 @@
     import BINFormats
     import BINWire
 
-    extension RedisReader {
+    extension RedisReader: StoreReader {
+        mutating func forEachRecord(of kind: RecordKind, _ body: (ListedRecord) -> Bool) throws(StoreFailure) {
+            try forEach(kind) { json in ListedRecord(json: json).map(body) ?? true }
+        }
+
         mutating func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
             var records: [ListedRecord] = []
             for name in user.likelyNames {

@@ -4,7 +4,14 @@
     import BINFormats
     import SQLiteFile
 
-    extension SQLiteStore {
+    extension SQLiteStore: StoreReader {
+        func forEachRecord(of kind: RecordKind, _ body: (ListedRecord) -> Bool) throws(StoreFailure) {
+            switch kind {
+            case .contacts: try forEachContact { body(ListedRecord($0, node: nil)) }
+            case .dialogs: try forEachDialog { body(ListedRecord($0)) }
+            }
+        }
+
         func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
             let condition = "username = ? COLLATE NOCASE AND (expires = 0 OR expires > ?)"
             return try withFailure {
