@@ -48,11 +48,7 @@ package final class HistoryFile: Sendable {
         /// Throws unless the file is empty or a history of a known version.
         private static func check(_ database: Database) throws {
             let others = "SELECT 1 FROM sqlite_master WHERE name NOT IN ('history', 'sqlite_sequence')"
-            var found: Int64 = 0
-            try database.forEachRow(of: "PRAGMA user_version") { row in
-                found = row.integer("user_version") ?? 0
-                return true
-            }
+            let found = try database.integer("user_version", of: "PRAGMA user_version") ?? 0
             guard found == 0 || found == version else {
                 throw StoreFailure("the file", hasVersion: "\(found)", insteadOf: version)
             }
@@ -75,12 +71,7 @@ package final class HistoryFile: Sendable {
                 let oldest = try file.write { database in
                     try database.run("INSERT INTO history (start, bytes) VALUES (?, ?)", start, bytes)
                     try database.run("DELETE FROM history WHERE id <= (SELECT max(id) FROM history) - ?", limit)
-                    var oldest: Int64?
-                    try database.forEachRow(of: "SELECT start FROM history ORDER BY id LIMIT 1") { row in
-                        oldest = row.integer("start")
-                        return true
-                    }
-                    return oldest
+                    return try database.integer("start", of: "SELECT start FROM history ORDER BY id LIMIT 1")
                 }
                 first.withLock { $0 = oldest }
             } catch {

@@ -37,11 +37,9 @@
 
         /// Calls `body` with each row of a query, until `body` returns false. Does nothing if `table` does not exist.
         func forEach(_ table: String, _ sql: String, _ body: (Row) -> Bool) throws(StoreFailure) {
-            try withFailure {
-                try file.read { database in
-                    guard try database.hasTable(table) else { return }
-                    try database.forEachRow(of: sql, body: body)
-                }
+            try withDatabase { database in
+                guard try database.hasTable(table) else { return }
+                try database.forEachRow(of: sql, body: body)
             }
         }
     }

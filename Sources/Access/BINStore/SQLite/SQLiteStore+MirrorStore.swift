@@ -11,8 +11,7 @@
         package func claim(cluster: Int32) throws(StoreFailure) {
             try withFailure {
                 try file.write { database in
-                    guard let owner = try StoredTables.number("SELECT cluster AS number FROM bin_mirror", database)
-                    else {
+                    guard let owner = try database.integer("cluster", of: "SELECT cluster FROM bin_mirror") else {
                         try database.run("INSERT INTO bin_mirror (cluster) VALUES (?)", cluster)
                         return
                     }
@@ -20,7 +19,7 @@
                     // A mirror with a mistyped id has stored nothing.
                     let tables = ["location", "dialog", SweptRows.contacts, SweptRows.dialogs]
                     let rows = tables.map { "EXISTS (SELECT 1 FROM \($0))" }.joined(separator: " + ")
-                    if try StoredTables.number("SELECT \(rows) AS number", database) == 0 {
+                    if try database.integer("number", of: "SELECT \(rows) AS number") == 0 {
                         try database.run("UPDATE bin_mirror SET cluster = ?", cluster)
                         return
                     }
@@ -55,12 +54,10 @@
         }
 
         package func discardSwept(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64) throws(StoreFailure) {
-            try withFailure {
-                try rows.withLock { rows in
-                    rows.hasSwept = try file.write { database in
-                        try SweptRows.discard(kind, at: time, oldestCall: oldestCall, database)
-                        return try SweptRows.hasContacts(database)
-                    }
+            try withRows { rows in
+                rows.hasSwept = try file.write { database in
+                    try SweptRows.discard(kind, at: time, oldestCall: oldestCall, database)
+                    return try SweptRows.hasContacts(database)
                 }
             }
         }
@@ -69,26 +66,24 @@
         package func adapt(to servers: [ReleaseSet]) throws(StoreFailure) {
             let versions = servers.map { Set($0.releases.map(RowForm.dialogVersion)) }.filter { $0.count == 1 }
             guard let version = versions.joined().min() else { return }
-            try withFailure {
-                try rows.withLock { rows in
-                    guard version != rows.form.dialogVersion else { return }
-                    rows.form = try file.write { [old = rows.form] database in
-                        var (new, dialogs, unreadable) = (old, [Dialog](), [Int64]())
-                        try database.forEachRow(of: "SELECT * FROM dialog") { row in
-                            if let dialog = DialogRow.replicated(row, in: old) {
-                                dialogs.append(dialog)
-                            } else if let id = row.integer("dlg_id") {
-                                unreadable.append(id)
-                            }
-                            return true
+            try withRows { rows in
+                guard version != rows.form.dialogVersion else { return }
+                rows.form = try file.write { [old = rows.form] database in
+                    var (new, dialogs, unreadable) = (old, [Dialog](), [Int64]())
+                    try database.forEachRow(of: "SELECT * FROM dialog") { row in
+                        if let dialog = DialogRow.replicated(row, in: old) {
+                            dialogs.append(dialog)
+                        } else if let id = row.integer("dlg_id") {
+                            unreadable.append(id)
                         }
-                        for id in unreadable { try SweptRows.add(dialog: id, database) }
-                        try database.execute("DROP TABLE dialog")
-                        try StoredTables.createDialogs(version: version, database)
-                        new.dialogVersion = version
-                        for dialog in dialogs { try database.run(DialogRow.insert, DialogRow(dialog, in: &new)) }
-                        return new
+                        return true
                     }
+                    for id in unreadable { try SweptRows.add(dialog: id, database) }
+                    try database.execute("DROP TABLE dialog")
+                    try StoredTables.createDialogs(version: version, database)
+                    new.dialogVersion = version
+                    for dialog in dialogs { try database.run(DialogRow.insert, DialogRow(dialog, in: &new)) }
+                    return new
                 }
             }
         }

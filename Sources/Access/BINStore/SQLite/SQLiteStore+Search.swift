@@ -14,67 +14,56 @@
 
         func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
             let condition = "username = ? COLLATE NOCASE AND (expires = 0 OR expires > ?)"
-            return try withFailure {
-                try file.read { database in
-                    var records: [ListedRecord] = []
-                    for table in try StoredTables.contactTables(database) {
-                        let sql = "\(LocationRow.select(from: table)) WHERE \(condition) ORDER BY contact_id"
-                        try database.forEachRow(of: sql, user.user, Int64(clamping: time)) { row in
-                            let contact = LocationRow.contact(row, table)
-                            if user.has(contact.aor.name) { records.append(ListedRecord(contact, node: nil)) }
-                            return records.count < 1000
-                        }
+            return try withDatabase { database in
+                var records: [ListedRecord] = []
+                for table in try StoredTables.contactTables(database) {
+                    let sql = "\(LocationRow.select(from: table)) WHERE \(condition) ORDER BY contact_id"
+                    try database.forEachRow(of: sql, user.user, Int64(clamping: time)) { row in
+                        let contact = LocationRow.contact(row, table)
+                        if user.has(contact.aor.name) { records.append(ListedRecord(contact, node: nil)) }
+                        return records.count < 1000
                     }
-                    return records
                 }
+                return records
             }
         }
 
         /// Returns a page of the records, ordered by their table and id.
         func page(of kind: RecordKind, _ query: StoreQuery) throws(StoreFailure) -> StoredPage {
-            try withFailure {
-                try file.read { database in
-                    let (tables, id, end, texts) =
-                        switch kind {
-                        case .contacts:
-                            (
-                                try StoredTables.contactTables(database), "contact_id", "expires",
-                                ["username || '@' || ifnull(domain, '')", "contact", "callid"]
-                            )
-                        case .dialogs:
-                            (
-                                try database.hasTable("dialog") ? ["dialog"] : [], "dlg_id", "timeout",
-                                ["callid", "from_uri", "to_uri"]
-                            )
-                        }
-                    let matches = texts.map { "instr(lower(\($0)), lower(?)) > 0" }.joined(separator: " OR ")
-                    // The position is the table and the id of the next record, such as `location 17`.
-                    let place = query.position?.split(separator: " ").map(String.init) ?? []
-                    var first = place.count == 2 ? Int64(place[1]) ?? .min : .min
-                    var page = StoredPage()
-                    for table in tables.drop(while: { !place.isEmpty && $0 != place[0] }) where page.next == nil {
-                        let select = kind == .contacts ? LocationRow.select(from: table) : "SELECT * FROM dialog"
-                        let sql = """
-                            \(select) WHERE \(id) >= ? AND (\(end) = 0 OR \(end) > ?) AND (\(matches)) ORDER BY \(id) LIMIT ?
-                            """
-                        try database.forEachRow(
-                            of: sql, first, Int64(clamping: query.time), query.text, query.text, query.text,
-                            query.limit - page.records.count + 1
-                        ) { row in
-                            guard page.records.count < query.limit else {
-                                page.next = "\(table) \(row.integer(id) ?? 0)"
-                                return false
-                            }
-                            page.records.append(
-                                kind == .contacts
-                                    ? ListedRecord(LocationRow.contact(row, table), node: nil)
-                                    : ListedRecord(DialogRow.dialog(row)))
-                            return true
-                        }
-                        first = .min
+            try withDatabase { database in
+                let (tables, end) = try StoredTables.tables(of: kind, database)
+                let (id, texts) =
+                    switch kind {
+                    case .contacts: ("contact_id", ["username || '@' || ifnull(domain, '')", "contact", "callid"])
+                    case .dialogs: ("dlg_id", ["callid", "from_uri", "to_uri"])
                     }
-                    return page
+                let matches = texts.map { "instr(lower(\($0)), lower(?)) > 0" }.joined(separator: " OR ")
+                // The position is the table and the id of the next record, such as `location 17`.
+                let place = query.position?.split(separator: " ").map(String.init) ?? []
+                var first = place.count == 2 ? Int64(place[1]) ?? .min : .min
+                var page = StoredPage()
+                for table in tables.drop(while: { !place.isEmpty && $0 != place[0] }) where page.next == nil {
+                    let select = kind == .contacts ? LocationRow.select(from: table) : "SELECT * FROM dialog"
+                    let sql = """
+                        \(select) WHERE \(id) >= ? AND (\(end) = 0 OR \(end) > ?) AND (\(matches)) ORDER BY \(id) LIMIT ?
+                        """
+                    try database.forEachRow(
+                        of: sql, first, Int64(clamping: query.time), query.text, query.text, query.text,
+                        query.limit - page.records.count + 1
+                    ) { row in
+                        guard page.records.count < query.limit else {
+                            page.next = "\(table) \(row.integer(id) ?? 0)"
+                            return false
+                        }
+                        page.records.append(
+                            kind == .contacts
+                                ? ListedRecord(LocationRow.contact(row, table), node: nil)
+                                : ListedRecord(DialogRow.dialog(row)))
+                        return true
+                    }
+                    first = .min
                 }
+                return page
             }
         }
     }

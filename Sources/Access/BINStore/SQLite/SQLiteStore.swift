@@ -48,8 +48,8 @@
                 if access == .writing { try file.write { try StoredTables.create($0) } }
                 let version = try file.read { database in
                     try StoredTables.check(database)
-                    let sql = "SELECT table_version AS number FROM version WHERE table_name = 'dialog'"
-                    return try StoredTables.number(sql, database)
+                    let sql = "SELECT table_version FROM version WHERE table_name = 'dialog'"
+                    return try database.integer("table_version", of: sql)
                 }
                 if let version { rows.withLock { $0.form.dialogVersion = Int(version) } }
             } catch {
@@ -64,19 +64,17 @@
 
         func write(_ changes: [RecordChange], sweeps: Bool) throws(StoreFailure) {
             guard !changes.isEmpty else { return }
-            try withFailure {
-                try rows.withLock { rows in
-                    do {
-                        try file.write { database in
-                            for index in SQLiteStore.inIndexOrder(changes) {
-                                try rows.apply(changes[index], sweeps: sweeps, to: database)
-                            }
+            try withRows { rows in
+                do {
+                    try file.write { database in
+                        for index in SQLiteStore.inIndexOrder(changes) {
+                            try rows.apply(changes[index], sweeps: sweeps, to: database)
                         }
-                        rows.commit()
-                    } catch {
-                        rows.rollBack()
-                        throw error
                     }
+                    rows.commit()
+                } catch {
+                    rows.rollBack()
+                    throw error
                 }
             }
         }
@@ -96,44 +94,31 @@
         /// Prepares the file for the first sync. Contacts and dialogs of an earlier run remain until
         /// ``endResync(of:_:)``. Profile counters and pipes are deleted, because nodes send them again within seconds.
         public func beginResync() throws(StoreFailure) {
-            try withFailure {
-                try rows.withLock { rows in
-                    rows = try file.write { [form = rows.form] database in
-                        try CounterRows.clear(database)
-                        return try StoredRows(waitingIn: database, form: form)
-                    }
+            try withRows { rows in
+                rows = try file.write { [form = rows.form] database in
+                    try CounterRows.clear(database)
+                    return try StoredRows(waitingIn: database, form: form)
                 }
             }
         }
 
         public func count(of kind: RecordKind, at time: UInt64) throws(StoreFailure) -> Int {
-            try withFailure {
-                try file.read { database in
-                    let (tables, end) =
-                        switch kind {
-                        case .contacts: (try StoredTables.contactTables(database), "expires")
-                        case .dialogs: (try database.hasTable("dialog") ? ["dialog"] : [], "timeout")
-                        }
-                    var count = 0
-                    for table in tables {
-                        let sql = "SELECT count(*) AS count FROM \"\(table)\" WHERE \(end) = 0 OR \(end) > ?"
-                        try database.forEachRow(of: sql, Int64(clamping: time)) { row in
-                            count += Int(row.integer("count") ?? 0)
-                            return true
-                        }
-                    }
-                    return count
+            try withDatabase { database in
+                let (tables, end) = try StoredTables.tables(of: kind, database)
+                var count = 0
+                for table in tables {
+                    let sql = "SELECT count(*) AS count FROM \"\(table)\" WHERE \(end) = 0 OR \(end) > ?"
+                    count += Int(try database.integer("count", of: sql, Int64(clamping: time)) ?? 0)
                 }
+                return count
             }
         }
 
         public func endResync(of kind: RecordKind, _ replica: Replica) throws(StoreFailure) -> Int {
-            try withFailure {
-                try rows.withLock { rows in
-                    let count = try file.write { try rows.removeWaiting(kind, from: $0) }
-                    rows.forgetWaiting(kind)
-                    return count
-                }
+            try withRows { rows in
+                let count = try file.write { try rows.removeWaiting(kind, from: $0) }
+                rows.forgetWaiting(kind)
+                return count
             }
         }
 
@@ -150,14 +135,12 @@
 
         /// Calls `body` with each contact of all tables, until `body` returns false.
         public func forEachContact(_ body: (Contact) -> Bool) throws(StoreFailure) {
-            try withFailure {
-                try file.read { database in
-                    var isWanted = true
-                    for table in try StoredTables.contactTables(database) where isWanted {
-                        try database.forEachRow(of: LocationRow.select(from: table)) { row in
-                            isWanted = body(LocationRow.contact(row, table))
-                            return isWanted
-                        }
+            try withDatabase { database in
+                var isWanted = true
+                for table in try StoredTables.contactTables(database) where isWanted {
+                    try database.forEachRow(of: LocationRow.select(from: table)) { row in
+                        isWanted = body(LocationRow.contact(row, table))
+                        return isWanted
                     }
                 }
             }
@@ -166,6 +149,15 @@
         /// Calls `body` with each dialog, until `body` returns false.
         public func forEachDialog(_ body: (StoredDialog) -> Bool) throws(StoreFailure) {
             try forEach("dialog", "SELECT * FROM dialog") { body(DialogRow.dialog($0)) }
+        }
+
+        /// Calls `body` in a transaction that only reads.
+        func withDatabase<Result: Sendable>(_ body: (Database) throws -> Result) throws(StoreFailure) -> Result {
+            try withFailure { try file.read(body) }
+        }
+
+        func withRows<Result: Sendable>(_ body: (inout StoredRows) throws -> Result) throws(StoreFailure) -> Result {
+            try withFailure { try rows.withLock { try body(&$0) } }
         }
 
         func withFailure<Result>(_ body: () throws -> Result) throws(StoreFailure) -> Result {

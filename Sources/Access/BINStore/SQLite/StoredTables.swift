@@ -37,16 +37,6 @@
             try note("dialog", version, database)
         }
 
-        /// Returns the column `number` of a query's first row; nil if the result is empty.
-        static func number(_ sql: String, _ database: Database) throws -> Int64? {
-            var number: Int64?
-            try database.forEachRow(of: sql) { row in
-                number = row.integer("number")
-                return false
-            }
-            return number
-        }
-
         static func createContacts(_ name: String, _ database: Database) throws {
             let isThere = try database.hasTable(name)
             // An existing table of this name may have another purpose, for example if a server uses the same file.
@@ -96,6 +86,14 @@
             // ``check(_:)`` has refused a `location` of another version, so this one has none.
             if !names.contains("location") { names.insert("location", at: 0) }
             return try names.filter { try isName($0) && database.hasTable($0) }
+        }
+
+        /// Returns the tables with the records of a kind, and the column in which they have the time of expiry.
+        static func tables(of kind: RecordKind, _ database: Database) throws -> (names: [String], end: String) {
+            switch kind {
+            case .contacts: (try contactTables(database), "expires")
+            case .dialogs: (try database.hasTable("dialog") ? ["dialog"] : [], "timeout")
+            }
         }
 
         /// Throws if the table `version` or a required column is missing, or if a table has an unknown version.
@@ -209,5 +207,19 @@
             rt_on_timeout CHAR(64) DEFAULT NULL,
             rt_on_hangup CHAR(64) DEFAULT NULL
             """
+    }
+
+    extension Database {
+        /// Returns a column of a query's first row; nil if the result is empty.
+        func integer<each Value: SQLiteValue>(_ column: String, of sql: String, _ values: repeat each Value) throws
+            -> Int64?
+        {
+            var number: Int64?
+            try forEachRow(of: sql, repeat each values) { row in
+                number = row.integer(column)
+                return false
+            }
+            return number
+        }
     }
 #endif
