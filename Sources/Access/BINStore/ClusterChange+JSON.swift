@@ -33,8 +33,7 @@ extension ClusterRecord {
 
     /// Returns the members `count` and `nodes` of a counter.
     package static func counts(_ total: Int?, _ counts: [Int32: Int], names: [Int32: String] = [:]) -> JSONMembers {
-        let nodes = counts.sorted { $0.key < $1.key }.map { (names[$0.key] ?? "\($0.key)", JSONValue.of($0.value)) }
-        return [("count", total.map { .of($0) } ?? .null), ("nodes", .object(nodes))]
+        [("count", total.map { .of($0) } ?? .null), ("nodes", NodeCounts.object(counts, names: names))]
     }
 }
 
@@ -50,9 +49,5 @@ extension PipeRecord {
 
 extension JSONValue {
     /// Returns a string, or `{"hex": …}` if its bytes in packets are not UTF-8.
-    fileprivate static func wire(_ text: String) -> JSONValue {
-        let bytes = text.wireBytes
-        return String(validating: bytes, as: UTF8.self).map { .string($0) }
-            ?? .object([("hex", .string(bytes.hexadecimal))])
-    }
+    fileprivate static func wire(_ text: String) -> JSONValue { .of(bytes: text.wireBytes) }
 }

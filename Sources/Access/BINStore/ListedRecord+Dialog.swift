@@ -14,7 +14,7 @@ extension ListedRecord {
             return Text(start..<arena.count)
         }
         state.variables = keep(DialogText.write(dialog.variables, .typed))
-        state.profiles = keep(dialog.profileText)
+        state.profiles = keep(DialogText.write(dialog.profileRecords, .typed))
         var lister = FieldLister(source: arena)
         try? state.fields(&lister, in: .m)
         self.init(fields: lister.nodes, node: node)
@@ -22,9 +22,4 @@ extension ListedRecord {
         fields.append(FieldNode(.value64, "id", .contactID, value: Int64(bitPattern: dialog.id)))
         bytes = arena
     }
-}
-
-extension Dialog {
-    /// The value of the column `profiles` in the OpenSIPS database.
-    var profileText: [UInt8] { DialogText.write(profileRecords, .typed) }
 }

@@ -30,7 +30,7 @@
         private let scripts: [[UInt8]]
         /// The SHA-1 digests by which `EVALSHA` calls the scripts.
         private var digests: [[UInt8]] = []
-        private let patience: Duration
+        private let patience = Duration.seconds(8)
         private var connections: [HostAndPort: RedisConnection] = [:]
         /// The server of each slot; empty if there is only one server, or if the slots are not known yet.
         private var servers: [HostAndPort?] = []
@@ -45,10 +45,9 @@
         private var runIDs: [HostAndPort: String] = [:]
 
         /// - Parameter scripts: Lua scripts, which are loaded into each server before its first command.
-        init(_ location: RedisLocation, scripts: [[UInt8]], patience: Duration = .seconds(8)) {
+        init(_ location: RedisLocation, scripts: [[UInt8]]) {
             self.location = location
             self.scripts = scripts
-            self.patience = patience
         }
 
         /// Returns the hash slot of a key: the CRC16 (XMODEM) of the text in its first braces, or of the whole key.
@@ -174,7 +173,7 @@
                 let answers = try connection(to: address).run([[Array("ASKING".utf8)], words(command)])
                 if case .error? = answers.last { return nil }
                 return answers.last
-            case "NOSCRIPT": try load(at: server, connection(to: server))
+            case "NOSCRIPT": try loadScripts(into: connection(to: server))
             case "TRYAGAIN", "CLUSTERDOWN", "LOADING", "MASTERDOWN", "NOREPLICAS", "BUSY":
                 trouble = "\(server): \(text)"
                 isStale = true
@@ -210,14 +209,12 @@
         private mutating func connection(to server: HostAndPort) throws(RedisDisconnection) -> RedisConnection {
             if let known = connections[server] { return known }
             let connection = try RedisConnection(server, location.login, database: location.database)
-            try load(at: server, connection)
+            try loadScripts(into: connection)
             connections[server] = connection
             return connection
         }
 
-        private mutating func load(
-            at server: HostAndPort, _ connection: RedisConnection
-        ) throws(RedisDisconnection) {
+        private mutating func loadScripts(into connection: RedisConnection) throws(RedisDisconnection) {
             let answers = try connection.run(
                 scripts.map { [Array("SCRIPT".utf8), Array("LOAD".utf8), $0] })
             let known = answers.compactMap { if case .text(let digest) = $0 { digest } else { nil } }

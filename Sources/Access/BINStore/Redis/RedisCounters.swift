@@ -38,13 +38,8 @@
             ).text
         }
 
-        private static func counts(
-            _ total: Int, _ nodes: [Int32: Int], _ time: ReplicaTime
-        ) -> [(name: String, value: JSONValue)] {
-            return [
-                ("count", .number("\(total)")), ("nodes", NodeCounts.object(nodes)),
-                ("time", .number("\(time.milliseconds)")),
-            ]
+        private static func counts(_ total: Int, _ nodes: [Int32: Int], _ time: ReplicaTime) -> JSONMembers {
+            ClusterRecord.counts(total, nodes) + [("time", .of(time.milliseconds))]
         }
 
         static func profile(_ object: JSONValue) -> ProfileRecord? {

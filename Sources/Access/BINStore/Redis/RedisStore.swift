@@ -283,7 +283,7 @@
             guard isDue else { return counters }
             let copy = replica()
             // Selects the records that this mirror takes over from others, and those that a server may have lost.
-            let wanted: (String, String, String) -> Bool = { [mirrors, name] kind, owned, key in
+            let wanted: (String, String) -> Bool = { [mirrors, name] owned, key in
                 guard RedisStore.owner(of: owned, among: mirrors) == name else { return false }
                 let slot = RedisCluster.slot(of: "{\(RedisKey.escape(key))}")
                 return doubtful.contains(slot) || RedisStore.owner(of: owned, among: before) != name
@@ -306,12 +306,12 @@
         }
 
         private static func records(
-            of replica: Replica, _ isWanted: (_ kind: String, _ owned: String, _ key: String) -> Bool
+            of replica: Replica, _ isWanted: (_ owned: String, _ key: String) -> Bool
         ) -> [RecordChange] {
             var records: [RecordChange] = []
             replica.contacts.forEachAoR { aor in
                 guard let name = replica.contacts.name(of: aor), let domain = replica.contacts.domain(of: aor),
-                    isWanted("contacts", name, "\(domain)/\(name)")
+                    isWanted(name, "\(domain)/\(name)")
                 else { return }
                 for handle in replica.contacts.contacts(of: aor) {
                     guard let contact = replica.contacts.exactCopy(of: handle) else { continue }
@@ -319,7 +319,7 @@
                 }
             }
             for handle in replica.dialogs.handles {
-                guard let dialog = replica.dialogs.dialog(handle), isWanted("dialogs", dialog.callID, dialog.callID)
+                guard let dialog = replica.dialogs.dialog(handle), isWanted(dialog.callID, dialog.callID)
                 else { continue }
                 records.append(.dialog(serial: handle.serial, dialog))
             }
@@ -415,11 +415,7 @@
                 let aor = String(name[name.index(after: slash)...])
                 guard isOwn(aor) else { return nil }
                 let handle = replica.contacts.addressOfRecord(aor, domain: String(name[..<slash]))
-                let contacts = handle.map { replica.contacts.contacts(of: $0) } ?? []
-                return Set(
-                    contacts.compactMap { replica.contacts.exactCopy(of: $0) }.map {
-                        RedisStore.field($0.uri, $0.callID)
-                    })
+                return Set(replica.contacts.values(of: handle).map { RedisStore.field($0.uri, $0.callID) })
             case .dialogs:
                 guard isOwn(name) else { return nil }
                 let dialogs = replica.dialogs.dialogs(callID: name).compactMap { replica.dialogs.dialog($0) }
