@@ -21,8 +21,7 @@ extension FailoverPlan {
     package init(yaml bytes: [UInt8]) throws(ProvisioningError) {
         self.init()
         var listedTags: YAMLValue?
-        try YAMLMapping(YAMLReader.document(bytes), "a file").forEach(Key.self) {
-            (key, value) throws(ProvisioningError) in
+        try YAMLReader.document(bytes).forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
             switch key {
             case .version: try value.checkVersion()
             case .cluster: cluster = try value.id()
@@ -84,7 +83,7 @@ extension FailoverPlan.Tag {
         var preference: [Int32] = []
         var handBack: Duration?
         var commands: (started: String?, ended: String?)
-        try YAMLMapping(item, "a tag").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a tag") { (key, value) throws(ProvisioningError) in
             switch key {
             case .name: name = try value.tag(in: cluster)
             case .preference: preference = try value.list { (item) throws(ProvisioningError) in try item.id() }
@@ -114,7 +113,7 @@ extension FailoverPlan.Node {
         var management: ManagementAddress?
         var member: Int32?
         var memberPort: Int32?
-        try YAMLMapping(item, "a node").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a node") { (key, value) throws(ProvisioningError) in
             switch key {
             case .id: id = try value.number(1...65_535)
             case .ip: host = try value.host()

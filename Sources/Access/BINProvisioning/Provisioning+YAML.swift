@@ -31,8 +31,7 @@ extension Provisioning {
             case own = "self"
             case dialogFlags = "dialog-flags"
         }
-        try YAMLMapping(YAMLReader.document(bytes), "a file").forEach(Key.self) {
-            (key, value) throws(ProvisioningError) in
+        try YAMLReader.document(bytes).forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
             switch key {
             case .version: try value.checkVersion()
             case .cluster: cluster = try value.id()
@@ -94,7 +93,7 @@ extension NodeConfiguration {
             case sipAddress = "sip-address"
             case pingRetries = "ping-retries"
         }
-        try YAMLMapping(item, "a node").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a node") { (key, value) throws(ProvisioningError) in
             switch key {
             case .id: id = try value.id()
             case .url: url = try value.url()
@@ -127,7 +126,7 @@ extension CapabilityConfiguration {
             case silenceLimit = "silence-limit"
             case ownSiteOnly = "own-site-only"
         }
-        try YAMLMapping(item, "a capability").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a capability") { (key, value) throws(ProvisioningError) in
             switch key {
             case .name: name = try value.name()
             case .announce: rest.isAnnounced = try value.flag()
@@ -158,7 +157,7 @@ extension TagConfiguration {
         enum Key: String, CaseIterable {
             case name, active
         }
-        try YAMLMapping(item, "a sharing tag").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a sharing tag") { (key, value) throws(ProvisioningError) in
             switch key {
             case .name: name = try value.name()
             case .active: isActive = try value.flag()
@@ -177,7 +176,7 @@ extension InwardBridge {
         enum Key: String, CaseIterable {
             case cluster, addresses, capabilities
         }
-        try YAMLMapping(item, "a bridge").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a bridge") { (key, value) throws(ProvisioningError) in
             switch key {
             case .cluster: source = try value.id()
             case .addresses:
@@ -201,7 +200,7 @@ extension OutwardBridge {
         enum Key: String, CaseIterable {
             case cluster, tag, urls
         }
-        try YAMLMapping(item, "a bridge").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "a bridge") { (key, value) throws(ProvisioningError) in
             switch key {
             case .cluster: destination = try value.id()
             case .tag: tag = try value.name()
@@ -223,7 +222,7 @@ extension Permissions {
             case removeNodes = "remove-nodes"
             case yieldTags = "yield-tags"
         }
-        try YAMLMapping(item, "permissions").forEach(Key.self) { (key, value) throws(ProvisioningError) in
+        try item.forEach(Key.self, of: "permissions") { (key, value) throws(ProvisioningError) in
             switch key {
             case .commands: commands = Set(try value.list { (item) throws(ProvisioningError) in try item.name() })
             case .removeNodes: removesNodes = try value.flag()

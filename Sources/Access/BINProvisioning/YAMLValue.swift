@@ -31,12 +31,12 @@ struct YAMLValue {
 
     /// Returns the error for the key of this value.
     /// - Parameter known: the keys to suggest.
-    func unknownKey(_ key: String, among known: [String] = []) -> ProvisioningError {
+    private func unknownKey(_ key: String, among known: [String]) -> ProvisioningError {
         var hint = key.lowercased().nearest(in: known).map { ": did you mean '\($0)'?" }
         if key.unicodeScalars.contains(where: { $0 != " " && $0.properties.isWhitespace }) {
             hint = ": it contains a special space, such as a no-break space"
         }
-        let others = known.isEmpty ? "" : ": the keys here are \(known.listed)"
+        let others = ": the keys here are \(known.listed)"
         return ProvisioningError("line \(keyLine ?? line): unknown key '\(key.prefix(60))'\(hint ?? others)")
     }
 
@@ -122,29 +122,16 @@ struct YAMLValue {
         for entry in entries { items.append(try item(entry)) }
         return items
     }
-}
 
-/// A YAML mapping whose keys are texts.
-struct YAMLMapping {
-    private let entries: [(key: String, value: YAMLValue)]
-
+    /// Passes on the entries of a mapping with their keys as cases. Refuses other keys, and suggests the nearest case.
     /// - Parameter subject: a name for the mapping, used in error messages.
-    init(_ value: YAMLValue, _ subject: String) throws(ProvisioningError) {
-        switch value.content {
-        case .mapping(let entries): self.entries = entries
-        case _ where value.isNull: entries = []
-        default: throw value.error("\(subject) must consist of lines with key: value")
-        }
-    }
-
-    func forEach(_ body: (String, YAMLValue) throws(ProvisioningError) -> Void) throws(ProvisioningError) {
-        for (key, value) in entries { try body(key, value) }
-    }
-
-    /// Passes on the entries with their keys as cases. Refuses other keys, and suggests the nearest case.
     func forEach<Key: RawRepresentable<String> & CaseIterable>(
-        _: Key.Type, _ body: (Key, YAMLValue) throws(ProvisioningError) -> Void
+        _: Key.Type, of subject: String, _ body: (Key, YAMLValue) throws(ProvisioningError) -> Void
     ) throws(ProvisioningError) {
+        if isNull { return }
+        guard case .mapping(let entries) = content else {
+            throw error("\(subject) must consist of lines with key: value")
+        }
         for (name, value) in entries {
             guard let key = Key(rawValue: name) else {
                 throw value.unknownKey(name, among: Key.allCases.map(\.rawValue))
