@@ -44,7 +44,7 @@ struct Acceptor: Sendable {
             closing.set(.shutdown)
             channel.close(promise: nil)
         }
-        try security.addHandlers(to: channel, closing: closing)
+        try security.addHandlers(to: channel)
         try security.addIdentityHandler(to: channel, for: connection)
         try channel.pipeline.syncOperations.addHandlers([
             PacketReadHandler(

@@ -43,9 +43,7 @@ final class DatagramSender: Sendable {
                 return EventLoopFuture.andAllSucceed(results, on: channel.eventLoop)
             }
             try await writing.flatMap { $0 }.get()
-        } catch ChannelError.ioOnClosedChannel {
-            throw .closed
-        } catch ChannelError.alreadyClosed {
+        } catch ChannelError.ioOnClosedChannel, ChannelError.alreadyClosed {
             throw .closed
         } catch {
             throw .failed("\(error)")

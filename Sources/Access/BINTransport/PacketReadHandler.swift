@@ -216,20 +216,6 @@ extension StreamSplitter {
     }
 }
 
-extension TimeAmount {
-    init(_ duration: Duration) {
-        let parts = duration.components
-        self = .nanoseconds(Int64(clamping: parts.seconds).clampedNanoseconds + parts.attoseconds / 1_000_000_000)
-    }
-}
-
-extension Int64 {
-    fileprivate var clampedNanoseconds: Int64 {
-        let (value, overflow) = multipliedReportingOverflow(by: 1_000_000_000)
-        return overflow ? .max / 2 : value
-    }
-}
-
 extension WireError.Code {
     /// The name of the error in snake case, for metrics.
     var metricName: String {

@@ -22,7 +22,7 @@
             ]
             var padded = message + [0x80]
             padded += [UInt8](repeating: 0, count: (120 - padded.count % 64) % 64)
-            padded.append(littleEndian: (UInt64(message.count) * 8).byteSwapped)
+            padded.append(bigEndian: UInt64(message.count) * 8)
             for start in stride(from: 0, to: padded.count, by: 64) { compress(padded[start..<(start + 64)], &state) }
             return state.flatMap { [UInt8](littleEndian: $0.byteSwapped) }
         }

@@ -51,7 +51,7 @@ struct StreamSecurity: Sendable {
         }
     #endif
 
-    func addHandlers(to channel: any Channel, closing: CloseReasonBox) throws {
+    func addHandlers(to channel: any Channel) throws {
         #if TLS
             if let make { try channel.pipeline.syncOperations.addHandler(make(channel)) }
         #endif

@@ -195,7 +195,7 @@ public final class TCPClient: Service {
                 channel.eventLoop.makeCompletedFuture {
                     self.current.withLock { $0 = channel }
                     if self.stop.isSet { throw CancellationError() }
-                    try self.security.addHandlers(to: channel, closing: closing)
+                    try self.security.addHandlers(to: channel)
                     try channel.pipeline.syncOperations.addHandler(
                         ConnectedHandler { try self.set(up: $0, closing, logger) })
                 }
