@@ -8,10 +8,10 @@ public struct ByteInput: ~Copyable, Sendable {
     public let totalBytes: UInt64?
     public private(set) var bytesRead: UInt64 = 0
 
-    private let descriptor: CInt
-    private let closesDescriptor: Bool
-    private let memory: [UInt8]
-    private let largestRead: Int
+    private var descriptor: CInt = -1
+    private var closesDescriptor = false
+    private var memory: [UInt8] = []
+    private var largestRead = Int.max
     private var stored: StoredFile?
 
     /// - Parameter path: a file; `-` is standard input.
@@ -20,10 +20,7 @@ public struct ByteInput: ~Copyable, Sendable {
             self.init(descriptor: 0, name: ByteInput.name(of: path))
             return
         }
-        let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            throw CaptureError.cannotOpen(path: path, reason: ByteInput.systemText(errno))
-        }
+        let descriptor = try StoredFile.opened(path)
         self.init(descriptor: descriptor, name: path, closing: true)
     }
 
@@ -31,33 +28,25 @@ public struct ByteInput: ~Copyable, Sendable {
     /// - Parameter closing: whether the input closes the descriptor when it is destroyed.
     public init(descriptor: CInt, name: String, closing: Bool = false) {
         self.name = name
-        self.descriptor = descriptor
-        self.closesDescriptor = closing
-        self.memory = []
-        self.largestRead = .max
         var status = stat()
         // Safe: `fstat` only fills the given structure.
         let isRegular = unsafe fstat(descriptor, &status) == 0 && (status.st_mode & S_IFMT) == S_IFREG
         self.totalBytes = isRegular ? UInt64(clamping: status.st_size) : nil
+        self.descriptor = descriptor
+        self.closesDescriptor = closing
     }
 
     /// Creates an input from an array. Each read returns at most `largestRead` bytes.
     public init(bytes: [UInt8], name: String = "memory", largestRead: Int = 262_144) {
         self.name = name
-        self.descriptor = -1
-        self.closesDescriptor = false
+        self.totalBytes = UInt64(bytes.count)
         self.memory = bytes
         self.largestRead = Swift.max(largestRead, 1)
-        self.totalBytes = UInt64(bytes.count)
     }
 
     /// Creates an input that reads a stored file from its beginning.
     init(_ file: StoredFile) {
         self.name = file.name
-        self.descriptor = -1
-        self.closesDescriptor = false
-        self.memory = []
-        self.largestRead = .max
         self.totalBytes = file.size
         self.stored = file
     }
@@ -95,16 +84,8 @@ public struct ByteInput: ~Copyable, Sendable {
                 bytesRead += UInt64(count)
                 return count
             }
-            let code = errno
-            if code == EINTR { continue }
-            throw CaptureError.cannotRead(path: name, offset: bytesRead, reason: ByteInput.systemText(code))
+            if errno != EINTR { throw .cannotRead(path: name, offset: bytesRead, reason: "\(SystemError.last)") }
         }
-    }
-
-    static func systemText(_ code: CInt) -> String {
-        // `strerror` should never return null.
-        guard let text = unsafe strerror(code) else { return "error \(code)" }
-        return unsafe String(cString: text)
     }
 }
 

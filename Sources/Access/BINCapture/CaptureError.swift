@@ -1,3 +1,5 @@
+import BINWire
+
 /// The reason a capture could not be opened, read or written.
 public enum CaptureError: Error, Hashable, Sendable {
     case cannotOpen(path: String, reason: String)
@@ -88,13 +90,8 @@ extension CaptureError.ForeignFormat: CustomStringConvertible {
         case .snoop: "the capture is in snoop format: convert it with editcap -F pcap"
         case .bareBIN: "this is a BIN packet or stream, not a capture file"
         case .unknown(let magic):
-            "this is neither pcap nor pcapng: it begins with 0x" + hexadecimal(magic)
+            "this is neither pcap nor pcapng: it begins with 0x" + [UInt8](littleEndian: magic.byteSwapped).hexadecimal
         }
-    }
-
-    private func hexadecimal(_ number: UInt32) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 8 - digits.count) + digits
     }
 }
 

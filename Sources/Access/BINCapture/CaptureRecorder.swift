@@ -17,7 +17,7 @@ package final class CaptureRecorder: Sendable {
         // Safe: `open` uses the path as a C string only during the call.
         descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
         guard descriptor >= 0 else {
-            throw Failure(description: "cannot write \(path): \(ByteInput.systemText(errno))")
+            throw Failure(description: "cannot write \(path): \(SystemError.last)")
         }
         self.path = path
         var options = CaptureFileWriter.Options()
@@ -46,7 +46,7 @@ package final class CaptureRecorder: Sendable {
             let count = unsafe bytes.withUnsafeBytes { unsafe write(descriptor, $0.baseAddress, $0.count) }
             if count < 0, errno == EINTR { continue }
             guard count > 0 else {
-                throw Failure(description: "cannot write \(path): \(ByteInput.systemText(errno))")
+                throw Failure(description: "cannot write \(path): \(SystemError.last)")
             }
             bytes = bytes.dropFirst(count)
         }

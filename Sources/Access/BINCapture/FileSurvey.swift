@@ -60,7 +60,7 @@ package struct FileSurvey {
         // Without a number of its own, a retransmission in the next file would look like a difference of clocks.
         guard isBIN, segment.transmission != nil else { return }
         var fingerprint = Fingerprint(segment, from: source, to: destination)
-        fingerprint.add(payload.prefix(16))
+        fingerprint.add(payload.extracting(first: 16))
         sample(fingerprint, at: time)
     }
 

@@ -14,11 +14,8 @@ struct PCAPReader {
     /// Reads the file header. Its first four bytes must already be buffered.
     init(_ window: inout ByteWindow) throws(CaptureError) {
         let magic = window.bytes.uint32(uncheckedAt: 0)
-        switch magic {
-        case PCAPReader.microsecondMagic, PCAPReader.nanosecondMagic: isBigEndian = false
-        case PCAPReader.microsecondMagic.byteSwapped, PCAPReader.nanosecondMagic.byteSwapped: isBigEndian = true
-        default: throw .notACapture(PCAPReader.foreignFormat(magic))
-        }
+        guard PCAPReader.isMagic(magic) else { throw .notACapture(PCAPReader.foreignFormat(magic)) }
+        isBigEndian = magic != PCAPReader.microsecondMagic && magic != PCAPReader.nanosecondMagic
         let nativeMagic = isBigEndian ? magic.byteSwapped : magic
         nanosecondsPerUnit = nativeMagic == PCAPReader.nanosecondMagic ? 1 : 1000
         try window.fill(24)

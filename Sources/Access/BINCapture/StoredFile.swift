@@ -80,7 +80,7 @@ final class StoredFile: Sendable {
         }
     }
 
-    private static func opened(_ path: String) throws(CaptureError) -> CInt {
+    static func opened(_ path: String) throws(CaptureError) -> CInt {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .cannotOpen(path: path, reason: "\(SystemError.last)") }
         return descriptor

@@ -14,8 +14,8 @@ struct TCPReassembly {
     private struct Slot {
         var key: Key
         var stream: TCPStream
-        var newer: Int
-        var older: Int
+        var newer = TCPReassembly.none
+        var older = TCPReassembly.none
         /// The index of the opposite direction.
         var opposite = TCPReassembly.none
         /// Whether the stream is BIN, or was before it ended.
@@ -192,9 +192,7 @@ struct TCPReassembly {
         guard segment.isSYN || !segment.payload.isEmpty || segment.missingBytes > 0 else { return nil }
         while places.count >= Swift.max(context.limits.flows, 2) { evictOldest(&context, &sink) }
         let sequence = segment.isSYN ? segment.sequence &+ 1 : segment.sequence
-        let slot = Slot(
-            key: key, stream: TCPStream(sequence: sequence, isBeginning: segment.isSYN), newer: TCPReassembly.none,
-            older: TCPReassembly.none)
+        let slot = Slot(key: key, stream: TCPStream(sequence: sequence, isBeginning: segment.isSYN))
         let place: Int
         if let unused = free.popLast() {
             place = unused

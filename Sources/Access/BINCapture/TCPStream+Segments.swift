@@ -193,8 +193,7 @@ extension TCPStream {
             held.remove(at: place - 1)
             place -= 1
         }
-        var bytes: [UInt8] = []
-        bytes.append(payload)
+        let bytes = payload.array
         held.insert(
             HeldSegment(sequence: sequence, bytes: bytes, missingBytes: missing, time: context.origin.time), at: place)
         heldBytes += bytes.count

@@ -249,17 +249,16 @@ struct TCPStream {
         let rest = bytes.extracting(position..<bytes.byteCount)
         guard splitter.pendingBytes > 0 else {
             sink.refuse(
-                rest.prefix(Framing.maximumLength), splitter.framing, error, streamOffset: streamOffset,
+                rest.extracting(first: Framing.maximumLength), splitter.framing, error, streamOffset: streamOffset,
                 from: context.origin)
             position += 1
             return
         }
         // The packet began in an earlier segment, so its buffered part and the new bytes are joined and searched.
-        var whole: [UInt8] = []
-        whole.append(splitter.pending)
+        var whole = splitter.pending.array
         whole.append(rest)
         sink.refuse(
-            unsafe whole.span.bytes.prefix(Framing.maximumLength), splitter.framing, error,
+            unsafe whole.span.bytes.extracting(first: Framing.maximumLength), splitter.framing, error,
             streamOffset: streamOffset, from: context.origin)
         unjudged = Array(whole.dropFirst())
         splitter = StreamSplitter()
@@ -278,9 +277,6 @@ struct StreamContext {
 }
 
 extension RawSpan {
-    @_lifetime(copy self)
-    func prefix(_ count: Int) -> RawSpan { extracting(first: Swift.min(count, byteCount)) }
-
     fileprivate var isZero: Bool {
         for index in 0..<byteCount where uint8(uncheckedAt: index) != 0 { return false }
         return true

@@ -10,7 +10,7 @@ enum Tunnel {
 
     /// Returns the packet that `outer` carries; nil if it is not a tunnel, or carries something else than IP.
     static func packet(inside outer: InternetPacket, in frame: RawSpan) -> InternetPacket? {
-        let frame = frame.prefix(outer.payload.upperBound)
+        let frame = frame.extracting(first: outer.payload.upperBound)
         let start = outer.payload.lowerBound
         switch outer.transport {
         case 4, 41: return InternetPacket(frame, at: start)
