@@ -45,8 +45,6 @@ package struct GossipClient: Sendable {
                 isDone = !receive(event)
                 return !isDone
             }
-        } catch let error as CancellationError {
-            throw error
         } catch {
             throw notReached(error)
         }
@@ -58,15 +56,14 @@ package struct GossipClient: Sendable {
     ) async throws -> (status: HTTPResponseStatus, body: [UInt8]) {
         do {
             return try await call.ask(method, path, body: body, type: "application/octet-stream")
-        } catch let error as CancellationError {
-            throw error
         } catch {
             throw notReached(error)
         }
     }
 
-    private func notReached(_ error: any Error) -> Failure {
-        Failure(description: "no member of the gossip answers at \(address): \(error)")
+    private func notReached(_ error: any Error) -> any Error {
+        if error is CancellationError { return error }
+        return Failure(description: "no member of the gossip answers at \(address): \(error)")
     }
 
     private func firstLine(_ body: [UInt8]) -> String {

@@ -63,7 +63,7 @@ package struct FieldText {
     /// Appends a text without quotes. Escapes control characters and invalid UTF-8, and shows at most `limit` bytes.
     package func plain(_ text: RawSpan, limit: Int = FieldText.longestText) {
         // Nearly all texts need no escape, and therefore no string.
-        let isPlain = text.withUnsafeBytes { $0.count <= limit && $0.allSatisfy { $0 >= 0x20 && $0 < 0x7F } }
+        let isPlain = text.byteCount <= limit && text.isPrintableASCII
         if isPlain { output.append(text) } else { output.append(String(printing: text, limit: limit)) }
     }
 

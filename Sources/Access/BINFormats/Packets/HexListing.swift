@@ -11,13 +11,11 @@ package struct HexListing {
     package func append(_ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription) {
         self.header(bytes, header)
         var depth = 0
-        var index = 0
         for node in description.nodes {
             switch node.kind {
             case .beginRecords, .beginList, .beginGroup: depth += 1
             case .endRecords, .endList, .endGroup: depth -= 1
-            case .beginRecord: index += 1
-            case .endRecord: break
+            case .beginRecord, .endRecord: break
             default:
                 let start = Int(node.offset)
                 rows(bytes, start..<(start + Int(node.length)), depth: depth) {
@@ -92,8 +90,7 @@ package struct HexListing {
             for index in offset..<(offset + HexListing.bytesPerLine) {
                 if index < end {
                     output.append(UInt8(ascii: " "))
-                    let byte = bytes.extracting(index..<(index + 1))
-                    output.appendHex(byte)
+                    output.appendHex(bytes.extracting(index..<(index + 1)))
                 } else {
                     output.append("   " as StaticString)
                 }

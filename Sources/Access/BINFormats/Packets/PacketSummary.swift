@@ -56,8 +56,7 @@ package struct PacketSummary {
         summary.addFields(of: description, bytes)
         summary.add(packets: description.packets)
         // Fields of the same rank stay in wire order.
-        return summary.phrases.enumerated()
-            .sorted { ($0.element.rank, $0.offset) < ($1.element.rank, $1.offset) }.map(\.element.text)
+        return summary.phrases.sorted { $0.rank < $1.rank }.map(\.text)
     }
 
     private init(time: CaptureTime) { self.time = time }

@@ -148,7 +148,9 @@ package final class PacketText {
                 depth += 1
             case .endRecord: depth -= 1
             default:
-                line(depth, node.name)
+                indent(depth)
+                output.append(node.name)
+                output.append(": " as StaticString)
                 text.value(node, bytes)
                 output.append(UInt8(ascii: "\n"))
                 switch node.meaning {
@@ -201,13 +203,5 @@ package final class PacketText {
         lines(inner, value, depth: depth + 2)
     }
 
-    private func indent(_ depth: Int) {
-        for _ in 0...depth { output.append("    " as StaticString) }
-    }
-
-    private func line(_ depth: Int, _ name: StaticString) {
-        indent(depth)
-        output.append(name)
-        output.append(": " as StaticString)
-    }
+    private func indent(_ depth: Int) { output.append(spaces: 4 * (depth + 1)) }
 }
