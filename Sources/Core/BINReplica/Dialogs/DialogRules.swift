@@ -26,10 +26,7 @@ public struct DialogRules: Hashable, Sendable {
 
     /// Creates the rules of a release. If `buckets` is not a power of two, the default of 4096 is used.
     public init(_ release: Release, buckets: UInt32 = 4096) {
-        let isPatched =
-            (release.major, release.minor) == (3, 1)
-            ? release.patch >= 6
-            : (release.major, release.minor) == (3, 2) ? release.patch >= 3 : release >= Release(3, 3, 0)
+        let isPatched = release.isFrom((3, 3, 0), backports: (3, 1, 6), (3, 2, 3))
         lookUp = release < Release(2, 4, 0) ? .tagsInEitherOrder : isPatched ? .id : .tags
         ignoresUpdatesOfEnded =
             release.major == 2 ? release >= Release(2, 4, 7) : release >= Release(3, 0, 1)

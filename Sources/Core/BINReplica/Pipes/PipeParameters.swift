@@ -64,9 +64,7 @@ struct PipeRules {
 
     init(_ release: Release) {
         sendsFlaggedOnly = release >= Release(3, 3, 0)
-        let isPatched =
-            release.minor == 1 && release.major == 3
-            ? release.patch >= 4 : release >= Release(3, 2, 1)
+        let isPatched = release.isFrom((3, 2, 1), backports: (3, 1, 4))
         leavesUnusedOut = isPatched
         expiryMargin = !isPatched ? .none : release >= Release(3, 3, 0) ? .peers : .interval
     }

@@ -54,13 +54,12 @@ public struct ContactRules: Hashable, Sendable {
     public init(_ release: Release, matchingMode: MatchingMode = .uri) {
         looksUpOnInsert = release >= Release(2, 4, 0)
         hidesDeleted = looksUpOnInsert
-        uriComparison = ContactRules.isFrom(release, (3, 1, 7), (3, 2, 4), (3, 3, 0)) ? .sip : .bytes
+        uriComparison = release.isFrom((3, 3, 0), backports: (3, 1, 7), (3, 2, 4)) ? .sip : .bytes
         self.matchingMode = matchingMode
         matchesOldPacketsByCallID = release >= Release(3, 1, 3)
-        contactIDs = ContactRules.isFrom(release, (3, 4, 10), (3, 5, 3), (3, 6, 0)) ? .recomputed : .fromPacket
-        adoptsRecordLabel =
-            ContactRules.isFrom(release, (3, 1, 4), (3, 2, 1), (3, 3, 0)) && contactIDs == .fromPacket
-        refusesEmptyAoR = ContactRules.isFrom(release, (2, 4, 10), (3, 1, 2), (3, 2, 0))
+        contactIDs = release.isFrom((3, 6, 0), backports: (3, 4, 10), (3, 5, 3)) ? .recomputed : .fromPacket
+        adoptsRecordLabel = release.isFrom((3, 3, 0), backports: (3, 1, 4), (3, 2, 1)) && contactIDs == .fromPacket
+        refusesEmptyAoR = release.isFrom((3, 2, 0), backports: (2, 4, 10), (3, 1, 2))
         refusesForeignSockets = release < Release(2, 2, 3)
         isStrict = false
     }
@@ -73,15 +72,12 @@ public struct ContactRules: Hashable, Sendable {
         rules.isStrict = true
         return rules
     }()
+}
 
-    /// Returns whether a release has a change that came with `newest` and was backported to `first` and `second`.
-    private static func isFrom(
-        _ release: Release, _ first: (UInt8, UInt8, UInt8), _ second: (UInt8, UInt8, UInt8),
-        _ newest: (UInt8, UInt8, UInt8)
-    ) -> Bool {
-        for point in [first, second] where release.major == point.0 && release.minor == point.1 {
-            return release.patch >= point.2
-        }
-        return release >= Release(newest.0, newest.1, newest.2)
+extension Release {
+    /// Returns whether the release has a change that came with `newest` and was backported to earlier series.
+    func isFrom(_ newest: (UInt8, UInt8, UInt8), backports: (UInt8, UInt8, UInt8)...) -> Bool {
+        let first = backports.first { $0.0 == major && $0.1 == minor } ?? newest
+        return self >= Release(first.0, first.1, first.2)
     }
 }
