@@ -46,11 +46,6 @@ struct RelayedNode: Sendable {
 
     var waiting: Int { packets.count + repairs.count }
 
-    init(id: Int32, release: Release) {
-        self.id = id
-        self.release = release
-    }
-
     func isSynced(_ subject: RelayAction.Subject) -> Bool { isReachable && syncs[subject]?.isSynced == true }
 
     /// Forgets everything about the process that ran on the node.

@@ -51,7 +51,7 @@ extension ContactStore {
     mutating func removeAoR(_ place: UInt32) {
         removeEmpty(place)
         aors.remove(hash(aor: place), place)
-        deleted.append(DeletedRecord(place, units: Int(arena.load16(place, AoRField.units))))
+        deleted.append(DeletedRecord(place: place, units: Int(arena.load16(place, AoRField.units))))
     }
 
     /// Replaces the key/values of an AoR. Returns false if the new ones do not fit into its record.
@@ -85,7 +85,7 @@ extension ContactStore {
             contact = arena.load32(contact, ContactField.next)
         }
         if isEmpty(place) { replaceEmpty(place, by: other) }
-        deleted.append(DeletedRecord(place, units: Int(arena.load16(place, AoRField.units))))
+        deleted.append(DeletedRecord(place: place, units: Int(arena.load16(place, AoRField.units))))
         return other
     }
 

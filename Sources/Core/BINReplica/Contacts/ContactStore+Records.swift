@@ -196,9 +196,10 @@ extension ContactStore {
         }
         unlinkDue(place)
         unlinkKeys(place)
-        let isLive = ContactMarks(rawValue: arena.load16(place, ContactField.marks)).contains(.live)
+        let isLive = marks(place).contains(.live)
         count(of: aor, contacts: -1, live: isLive ? -1 : 0)
-        deleted.append(DeletedRecord(place, units: Int(arena.load16(place, ContactField.units)), linkUnits: linkUnits))
+        deleted.append(
+            DeletedRecord(place: place, units: Int(arena.load16(place, ContactField.units)), linkUnits: linkUnits))
     }
 
     /// Adds `contacts` to the counts that include tombstones, and `live` to those that do not.
@@ -235,14 +236,14 @@ extension ContactStore {
         let slot = DueWheel.slot(due)
         arena.store32(place, ContactField.due, due)
         arena.link(place, before: wheel.heads[slot], ContactField.dueNext)
-        wheel.setHead(slot, place)
+        wheel.heads[slot] = place
     }
 
     mutating func unlinkDue(_ place: UInt32) {
         let due = arena.load32(place, ContactField.due)
         guard due != 0 else { return }
         let (next, previous) = arena.unlink(place, ContactField.dueNext)
-        if previous == 0 { wheel.setHead(DueWheel.slot(due), next) }
+        if previous == 0 { wheel.heads[DueWheel.slot(due)] = next }
         arena.store32(place, ContactField.due, 0)
     }
 }

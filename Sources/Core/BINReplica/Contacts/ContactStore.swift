@@ -107,7 +107,7 @@ public struct ContactStore: Sendable {
     /// Returns the name of an address of record. Invalid UTF-8 is replaced.
     public func name(of aor: AoRHandle) -> String? {
         guard let view = self.aor(aor) else { return nil }
-        return ContactStore.string(view.name)
+        return unsafe view.name.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
     }
 
     /// Returns the contact table to which an address of record belongs.
@@ -167,10 +167,6 @@ public struct ContactStore: Sendable {
     /// Calls `body` for each address of record, in no particular order.
     public func forEachAoR(_ body: (AoRHandle) -> Void) {
         aors.forEach { body(handle(aor: $0)) }
-    }
-
-    static func string(_ bytes: RawSpan) -> String {
-        unsafe bytes.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
     }
 
     // MARK: Parts of a look-up

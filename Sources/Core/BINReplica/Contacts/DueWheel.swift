@@ -5,7 +5,7 @@
 struct DueWheel: Sendable {
     static let slotCount = 8192
     /// The first contact of each list; 0 for none.
-    private(set) var heads = [UInt32](repeating: 0, count: DueWheel.slotCount)
+    var heads = [UInt32](repeating: 0, count: DueWheel.slotCount)
     /// The last second whose list was processed.
     var swept: UInt32 = 0
 
@@ -18,8 +18,6 @@ struct DueWheel: Sendable {
         let time = UInt32(clamping: time)
         return swept == .max ? .max : Swift.max(time, swept + 1)
     }
-
-    mutating func setHead(_ slot: Int, _ place: UInt32) { heads[slot] = place }
 }
 
 /// A linked list of the addresses of record without contacts. Those that have been empty for longest come first.

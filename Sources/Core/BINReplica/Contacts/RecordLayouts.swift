@@ -76,11 +76,5 @@ struct DeletedRecord {
     let place: UInt32
     let units: Int
     /// The number of units with links before the record.
-    let linkUnits: Int
-
-    init(_ place: UInt32, units: Int, linkUnits: Int = 0) {
-        self.place = place
-        self.units = units
-        self.linkUnits = linkUnits
-    }
+    var linkUnits = 0
 }

@@ -131,7 +131,7 @@ extension DialogStore {
             return insert(state, isSynced: false, message, &changes)
         }
         let subject = ReplicaChange.Subject.dialog(DialogHandle(serial: found))
-        if rules.ignoresUpdatesOfEnded, dialog.state.state == 5 { return changes.ignore(subject, .endedDialog) }
+        if rules.ignoresUpdatesOfEnded, dialog.hasEnded { return changes.ignore(subject, .endedDialog) }
         guard bytes + message.packet.byteCount < limits.bytes else { return changes.ignore(subject, .limit(.memory)) }
         bytes -= dialog.size
         defer { bytes += dialogs[found]?.size ?? 0 }

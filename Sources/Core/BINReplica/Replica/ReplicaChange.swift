@@ -41,9 +41,7 @@ extension ReplicaChange {
     package init(droppedFor reason: Reason, sequence: UInt64) {
         self.init(subject: .packet, action: .ignored(reason), message: Text(), sequence: sequence)
     }
-}
 
-extension ReplicaChange {
     /// The reason why a message changed nothing.
     public enum Reason: Error, Hashable {
         /// The bytes do not fit the layout of the sender's release.
