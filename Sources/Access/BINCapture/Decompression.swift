@@ -1,5 +1,3 @@
-import BINWire
-
 /// A format of compressed files.
 enum Compression: String {
     case gzip, xz, zstd, bzip2

@@ -1,6 +1,5 @@
 import BINMessages
 import BINWire
-import ClusterProtocol
 import ManagementProtocol
 
 /// A value in a YAML document. Errors about it contain its line number.

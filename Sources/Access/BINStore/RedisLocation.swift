@@ -1,4 +1,3 @@
-import BINFormats
 public import BINWire
 
 /// The credentials and TLS settings for connections to Redis.

@@ -1,5 +1,4 @@
 #if SQLite
-    import BINMessages
     import BINReplica
     import SQLiteFile
 

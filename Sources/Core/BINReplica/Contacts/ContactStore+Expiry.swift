@@ -1,5 +1,3 @@
-import BINWire
-
 extension ContactStore {
     /// Removes expired contacts, and addresses of record without contacts (see ``ContactLimits/emptyAoRs``).
     /// - Parameters:

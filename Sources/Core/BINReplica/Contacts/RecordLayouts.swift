@@ -1,5 +1,3 @@
-import BINWire
-
 /// The offsets of fields in an AoR record.
 enum AoRField {
     static let firstContact = 0

@@ -1,5 +1,3 @@
-import BINMessages
-
 /// The number of dialogs in a profile, in total and per node. If the profile has values, each value has its own record.
 public struct ProfileRecord: Hashable, Codable, Sendable {
     /// The name of the profile, without the suffix `/b`.

@@ -1,5 +1,3 @@
-import BINWire
-
 /// An extendible hash table that finds records by the hash of their key.
 ///
 /// The upper bits of a hash select a page, the lower bits the first slot to search. Only full pages are split, so
