@@ -1,5 +1,6 @@
 public import BINCapture
 import BINMessages
+import BINWire
 
 /// Something that is wrong in a cluster, with its evidence and its remedy.
 public struct Finding: Hashable, Sendable {
@@ -107,5 +108,17 @@ public struct Finding: Hashable, Sendable {
         let forms = calls.map { $0.lines(for: releases) }
         commands += forms.compactMap(\.first) + forms.flatMap { $0.dropFirst() }
         calls = []
+    }
+}
+
+extension Attempts {
+    /// Returns the latest attempt as evidence, with the number of all.
+    func evidence(_ link: NodePair?, _ text: String) -> Finding.Evidence {
+        Finding.Evidence(last, link, "\(text), \(count.counted("time"))")
+    }
+
+    /// Returns the first and the latest attempt as evidence of a fault that lasts.
+    func firstAndLast(_ link: NodePair, _ text: String) -> [Finding.Evidence] {
+        [Finding.Evidence(first, link, text), Finding.Evidence(last, link, "\(text), \(count.counted("time")) so far")]
     }
 }

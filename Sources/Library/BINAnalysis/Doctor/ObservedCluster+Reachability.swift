@@ -97,9 +97,10 @@ extension ObservedCluster {
         return "nodes " + sorted.map { "\($0)" }.listed
     }
 
-    /// Returns the nodes that differ from most others. If there are as many on both sides, `preferred` decides.
-    static func minority(_ one: Set<Int32>, _ other: Set<Int32>, preferred: Set<Int32>) -> Set<Int32> {
-        one.count == other.count ? preferred : one.count < other.count ? one : other
+    /// Returns the places of broken links. A node without any link is one place, not one for each link.
+    func places(of broken: [NodePair]) -> [Finding.Place] {
+        let isolated = ids.first { node in broken.count > 1 && broken.allSatisfy { $0.from == node || $0.to == node } }
+        return isolated.map { [Finding.Place(node: $0)] } ?? broken.map { Finding.Place(link: $0) }
     }
 }
 

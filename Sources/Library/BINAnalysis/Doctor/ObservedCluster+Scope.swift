@@ -132,7 +132,14 @@ extension ObservedCluster {
     }
 
     private static func phrase(_ links: [NodePair]) -> String {
-        let shown = links.prefix(6).map { "\($0.from)–\($0.to)" } + (links.count > 6 ? ["\(links.count - 6) more"] : [])
-        return "\(links.count == 1 ? "link" : "links") \(shown.listed)"
+        let shown = links.map { "\($0.from)–\($0.to)" }.listed(atMost: 6)
+        return "\(links.count == 1 ? "link" : "links") \(shown)"
+    }
+}
+
+extension [String] {
+    /// Returns the first elements as a list in a sentence, such as `a, b and 3 more`.
+    func listed(atMost limit: Int) -> String {
+        (count > limit ? [String](prefix(limit)) + ["\(count - limit) more"] : self).listed
     }
 }

@@ -1,6 +1,5 @@
 import BINCapture
 import BINMessages
-import BINWire
 
 extension DiagnosticRule {
     static let brokenLink = DiagnosticRule(
@@ -23,12 +22,7 @@ extension DiagnosticRule {
             else { return false }
             return cluster.isAlive(pair.from, after: one.first) && cluster.isAlive(pair.to, after: other.first)
         }
-        // A node without any link is one finding, not one for each link.
-        let isolated = cluster.ids.first { node in
-            broken.count > 1 && broken.allSatisfy { $0.from == node || $0.to == node }
-        }
-        let places = isolated.map { [Finding.Place(node: $0)] } ?? broken.map { Finding.Place(link: $0) }
-        return places.map { place in
+        return cluster.places(of: broken).map { place in
             let pairs = place.link.map { [$0] } ?? broken
             let attempts = pairs.flatMap { [$0, $0.reversed] }.compactMap { pair in
                 (cluster.connections[pair]?.lost ?? unanswered(pair, in: cluster)).map { (pair, $0) }
@@ -39,7 +33,7 @@ extension DiagnosticRule {
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) is cut off from all other nodes." }
                     ?? "No packet gets through between \(cluster.names(peers)).",
                 effect: "The sides do not learn of each other's phones and calls.",
-                evidence: attempts.map { Finding.Evidence($1.last, $0, "no answer, \($1.count.counted("time"))") },
+                evidence: attempts.map { $1.evidence($0, "no answer") },
                 remedy: "Repair the network between the nodes. Then get the missed changes:",
                 calls: [.syncPhones])
         }

@@ -19,14 +19,14 @@ extension DiagnosticRule {
             copyCounter(of: profile, in: cluster).map { (name: name, sign: $0) }
         }
         guard let first = doubled.first else { return [] }
-        let names = doubled.prefix(3).map(\.name) + (doubled.count > 3 ? ["\(doubled.count - 3) more"] : [])
+        let names = doubled.map(\.name).listed(atMost: 3)
         return [
             Finding(
                 "calls-counted-twice", .warning, Finding.Place(capability: CapabilityName.profiles),
                 since: first.sign.time,
                 summary:
                     "Calls without a sharing tag count once per node in the "
-                    + "\(doubled.count == 1 ? "profile" : "profiles") \(names.listed).",
+                    + "\(doubled.count == 1 ? "profile" : "profiles") \(names).",
                 effect: "The size of a profile is a multiple of its calls, so limits refuse calls too early.",
                 evidence: [first.sign],
                 remedy: "In the script of each node, give new calls a tag that is active on one node:",

@@ -18,8 +18,8 @@ extension DiagnosticRule {
         let plain = Set(nodes.filter { $0.aors.plain > 0 && $0.aors.withDomain == 0 }.map(\.id))
         let qualified = Set(nodes.filter { $0.aors.plain == 0 && $0.aors.withDomain > 0 }.map(\.id))
         guard !plain.isEmpty, !qualified.isEmpty else { return [] }
-        // By default, servers use no domain.
-        let wrong = ObservedCluster.minority(plain, qualified, preferred: qualified)
+        // The minority is wrong. With as many on both sides, the default decides: servers use no domain.
+        let wrong = plain.count < qualified.count ? plain : qualified
         let value = wrong == plain ? 1 : 0
         return wrong.sorted().map { id in
             Finding(

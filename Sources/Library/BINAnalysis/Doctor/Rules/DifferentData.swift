@@ -18,17 +18,13 @@ extension DiagnosticRule {
     ) { cluster in
         let compared = cluster.live.differences.map { difference -> Finding in
             let noun = difference.capability == CapabilityName.dialogs ? "call" : "phone"
-            func names(_ names: [String]) -> String {
-                let more = names.count > 3 ? ["\(names.count - 3) more"] : []
-                return (names.prefix(3) + more).listed
-            }
             let lacks = difference.missing.isEmpty ? nil : "lacks \(difference.missing.count.counted(noun))"
             let keeps =
                 difference.surplus.isEmpty
                 ? nil : "has \(difference.surplus.count.counted(noun)) that most others do not have"
             let evidence = [
-                difference.missing.isEmpty ? nil : "missing: \(names(difference.missing))",
-                difference.surplus.isEmpty ? nil : "only there: \(names(difference.surplus))",
+                difference.missing.isEmpty ? nil : "missing: \(difference.missing.listed(atMost: 3))",
+                difference.surplus.isEmpty ? nil : "only there: \(difference.surplus.listed(atMost: 3))",
             ].compactMap { $0 }
             return finding(
                 difference.node, difference.capability, at: difference.time,

@@ -36,14 +36,13 @@ extension DiagnosticRule {
         }
         return wrong.sorted { $0.key < $1.key }.map { node, pipes in
             let first = pipes[0]
-            let names = pipes.prefix(3).map { "\($0.pipe) (\($0.own.limit) instead of \($0.usual))" }
-            let more = pipes.count > 3 ? ["\(pipes.count - 3) more"] : []
+            let names = pipes.map { "\($0.pipe) (\($0.own.limit) instead of \($0.usual))" }
             return Finding(
                 "different-pipe-limits", .warning, Finding.Place(node: node, capability: CapabilityName.pipes),
                 since: pipes.map(\.own.since).min(),
                 summary:
                     "\(cluster.name(node).capitalizedFirst) has another limit for "
-                    + "\(pipes.count == 1 ? "the pipe" : "pipes") \((names + more).listed).",
+                    + "\(pipes.count == 1 ? "the pipe" : "pipes") \(names.listed(atMost: 3)).",
                 effect: first.own.limit < first.usual
                     ? "\(cluster.name(node).capitalizedFirst) refuses calls that the other nodes would take."
                     : "\(cluster.name(node).capitalizedFirst) takes calls that the other nodes would refuse.",

@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 
 extension DiagnosticRule {
     static let disputedGateway = DiagnosticRule(
@@ -18,10 +17,7 @@ extension DiagnosticRule {
                 "disputed-gateway", .warning, Finding.Place(capability: gateway.capability), since: dispute.turns.first,
                 summary: "\(cluster.names(dispute.nodes).capitalizedFirst) disagree on the state of \(gateway.name).",
                 effect: "The destination goes in and out of use on all nodes.",
-                evidence: [
-                    Finding.Evidence(
-                        dispute.turns.last, nil, "one node overrules the other, \(dispute.turns.count.counted("time"))")
-                ],
+                evidence: [dispute.turns.evidence(nil, "one node overrules the other")],
                 remedy:
                     "Find out why a node gets no answer to its probes, or give the module the same cluster_sharing_tag "
                     + "on all nodes, so that only one probes.")

@@ -24,7 +24,7 @@ extension DiagnosticRule {
     private static func unlistedNodes(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.missingLinks.keys.sorted().compactMap { pair in
             guard let missing = cluster.live.missingLinks[pair], let server = cluster.live.servers[pair.from],
-                server.links[pair.to] == nil, cluster.end.seconds(since: missing.since) > 8
+                server.links[pair.to] == nil, cluster.end.seconds(since: missing.since) > patience
             else { return nil }
             let number = cluster.links.keys.min() ?? 1
             return finding(
@@ -47,11 +47,8 @@ extension DiagnosticRule {
             else { return nil }
             return finding(
                 place, in: number, since: pings.first, isForgotten: cluster.hasSent(place),
-                [
-                    Finding.Evidence(pings.first, link, "PING without PONG"),
-                    Finding.Evidence(pings.last, link, "PING without PONG, \(pings.count.counted("time")) so far"),
-                    Finding.Evidence(cluster.end, place, "no packet since then"),
-                ], cluster)
+                pings.firstAndLast(link, "PING without PONG")
+                    + [Finding.Evidence(cluster.end, place, "no packet since then")], cluster)
         }
     }
 

@@ -81,12 +81,7 @@ extension DiagnosticRule {
     private static func brokenLinks(in cluster: ObservedCluster) -> [Finding] {
         let missing = cluster.live.missingLinks.filter { cluster.end.seconds(since: $0.value.since) > patience }
         let pairs = missing.keys.filter { $0.from < $0.to && missing[$0.reversed] != nil }.sorted()
-        // A node without any link is one finding, not one for each link.
-        let isolated = cluster.ids.first { node in
-            pairs.count > 1 && pairs.allSatisfy { $0.from == node || $0.to == node }
-        }
-        let places = isolated.map { [Finding.Place(node: $0)] } ?? pairs.map { Finding.Place(link: $0) }
-        return places.map { place in
+        return cluster.places(of: pairs).map { place in
             let links = (place.link.map { [$0] } ?? pairs).flatMap { [$0, $0.reversed] }
             let nodes = Set(links.map(\.from))
             let detour = cluster.ids.first { node in
@@ -111,7 +106,7 @@ extension DiagnosticRule {
     }
 
     /// The time for which a link must be missing, in seconds. New nodes need some seconds for their links.
-    private static let patience = 8.0
+    static let patience = 8.0
 
     static func evidence(_ pair: NodePair, _ missing: LiveObservations.MissingLink) -> Finding.Evidence {
         let text = missing.state.map { "node \(pair.from) calls the link \"\($0)\"" }

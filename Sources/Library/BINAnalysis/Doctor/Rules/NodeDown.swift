@@ -32,7 +32,7 @@ extension DiagnosticRule {
     }
 
     /// The time for which a node must be silent, in seconds. A restart may take that long.
-    private static let patience = 4.0
+    private static let restartTime = 4.0
 
     private static func stoppedNode(_ id: Int32, in cluster: ObservedCluster) -> Finding? {
         // A node that repeats unacknowledged packets itself runs, but is cut off.
@@ -61,12 +61,9 @@ extension DiagnosticRule {
             node.lastSign.map { failure.attempts.last.seconds(since: $0) > 0.5 } ?? true
         }
         guard let first = failures.map(\.attempts.first).min(), failures.reduce(0, { $0 + $1.attempts.count }) > 1,
-            cluster.end.seconds(since: node.lastSign ?? first) > patience
+            cluster.end.seconds(since: node.lastSign ?? first) > restartTime
         else { return nil }
-        let evidence = failures.map {
-            Finding.Evidence(
-                $0.attempts.last, NodePair($0.peer, id), "\($0.text), \($0.attempts.count.counted("time"))")
-        }
+        let evidence = failures.map { $0.attempts.evidence(NodePair($0.peer, id), $0.text) }
         // When a process ends, its connections close. Peers that close theirs later are answered.
         let closure = node.lastClosure.flatMap { closure in
             node.lastSign.map { closure > $0 && closure <= first } == true ? closure : nil
@@ -93,9 +90,8 @@ extension DiagnosticRule {
             let node = first.expectedNode
             let evidence = strays.sorted { $0.node < $1.node }.compactMap { stray in
                 (stray.state.refused ?? stray.state.lost).map {
-                    Finding.Evidence(
-                        $0.last, node.map { NodePair(stray.node, $0) },
-                        "no connection to \(stray.address):\(stray.state.port), \($0.count.counted("time"))")
+                    $0.evidence(
+                        node.map { NodePair(stray.node, $0) }, "no connection to \(stray.address):\(stray.state.port)")
                 }
             }
             let name = node.map { "node \($0) (\(first.address))" } ?? "the node at \(first.address)"
@@ -107,7 +103,7 @@ extension DiagnosticRule {
     private static func unreachableNodes(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.lostNodes.sorted { $0.key < $1.key }.compactMap { id, lost in
             // A node that accepts connections runs, but has no links.
-            guard lost.result != .accepted, lost.attempts.count > 1, lost.attempts.duration > patience else {
+            guard lost.result != .accepted, lost.attempts.count > 1, lost.attempts.duration > restartTime else {
                 return nil
             }
             let problem = lost.result == .refused ? "refuses connections" : "does not answer"
@@ -128,7 +124,7 @@ extension DiagnosticRule {
         cluster.live.unreached.sorted { $0.key < $1.key }.compactMap { id, since in
             let states = cluster.live.servers.compactMapValues { $0.links[id] }.sorted { $0.key < $1.key }
             guard !states.isEmpty,
-                states.contains(where: { $0.value == "Down" }) || cluster.end.seconds(since: since) > patience
+                states.contains(where: { $0.value == "Down" }) || cluster.end.seconds(since: since) > restartTime
             else { return nil }
             let evidence = states.map { Self.evidence(NodePair($0, id), .init(since: since, state: $1)) }
             let name = cluster.name(id) + (cluster.live.url(of: id).map { " (\($0))" } ?? "")

@@ -43,10 +43,7 @@ extension DiagnosticRule {
                 cluster.refusals(silent) == nil
             else { continue }
             findings.append(
-                finding(
-                    silent, since: pings.first,
-                    [Finding.Evidence(pings.last, pair, "PING without PONG, \(pings.count.counted("time"))")],
-                    in: cluster))
+                finding(silent, since: pings.first, [pings.evidence(pair, "PING without PONG")], in: cluster))
         }
         return findings
     }

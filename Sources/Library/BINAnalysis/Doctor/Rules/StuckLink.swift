@@ -62,10 +62,7 @@ extension DiagnosticRule {
                 !(link.lastInitiative.map { $0 > detours.first } ?? false)
             {
                 since = detours.first
-                evidence = [
-                    Finding.Evidence(
-                        detours.last, pair, "packets go through another node, \(detours.count.counted("time"))")
-                ]
+                evidence = [detours.evidence(pair, "packets go through another node")]
             } else {
                 return nil
             }

@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 
 extension DiagnosticRule {
     static let wrongClusterID = DiagnosticRule(
@@ -18,6 +17,8 @@ extension DiagnosticRule {
             Give the node the cluster id of the others, for clusterer and for each module that replicates.
             """
     ) { cluster in
+        // A node without any sign of life counts as the earlier one.
+        func arrival(of node: Int32) -> Int64 { cluster.nodes[node]?.firstSign?.nanosecondsSinceEpoch ?? .min }
         // The nodes that send packets in each cluster.
         let members = cluster.links.mapValues { links in Set(links.keys.map(\.from)) }
         var stray: [Int32: (own: Int32, other: Int32, pings: Attempts, link: NodePair)] = [:]
@@ -31,7 +32,7 @@ extension DiagnosticRule {
             else { continue }
             let (mine, theirs) = (members[own] ?? [], members[other] ?? [])
             // Of two lone nodes, the one that came later is the wrong one.
-            let isLater = (cluster.nodes[node]?.firstSign, node) > (cluster.nodes[pair.to]?.firstSign, pair.to)
+            let isLater = (arrival(of: node), node) > (arrival(of: pair.to), pair.to)
             guard mine.count < theirs.count || (mine.count == theirs.count && isLater) else { continue }
             if stray[node] == nil { stray[node] = (own, other, pings, pair) }
         }
@@ -45,12 +46,7 @@ extension DiagnosticRule {
                 effect:
                     "\(cluster.name(node).capitalizedFirst) finds only its own phones, and no other node "
                     + "finds them. Its calls have no copies.",
-                evidence: [
-                    Finding.Evidence(found.pings.first, found.link, "PING in cluster \(found.own) without PONG"),
-                    Finding.Evidence(
-                        found.pings.last, found.link,
-                        "PING in cluster \(found.own) without PONG, \(found.pings.count.counted("time")) so far"),
-                ],
+                evidence: found.pings.firstAndLast(found.link, "PING in cluster \(found.own) without PONG"),
                 remedy:
                     "Give \(cluster.name(node)) the cluster id \(found.other), for clusterer and for "
                     + "each module that replicates, and restart it.",
@@ -60,15 +56,5 @@ extension DiagnosticRule {
                     "modparam(\"dialog\", \"dialog_replication_cluster\", \(found.other))",
                 ])
         }
-    }
-}
-
-/// Compares optional times and ids. A node without any sign of life counts as the earlier one.
-private func > (left: (CaptureTime?, Int32), right: (CaptureTime?, Int32)) -> Bool {
-    switch (left.0, right.0) {
-    case (let one?, let other?): one == other ? left.1 > right.1 : one > other
-    case (.some, nil): true
-    case (nil, .some): false
-    case (nil, nil): left.1 > right.1
     }
 }

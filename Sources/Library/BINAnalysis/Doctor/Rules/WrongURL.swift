@@ -28,7 +28,8 @@ extension DiagnosticRule {
                 !(cluster.lastPacket(pair).map { $0 > refused.first } ?? false)
             else { continue }
             let place = "port \(cluster.connections[pair]?.port ?? 0)"
-            findings.append(finding(pair, failures(refused, pair, to: place), to: place, in: cluster))
+            let evidence = refused.firstAndLast(pair, "connection to \(place) fails")
+            findings.append(finding(pair, evidence, to: place, in: cluster))
         }
         let explained = Set(findings.compactMap(\.place.link))
         for stray in cluster.strayConnections {
@@ -38,8 +39,8 @@ extension DiagnosticRule {
                 && !explained.contains(pair.reversed) && !cluster.connects(pair.from, to: stray)
             {
                 let place = "\(stray.address):\(stray.state.port)"
-                findings.append(
-                    finding(pair.reversed, failures(attempts, pair.reversed, to: place), to: place, in: cluster))
+                let evidence = attempts.firstAndLast(pair.reversed, "connection to \(place) fails")
+                findings.append(finding(pair.reversed, evidence, to: place, in: cluster))
             }
         }
         for (_, pair, pings) in cluster.unansweredLinks {
@@ -50,17 +51,11 @@ extension DiagnosticRule {
                 cluster.sendsToOthers(silent, after: pings.first),
                 !findings.contains(where: { $0.place.link == silent })
             else { continue }
-            let evidence = [
-                Finding.Evidence(pings.first, pair, "PING without PONG"),
-                Finding.Evidence(pings.last, pair, "PING without PONG, \(pings.count.counted("time")) so far"),
-            ]
+            let evidence = pings.firstAndLast(pair, "PING without PONG")
             findings.append(finding(silent, evidence, to: "another address or port", in: cluster))
         }
         return findings
     }
-
-    /// The time for which a link must be missing, in seconds. New nodes need some seconds for their links.
-    private static let patience = 8.0
 
     /// Returns findings for servers that list another port for a node than the one at which the member reaches it.
     private static func wrongPorts(in cluster: ObservedCluster) -> [Finding] {
@@ -83,14 +78,6 @@ extension DiagnosticRule {
             if hasDetour { (found.severity, found.effect) = (.warning, ObservedCluster.detourEffect) }
             return found
         }
-    }
-
-    private static func failures(_ attempts: Attempts, _ pair: NodePair, to place: String) -> [Finding.Evidence] {
-        [
-            Finding.Evidence(attempts.first, pair, "connection to \(place) fails"),
-            Finding.Evidence(
-                attempts.last, pair, "connection to \(place) fails, \(attempts.count.counted("time")) so far"),
-        ]
     }
 
     private static func finding(
