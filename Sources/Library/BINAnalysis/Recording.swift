@@ -65,7 +65,7 @@ public struct Recording: Sendable {
         try Recording.read(capture, into: &sink, progress)
     }
 
-    private static func read(
+    static func read(
         _ capture: CaptureSet, into sink: inout some PacketSink, _ progress: Progress?
     ) throws(RecordingError) {
         do { try capture.read(into: &sink, progress: progress) } catch {

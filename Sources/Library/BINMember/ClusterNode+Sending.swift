@@ -75,11 +75,7 @@ extension ClusterNode {
     package func makeRoom(for node: Int32) async throws(NodeError) -> Int {
         while true {
             if route(to: node) == nil {
-                if configuration.sendsDirectly {
-                    try await waitUntilLinked(node, configuration.confirmationTimeout)
-                } else {
-                    try await waitUntilUp(node, configuration.confirmationTimeout)
-                }
+                try await connect(to: node, configuration.sendsDirectly, configuration.confirmationTimeout)
             }
             sendAgain(to: node)
             let room = pacing[node]?.room ?? configuration.window

@@ -105,7 +105,7 @@ extension ClusterNode {
         }
     }
 
-    private func connect(to node: Int32, _ directly: Bool, _ timeout: Duration) async throws(NodeError) {
+    func connect(to node: Int32, _ directly: Bool, _ timeout: Duration) async throws(NodeError) {
         if directly { try await waitUntilLinked(node, timeout) } else { try await waitUntilUp(node, timeout) }
     }
 }

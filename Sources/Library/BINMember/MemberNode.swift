@@ -92,13 +92,9 @@ package struct NodeTasks: Sendable {
                 await end()
             }
         }
-        await withTaskCancellationHandler {
-            await withGracefulShutdownHandler {
-                await work.value
-            } onGracefulShutdown: {
-                stop()
-            }
-        } onCancel: {
+        await withTaskCancellationOrGracefulShutdownHandler {
+            await work.value
+        } onCancelOrGracefulShutdown: {
             stop()
         }
     }

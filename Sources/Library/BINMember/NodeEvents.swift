@@ -56,8 +56,7 @@ package final class NodeEvents<Event: Sendable>: Sendable {
     package func finish() {
         let readers = state.withLock { state in
             state.finished = true
-            defer { state.readers = [:] }
-            return Array(state.readers.values)
+            return Array(exchange(&state.readers, with: [:]).values)
         }
         for reader in readers { reader.finish() }
     }

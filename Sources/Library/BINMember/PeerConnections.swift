@@ -161,8 +161,7 @@ package final class PeerConnections: Sendable {
     package func close() {
         let (peers, server) = state.withLock { state in
             state.isClosed = true
-            defer { state.peers = [:] }
-            return (state.peers, state.server)
+            return (exchange(&state.peers, with: [:]), state.server)
         }
         for peer in peers.values { peer.client.shutdown() }
         server?.close()

@@ -37,24 +37,21 @@ struct Waits {
 
     /// Resumes all tasks that wait for a matching event.
     mutating func resume(_ reply: [UInt8] = [], where isMeant: (Awaited) -> Bool) {
-        end(.success(reply)) { isMeant($0.awaited) }
+        end { isMeant($0.awaited) ? .success(reply) : nil }
     }
 
     mutating func cancel(_ id: UInt64) {
         waits.removeValue(forKey: id)?.continuation.resume(returning: .failure(.cancelled))
     }
 
-    mutating func expire(at now: Int64) {
-        for (id, wait) in waits where wait.deadline <= now {
-            waits[id] = nil
-            wait.continuation.resume(returning: .failure(wait.timeout))
-        }
-    }
+    mutating func expire(at now: Int64) { end { $0.deadline <= now ? .failure($0.timeout) : nil } }
 
-    mutating func stop() { end(.failure(.stopped)) { _ in true } }
+    mutating func stop() { end { _ in .failure(.stopped) } }
 
-    private mutating func end(_ result: Result<[UInt8], NodeError>, where isMeant: (Wait) -> Bool) {
-        for (id, wait) in waits where isMeant(wait) {
+    /// Resumes each task for which `outcome` returns a result.
+    private mutating func end(_ outcome: (Wait) -> Result<[UInt8], NodeError>?) {
+        for (id, wait) in waits {
+            guard let result = outcome(wait) else { continue }
             waits[id] = nil
             wait.continuation.resume(returning: result)
         }

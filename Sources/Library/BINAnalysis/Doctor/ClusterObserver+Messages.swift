@@ -77,8 +77,7 @@ extension ClusterObserver {
                 listeningPorts[destination.address] = destination.port
             }
             let key = ClusterRoute(
-                cluster: context.cluster,
-                route: Route(from: context.origin.source.address, to: context.origin.destination.address))
+                cluster: context.cluster, route: Route(from: source.address, to: destination.address))
             if decode(Ping.self, packet, context)?.requestsNodeList == 1 { links[key]?.asksForList = true }
         } else if let pong = decode(Pong.self, packet, context) {
             pong.nodes.forEach { mention($0) }

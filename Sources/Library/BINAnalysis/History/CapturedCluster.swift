@@ -27,9 +27,7 @@ public struct CapturedCluster: Sendable {
         _ files: [String], release: Release? = nil, progress: Recording.Progress? = nil
     ) throws(RecordingError) {
         var reader = Reader(release: release)
-        do { try CaptureSet(files, for: .once, progress: progress).read(into: &reader, progress: progress) } catch {
-            throw .unreadable(file: error.file, error.error)
-        }
+        try Recording.read(CaptureSet(files, for: .once, progress: progress), into: &reader, progress)
         try self.init(reader, of: files)
     }
 

@@ -111,15 +111,11 @@ public struct MemberHistory: Sendable {
     }
 
     /// Returns the changes since the last call.
-    public mutating func takeChanges() -> [Change] {
-        defer { current.changes.removeAll() }
-        return current.changes
-    }
+    public mutating func takeChanges() -> [Change] { exchange(&current.changes, with: []) }
 
     /// Returns the packets that have left the memory since the last call.
     public mutating func takeForgotten() -> [ForgottenPackets] {
-        defer { forgotten.removeAll() }
-        return forgotten.map { ForgottenPackets(segment: $0) }
+        exchange(&forgotten, with: []).map { ForgottenPackets(segment: $0) }
     }
 
     // MARK: State at a time

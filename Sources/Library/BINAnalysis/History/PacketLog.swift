@@ -42,7 +42,7 @@ struct PacketLog: PacketSink, Sendable {
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         makeRoom(for: origin)
         append(.packet(header, start: segments[segments.count - 1].bytes.count), origin)
-        bytes.withUnsafeBytes { segments[segments.count - 1].bytes.append(contentsOf: $0) }
+        segments[segments.count - 1].bytes.append(bytes)
         self.bytes += bytes.byteCount
     }
 

@@ -61,10 +61,7 @@ final class MemberRoute: DeliveryRoute {
     }
 
     nonisolated(nonsending) func flush() async throws(SendError) {
-        var packets = kept.withLock { kept in
-            defer { kept = [] }
-            return kept[...]
-        }
+        var packets = kept.withLock { exchange(&$0, with: [])[...] }
         let count = packets.count
         defer { sent.wrappingAdd(count - packets.count, ordering: .relaxed) }
         do throws(NodeError) {

@@ -25,10 +25,7 @@ extension GossipNode {
     private static var waitingLimit: Int { 4096 }
 
     /// Returns the actions that the member requested, and removes them from the member.
-    func takeActions() -> [GossipAction] {
-        defer { member.actions = [] }
-        return member.actions
-    }
+    func takeActions() -> [GossipAction] { exchange(&member.actions, with: []) }
 
     /// Performs the requested actions, or adds them to ``waiting`` if the memory file must be written first.
     package func perform(at now: Instant, answering connection: PacketConnection?) {
