@@ -9,10 +9,6 @@ struct CapturedNodeStates: CollectingSink, Sendable {
     private var states: [CapturedState]
     private var routes: PacketRoutes
 
-    init(of nodes: CaptureNodes, in period: ClosedRange<CaptureTime>) {
-        self.init(of: nodes.nodes, among: nodes, in: period) { _ in }
-    }
-
     init(
         of chosen: [CapturedNode], among nodes: CaptureNodes, in period: ClosedRange<CaptureTime>,
         _ configure: (inout ReplicaConfiguration) -> Void

@@ -52,7 +52,7 @@ extension ClusterNode {
         let name = delivery.capability
         if lastReceiver?.name.isEqual(to: name) != true { lastReceiver = receiver(of: WireName(bytes: name.array)) }
         guard let receiver = lastReceiver else {
-            metrics.notedUnhandled()
+            metrics.unhandled.increment()
             return
         }
         receiver.packets.increment()
@@ -71,7 +71,7 @@ extension ClusterNode {
             return
         }
         let applied = handler.apply(part, on: connection)
-        metrics.applied(chunks: applied)
+        metrics.chunksApplied.increment(by: applied)
         // Reads the clock again, so that the time spent in the handler does not count towards the sync timeout.
         member.syncApplied(part.capability, chunks: applied, at: clock.now)
     }
@@ -90,7 +90,7 @@ extension ClusterNode {
 
     private func transmit(_ packets: [[UInt8]], to node: Int32) {
         guard let url = member.url(of: node) else { return }
-        metrics.notedSent(packets.count)
+        metrics.sent.increment(by: packets.count)
         // The connection sends all packets with one write, which also wakes the receiver only once.
         let bytes = packets.count == 1 ? packets[0] : packets.reduce(into: []) { $0 += $1 }
         let isQueued = connections.offer(bytes, to: url) { client in
@@ -103,7 +103,7 @@ extension ClusterNode {
     }
 
     private func transmitOverBridge(_ bytes: [UInt8], _ urls: [BINEndpoint]) {
-        metrics.notedSent()
+        metrics.sent.increment()
         _ = urls.contains { connections.offer(bytes, to: $0, run: start) }
     }
 

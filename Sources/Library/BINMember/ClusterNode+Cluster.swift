@@ -133,7 +133,7 @@ extension ClusterNode {
             }
             try await makeRoom(for: offer.node)
             guard pacing[offer.node]?.damagedSyncs == damagedSyncs else { throw .notConfirmed(offer.node) }
-            try endSync(offer)
+            try attempt { member, now throws(SendFailure) in try member.endSync(offer, at: now) }
             return true
         } catch {
             configuration.logger.warning(
@@ -152,10 +152,6 @@ extension ClusterNode {
             try member.provide(chunk.span.bytes, dataVersion: dataVersion, to: offer, at: now)
             return !member.actions.isEmpty
         }
-    }
-
-    private func endSync(_ offer: SyncOffer) throws(NodeError) {
-        try attempt { member, now throws(SendFailure) in try member.endSync(offer, at: now) }
     }
 
     // MARK: Node list

@@ -6,10 +6,10 @@ import Synchronization
 /// The metrics of a ``ClusterNode``. Each has the dimension `cluster`.
 final class NodeMetrics: Sendable {
     /// The number of packets passed to the transport.
-    private let sent: Counter
+    let sent: Counter
     /// The number of packets without a handler for their capability.
-    private let unhandled: Counter
-    private let chunksApplied: Counter
+    let unhandled: Counter
+    let chunksApplied: Counter
     private let cluster: String
     private let counters: CounterTable
     private let up: Gauge
@@ -32,10 +32,6 @@ final class NodeMetrics: Sendable {
         up = Gauge(label: "bin_node_nodes_up", dimensions: dimensions)
         links = Gauge(label: "bin_node_links_up", dimensions: dimensions)
     }
-
-    func notedSent(_ packets: Int = 1) { sent.increment(by: packets) }
-    func notedUnhandled() { unhandled.increment() }
-    func applied(chunks: Int) { chunksApplied.increment(by: chunks) }
 
     func received(_ capability: String) -> Counter { counters["bin_node_packets_received", "capability", capability] }
 

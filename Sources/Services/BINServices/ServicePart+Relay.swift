@@ -20,7 +20,7 @@ extension ServicePart {
         }
         let reports = Job { for await event in events { output.show(EventReport(event)) } }
         return ServicePart(
-            services: [relay, reports, readiness, CurrencyReports(output) { relay.problem }],
+            services: [relay, reports, readiness, CurrencyReports(printer: output) { relay.problem }],
             site: RelaySite(relay, metrics: metrics).respond)
     }
 }

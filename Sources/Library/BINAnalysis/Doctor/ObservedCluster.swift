@@ -286,8 +286,6 @@ public struct ObservedConnections: Sendable {
     /// The port of the failed requests.
     public var port: UInt16 = 0
 
-    init(port: UInt16 = 0) { self.port = port }
-
     /// Adds the state of another port of the same host.
     mutating func merge(_ other: ObservedConnections) {
         if (other.refused?.count ?? 0) > (refused?.count ?? 0) { (refused, port) = (other.refused, other.port) }

@@ -118,7 +118,7 @@ public struct CapturedData: Sendable {
     public init(of cluster: CapturedCluster) {
         log = cluster.log
         partlySeen = cluster.partlySeen
-        var current = CapturedNodeStates(of: cluster.nodes, in: cluster.period)
+        var current = CapturedNodeStates(of: cluster.nodes.nodes, among: cluster.nodes, in: cluster.period) { _ in }
         var states = SinkHistory<CapturedNodeStates>()
         for segment in log.removed...max(log.removed, log.lastSegment) {
             // States share what did not change between them. In the worst case, they share nothing.

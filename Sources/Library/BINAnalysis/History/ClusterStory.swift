@@ -38,15 +38,17 @@ public struct ClusterStory: Sendable {
         _ subject: Timeline.Subject, _ words: [String], _ nodes: CaptureNodes, _ end: CaptureTime,
         _ replay: (inout Sink) throws(Failure) -> Void
     ) throws(Failure) -> [String] {
-        let collector = Collector()
+        var found: [Timeline.Entry] = []
         let timeline = Timeline(of: subject, in: nodes) { [hidesOwnSyncs] entry in
-            if let entry = hidesOwnSyncs ? entry.withoutObserver : entry { collector.append(entry) }
+            guard let entry = hidesOwnSyncs ? entry.withoutObserver : entry else { return }
+            if found.count > 2 * ClusterStory.limit { found.removeFirst(ClusterStory.limit) }
+            found.append(entry)
         }
         var sink = Sink(words: words.compactMap(SearchedText.init), timeline: timeline)
         try replay(&sink)
         sink.timeline.advance(to: end)
-        isCut = collector.entries.count > ClusterStory.limit
-        entries = collector.entries.suffix(ClusterStory.limit)
+        isCut = found.count > ClusterStory.limit
+        entries = found.suffix(ClusterStory.limit)
         return sink.timeline.aors.sorted()
     }
 
@@ -58,15 +60,6 @@ public struct ClusterStory: Sendable {
         mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             guard words.contains(where: { $0.isFound(in: bytes) }) || Envelope.isEnvelope(header, bytes) else { return }
             timeline.receive(bytes, header, from: origin)
-        }
-    }
-
-    private final class Collector {
-        private(set) var entries: [Timeline.Entry] = []
-
-        func append(_ entry: Timeline.Entry) {
-            if entries.count > 2 * ClusterStory.limit { entries.removeFirst(ClusterStory.limit) }
-            entries.append(entry)
         }
     }
 }

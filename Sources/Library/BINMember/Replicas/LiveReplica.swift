@@ -133,16 +133,7 @@ public final class LiveReplica: Service, ReadableReplica {
 extension SyncChunkSource {
     package init(_ chunks: consuming sending ReplicaChunks) {
         let version = chunks.dataVersion
-        let source = ChunkQueue(chunks)
-        self.init(dataVersion: version) { source.next() }
+        let source = Mutex(chunks)
+        self.init(dataVersion: version) { source.withLock { $0.next() } }
     }
-}
-
-/// The chunks that this node sends in one sync.
-private final class ChunkQueue: Sendable {
-    private let chunks: Mutex<ReplicaChunks>
-
-    init(_ chunks: consuming sending ReplicaChunks) { self.chunks = Mutex(chunks) }
-
-    func next() -> [UInt8]? { chunks.withLock { $0.next() } }
 }

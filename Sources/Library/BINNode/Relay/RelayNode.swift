@@ -72,7 +72,7 @@ public final class RelayNode: Service {
         await node.setSynced(RelayNode.ownCapability, false)
         await updateNodes()
         await withDiscardingTaskGroup { group in
-            group.addTask { await self.follow(self.events) }
+            group.addTask { await self.followEvents() }
             group.addTask { await self.performActions() }
             await cancelWhenGracefulShutdown { await self.keepTime() }
             relay.stop()
@@ -100,7 +100,7 @@ public final class RelayNode: Service {
     }
 
     /// Tells the relay what happens in the cluster.
-    private func follow(_ events: AsyncStream<NodeEvent>) async {
+    private func followEvents() async {
         for await event in events {
             switch event.event {
             case .nodeUp(let id):

@@ -127,8 +127,8 @@ package final class LiveConsole: ConsoleModel {
             history.act { $0.note(picture) }
             for event in watch.update(picture.findings, at: picture.time) {
                 switch event {
-                case .found(let finding): events.append("found", finding, "found: ", at: picture.time)
-                case .over(let finding): events.append("over", finding, "over: ", at: picture.time)
+                case .found(let finding): events.append("found", finding, at: picture.time)
+                case .over(let finding): events.append("over", finding, at: picture.time)
                 }
             }
             try await Task.sleep(for: LiveConsole.pause)
@@ -200,8 +200,8 @@ package final class LiveConsole: ConsoleModel {
 }
 
 extension EventLog {
-    fileprivate func append(_ name: String, _ finding: Finding, _ prefix: String, at time: CaptureTime) {
-        append(name, [("finding", finding.json), ("text", .string(prefix + finding.summary))], at: time)
+    fileprivate func append(_ name: String, _ finding: Finding, at time: CaptureTime) {
+        append(name, [("finding", finding.json), ("text", .string("\(name): \(finding.summary)"))], at: time)
     }
 
     /// Appends a change of a contact or dialog, with the most important fields.

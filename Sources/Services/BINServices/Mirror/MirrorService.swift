@@ -63,7 +63,7 @@ package struct MirrorService: Sendable {
         return ServicePart(
             services: [
                 Job.once { try await service.mirror?.run() }, Job { await service.follower.recover(from: source) },
-                CurrencyReports(output, problem: problem), Job { try await service.report(to: output) },
+                CurrencyReports(printer: output, problem: problem), Job { try await service.report(to: output) },
             ], site: ClusterSite(of: nil, metrics: metrics, problem: problem).respond)
     }
 

@@ -5,14 +5,9 @@ import ServiceLifecycle
 
 /// Says when a copy becomes current or stale, as events and as the metric `bin_copy_current`.
 struct CurrencyReports: Service {
-    private let printer: any EventOutput
-    private let problem: @Sendable () -> String?
-
-    /// - Parameter problem: returns why the copy may be wrong; nil if it is current.
-    init(_ printer: any EventOutput, problem: @escaping @Sendable () -> String?) {
-        self.printer = printer
-        self.problem = problem
-    }
+    let printer: any EventOutput
+    /// Returns why the copy may be wrong; nil if it is current.
+    let problem: @Sendable () -> String?
 
     func run() async {
         await cancelWhenGracefulShutdown {
