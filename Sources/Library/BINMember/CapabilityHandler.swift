@@ -1,5 +1,4 @@
 public import BINTransport
-import BINWire
 public import ClusterProtocol
 
 /// Processes the packets of one capability, for example to store or print their data.

@@ -1,6 +1,5 @@
 import BINCapture
 import BINMessages
-import BINWire
 
 extension DiagnosticRule {
     static let differentPipeLimits = DiagnosticRule(

@@ -1,5 +1,4 @@
 import BINCapture
-import BINWire
 
 extension DiagnosticRule {
     static let restartLoop = DiagnosticRule(
