@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // These test cases request a sync to see whether the target stored a key.
 

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // Counters have no sync. These test cases therefore watch the counters that the target itself broadcasts.
 

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // These test cases need full-sharing mode. They request a sync to see whether the target stored a document.
 

@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // These test cases check whether the target forwards an update, because it forwards only those that it accepts (CL-22).
 

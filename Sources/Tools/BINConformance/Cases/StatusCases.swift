@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 // Packets cannot create destinations, so these test cases change destinations that the target already has.
 

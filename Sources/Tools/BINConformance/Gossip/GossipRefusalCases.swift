@@ -1,5 +1,4 @@
 import BINMessages
-import BINWire
 
 extension ConformanceCase {
     static var refusalCases: [ConformanceCase] {

@@ -1,5 +1,5 @@
 import BINFormats
-import BINWeb
+import BINHTTPClient
 import BINWire
 import Foundation
 import NIOHTTP1

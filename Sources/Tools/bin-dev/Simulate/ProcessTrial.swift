@@ -1,6 +1,5 @@
 import BINSimulation
 import BINWire
-import ClusterProtocol
 import Foundation
 
 /// Tests gossip members as processes on this machine, with partitions, lost datagrams, and killed or suspended members.

@@ -1,6 +1,5 @@
 import BINFormats
 import BINMessages
-import BINWire
 
 /// Generates `Spec/layouts.json`, which contains every layout of every message.
 enum LayoutExport {

@@ -1,4 +1,3 @@
-import BINConformance
 import BINMessages
 import BINWire
 

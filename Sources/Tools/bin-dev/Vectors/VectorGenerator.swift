@@ -1,5 +1,3 @@
-import BINMessages
-
 /// Generates all vector files in `Spec/vectors`.
 struct VectorGenerator {
     let files: [(path: String, text: String)]

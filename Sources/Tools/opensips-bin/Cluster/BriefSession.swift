@@ -1,8 +1,6 @@
 import ArgumentParser
-import BINMessages
 import BINNode
 import BINProvisioning
-import BINWire
 import ClusterProtocol
 
 struct TimeoutArguments: ParsableArguments {

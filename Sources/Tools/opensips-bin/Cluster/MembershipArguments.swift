@@ -4,7 +4,6 @@ import BINMessages
 import BINNode
 import BINProvisioning
 import BINServices
-import BINTransport
 import BINWeb
 import BINWire
 import ClusterProtocol

@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINCapture
 import BINFormats
-import BINWire
 import LibC
 
 struct ConvertCommand: ParsableCommand {

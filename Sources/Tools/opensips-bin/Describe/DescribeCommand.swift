@@ -2,7 +2,6 @@ import ArgumentParser
 import BINAnalysis
 import BINFormats
 import BINMessages
-import BINWire
 
 struct DescribeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

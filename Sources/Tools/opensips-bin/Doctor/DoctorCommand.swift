@@ -2,7 +2,6 @@ import ArgumentParser
 import BINAnalysis
 import BINCapture
 import BINFormats
-import BINMessages
 import BINProvisioning
 import BINQuestions
 import BINServices

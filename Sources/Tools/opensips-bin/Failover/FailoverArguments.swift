@@ -1,10 +1,7 @@
 import ArgumentParser
-import BINMessages
-import BINNode
+import BINHTTPClient
 import BINProvisioning
-import BINWeb
 import BINWire
-import ClusterProtocol
 
 /// The options that identify the server of a failover node.
 struct FailoverArguments: ParsableArguments {

@@ -1,14 +1,9 @@
 import ArgumentParser
 import BINFormats
-import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices
-import BINTransport
 import BINWire
-import ManagementProtocol
-import NIOCore
-import ServiceLifecycle
 
 struct FailoverCheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,10 +1,10 @@
 import ArgumentParser
 import BINGossip
+import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices
 import BINTransport
-import BINWeb
 import BINWire
 import LibC
 

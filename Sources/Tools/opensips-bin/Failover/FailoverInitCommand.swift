@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINFormats
 import BINManagement
-import BINMessages
 import BINProvisioning
 import BINWire
 import ManagementProtocol

@@ -1,9 +1,9 @@
 import ArgumentParser
+import BINHTTPClient
 import BINManagement
 import BINNode
 import BINProvisioning
 import BINServices
-import BINWeb
 import BINWire
 import ClusterProtocol
 import LibC

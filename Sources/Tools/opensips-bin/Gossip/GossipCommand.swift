@@ -1,5 +1,4 @@
 import ArgumentParser
-import BINGossip
 import BINNode
 import BINServices
 import BINWire

@@ -1,6 +1,6 @@
 import ArgumentParser
 import BINFormats
-import BINWeb
+import BINHTTPClient
 import BINWire
 
 struct MembersCommand: AsyncParsableCommand {

@@ -1,9 +1,7 @@
 import ArgumentParser
-import BINAnalysis
 import BINCapture
 import BINFormats
 import BINMessages
-import BINWire
 import Synchronization
 
 struct InspectCommand: ParsableCommand, CapturesLocally {

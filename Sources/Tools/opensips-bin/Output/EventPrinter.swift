@@ -6,7 +6,6 @@ import BINNode
 import BINReports
 import BINServices
 import BINTransport
-import BINWeb
 import BINWire
 import ClusterProtocol
 import Synchronization

@@ -1,4 +1,3 @@
-import BINAnalysis
 import BINFormats
 import BINWire
 

@@ -1,5 +1,4 @@
 import ArgumentParser
-import BINAnalysis
 import BINCapture
 import BINFormats
 import BINWire

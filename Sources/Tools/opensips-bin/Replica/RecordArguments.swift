@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINAnalysis
 import BINFormats
-import BINMessages
 import BINQuestions
 import BINReplica
 import BINSources

@@ -6,7 +6,6 @@ import BINMessages
 import BINReplica
 import BINServices
 import BINStore
-import BINWeb
 
 struct TimelineCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

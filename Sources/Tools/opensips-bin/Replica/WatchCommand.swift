@@ -2,7 +2,6 @@ import ArgumentParser
 import BINCapture
 import BINFormats
 import BINManagement
-import BINMessages
 import BINReplica
 import BINStore
 import OpenSIPSBIN

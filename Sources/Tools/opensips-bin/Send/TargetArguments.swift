@@ -1,7 +1,6 @@
 import ArgumentParser
 import BINFormats
 import BINNode
-import BINTransport
 import BINWire
 import NIOCore
 

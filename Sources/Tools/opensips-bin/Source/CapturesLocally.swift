@@ -1,5 +1,4 @@
 import ArgumentParser
-import BINAnalysis
 import BINFormats
 import BINWire
 
