@@ -273,8 +273,10 @@ final class Conversation: Sendable {
     }
 
     /// Sends a packet from the first node, and expects that the second node receives it unchanged.
-    func expectForwarding(of packet: [UInt8]) async throws -> ConformanceVerdict {
+    /// - Parameter build: builds the packet. Its second parameter is the id of the second node.
+    func expectForwarding(_ build: (PacketScript, Int32) throws -> [UInt8]) async throws -> ConformanceVerdict {
         try requireSecondNode()
+        let packet = try first.make { try build($0, second.id) }
         // Version, capability and type, which begin at byte 8, identify the packet.
         let identity = 8..<(try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)).bodyOffset
         let seen = try await first.send(packet, awaitingAt: second) {

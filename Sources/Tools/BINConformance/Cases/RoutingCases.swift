@@ -7,19 +7,11 @@ extension ConformanceCase {
             ConformanceCase(
                 .routing, 1, ["CL-36", "FR-24"], sent: "GENERIC_MSG of a member for the second node",
                 expected: "the second node receives the same bytes"
-            ) { conversation in
-                let second = conversation.second.id
-                return try await conversation.expectForwarding(
-                    of: try conversation.first.make { try $0.message(101, to: second) })
-            },
+            ) { try await $0.expectForwarding { try $0.message(101, to: $1) } },
             ConformanceCase(
                 .routing, 2, ["CL-36", "FR-24"], sent: "GENERIC_MSG of 60,000 bytes for the second node",
                 expected: "the second node receives the same bytes"
-            ) { conversation in
-                let second = conversation.second.id
-                return try await conversation.expectForwarding(
-                    of: try conversation.first.make { try $0.message(102, to: second, length: 60_000) })
-            },
+            ) { try await $0.expectForwarding { try $0.message(102, to: $1, length: 60_000) } },
             ConformanceCase(
                 .routing, 3, ["CL-19"], sent: "GENERIC_MSG for an unknown node",
                 expected: "the target drops it"
@@ -69,11 +61,7 @@ extension ConformanceCase {
                 .routing, 9, ["CL-36"],
                 sent: "a packet for the second node, of a capability that the target does not have",
                 expected: "the second node receives the same bytes"
-            ) { conversation in
-                let second = conversation.second.id
-                return try await conversation.expectForwarding(
-                    of: try conversation.first.make { try $0.module(109, to: second) })
-            },
+            ) { try await $0.expectForwarding { try $0.module(109, to: $1) } },
             ConformanceCase(
                 .routing, 10, ["RL-11", "FR-31"],
                 sent:

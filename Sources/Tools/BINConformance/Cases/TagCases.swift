@@ -43,9 +43,7 @@ extension ConformanceCase {
                 expected: "the second node receives the same bytes"
             ) { conversation in
                 try conversation.requireSharingTags()
-                let second = conversation.second.id
-                return try await conversation.expectForwarding(
-                    of: try conversation.first.make { try $0.tagActive("conformance", to: second) })
+                return try await conversation.expectForwarding { try $0.tagActive("conformance", to: $1) }
             },
         ]
     }
