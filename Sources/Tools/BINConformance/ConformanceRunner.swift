@@ -27,11 +27,7 @@ public struct ConformanceRunner: Sendable {
     /// - Throws: ``Failure`` if the target cannot be reached or does not accept the runner as a member.
     public func run(report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
         if let fault = target.fault { throw Failure(description: fault) }
-        do {
-            if target.speaksGossip { try await runGossip(report) } else { try await runCluster(report) }
-        } catch let fault as ConformanceFault {
-            throw Failure(description: fault.description)
-        }
+        if target.speaksGossip { try await runGossip(report) } else { try await runCluster(report) }
     }
 
     private func runCluster(_ report: @escaping @Sendable (ConformanceResult) -> Void) async throws {

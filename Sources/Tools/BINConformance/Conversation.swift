@@ -10,6 +10,7 @@ final class Conversation: Sendable {
     /// The runner's node to which the target forwards packets.
     let second: ScriptedNode
     private let state = Mutex(State())
+    private let givenNames = Atomic(0)
 
     private struct State {
         var targetNode: Int32 = 0
@@ -20,7 +21,6 @@ final class Conversation: Sendable {
         var openRequest: ReceivedPacket?
         var failedRequest: String?
         var requestedCapabilities: Set<String> = []
-        var nextNumber = 0
     }
 
     /// The wait after a PONG, because another worker of the server may still be processing earlier packets.
@@ -126,10 +126,7 @@ final class Conversation: Sendable {
 
     /// Returns a name that no other case and no earlier run uses.
     func uniqueName() -> String {
-        let number = state.withLock { state in
-            state.nextNumber += 1
-            return state.nextNumber
-        }
+        let number = givenNames.add(1, ordering: .relaxed).newValue
         return "conformance-\(target.unixTime())-\(number)"
     }
 

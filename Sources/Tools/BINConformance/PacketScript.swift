@@ -246,9 +246,7 @@ extension [UInt8] {
 }
 
 /// The reason why a case or the whole run cannot continue.
-struct ConformanceFault: Error, CustomStringConvertible {
-    let description: String
-}
+typealias ConformanceFault = ConformanceRunner.Failure
 
 /// The error that a case throws if it does not apply to the target.
 struct SkippedCase: Error {

@@ -1,12 +1,10 @@
 import BINWire
 import NIOCore
 import NIOPosix
-import Synchronization
 
 /// A connection to the target that, unlike `TCPClient`, also sends incomplete packets and never reconnects.
 final class PlainConnection: Sendable {
     private let channel: any Channel
-    private let ended = Atomic(false)
 
     private init(channel: any Channel) { self.channel = channel }
 
@@ -23,13 +21,11 @@ final class PlainConnection: Sendable {
                 }
             }
             .connect(host: target.host, port: target.port).get()
-        let connection = PlainConnection(channel: channel)
-        channel.closeFuture.whenComplete { _ in connection.ended.store(true, ordering: .relaxed) }
-        return connection
+        return PlainConnection(channel: channel)
     }
 
     /// Whether either side closed the connection.
-    var isEnded: Bool { ended.load(ordering: .relaxed) }
+    var isEnded: Bool { !channel.isActive }
 
     func write(_ bytes: [UInt8]) async throws {
         try await channel.writeAndFlush(channel.allocator.buffer(bytes: bytes)).get()

@@ -51,7 +51,7 @@ final class ScriptedNode: Sendable {
     var port: Int { server.localAddress.port ?? 0 }
 
     /// The URL that the node announces to the target.
-    var url: String { "bin:\(host.contains(":") ? "[\(host)]" : host):\(port)" }
+    var url: String { BINEndpoint(.bin, host: host, port: port).description }
 
     func make<Result>(_ body: (inout PacketScript) throws -> Result) rethrows -> Result {
         try state.withLock { try body(&$0.script) }

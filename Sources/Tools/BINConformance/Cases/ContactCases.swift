@@ -65,20 +65,18 @@ extension ConformanceCase {
         ]
     }
 
-    static let contactCapability = CapabilityName.contacts
-
     /// Sends packets about a new contact, and expects the contact `expected` times in the next sync.
     private static func stores(
         _ conversation: Conversation, _ expected: Int, source: Int32? = nil, from host: String? = nil,
         userAgent: String? = nil, _ packets: (inout ReplicationProducer, Contact) throws -> [[UInt8]]
     ) async throws -> ConformanceVerdict {
-        try conversation.requireVisibleData(of: contactCapability)
+        try conversation.requireVisibleData(of: CapabilityName.contacts)
         let contact = conversation.newContact()
         var producer = try conversation.producer(source: source)
         for packet in try packets(&producer, contact) { try await conversation.reactions(to: packet, from: host) }
         var consumer = ReplicationConsumer(release: conversation.target.release)
         var agents: [String] = []
-        for packet in try await conversation.data(of: contactCapability) {
+        for packet in try await conversation.data(of: CapabilityName.contacts) {
             for event in try consumer.events(of: packet.bytes.span.bytes, packet.header) {
                 guard case .contactSynced(let other) = event.change, other.aor.name == contact.aor.name else {
                     continue

@@ -69,7 +69,7 @@ extension ConformanceCase {
             ) { conversation in
                 let pipes = try PipeMessages(conversation)
                 try pipes.requireReplication()
-                let pipe = ReceivedPipe(conversation.uniqueName())
+                let pipe = ReceivedPipe(name: conversation.uniqueName())
                 try await conversation.deliver([try pipes.packet([pipe])])
                 let broadcasts = try await pipes.broadcasts(isRequired: pipes.areOnlyOwn)
                 let seen = broadcasts.joined().first { $0.name == pipe.name }
@@ -87,7 +87,9 @@ extension ConformanceCase {
                     throw SkippedCase("this release broadcasts only pipes that it used itself")
                 }
                 try pipes.requireReplication()
-                let both = [ReceivedPipe(conversation.uniqueName()), ReceivedPipe(conversation.uniqueName())]
+                let both = [
+                    ReceivedPipe(name: conversation.uniqueName()), ReceivedPipe(name: conversation.uniqueName()),
+                ]
                 // Removes the last two bytes of the second counter. Only the trailer of 12 bytes follows this counter.
                 let packet = try pipes.packet(both)
                 try await conversation.deliver([(packet.dropLast(14) + packet.suffix(12)).withOwnLength()])
@@ -172,8 +174,6 @@ private struct ReceivedPipe {
     var limit: Int32 = 20
     var counter: Int32 = 3
 
-    init(_ name: String) { self.name = name }
-
     var text: String { "\(name) with \(counter), limit \(limit), algorithm \(algorithm)" }
 }
 
@@ -199,10 +199,9 @@ private struct PipeMessages {
     func broadcasts(isRequired: Bool = true) async throws -> [[ReceivedPipe]] {
         try await conversation.broadcasts(of: "pipes", isRequired: isRequired) { packet in
             packet.message(PipeCounters.self, in: messages.layout)?.pipes.map { record in
-                var pipe = ReceivedPipe(packet.text(record.name))
-                (pipe.flags, pipe.algorithm) = (record.flags, record.algorithm)
-                (pipe.limit, pipe.counter) = (record.limit, record.counter)
-                return pipe
+                ReceivedPipe(
+                    name: packet.text(record.name), flags: record.flags, algorithm: record.algorithm,
+                    limit: record.limit, counter: record.counter)
             }
         }
     }

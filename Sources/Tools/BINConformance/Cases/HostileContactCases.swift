@@ -58,13 +58,13 @@ extension ConformanceCase {
     private static func refuses(
         _ conversation: Conversation, _ packets: (EncodedInsert) -> [[UInt8]]
     ) async throws -> ConformanceVerdict {
-        try conversation.requireVisibleData(of: contactCapability)
+        try conversation.requireVisibleData(of: CapabilityName.contacts)
         let insert = try EncodedInsert(conversation)
         let packets = packets(insert)
         guard !packets.isEmpty else { throw SkippedCase("contacts have no such field in this release") }
         for packet in packets { try await conversation.first.send(packet) }
         guard try await conversation.settle() else { return .failed("no PONG") }
-        let isStored = try await conversation.data(of: contactCapability).contains { packet in
+        let isStored = try await conversation.data(of: CapabilityName.contacts).contains { packet in
             String(decoding: packet.bytes, as: UTF8.self).contains(insert.name)
         }
         return .check(!isStored, "\(packets.count) packets, the contact is \(isStored ? "" : "not ")in the sync")

@@ -14,13 +14,9 @@ final class GossipConversation: Sendable {
     private let streams: ScriptedNode
     private let datagrams: UDPTransport
     private let address: SocketAddress
-    private let state = Mutex(State())
-
-    private struct State {
-        var targetNode: Int32 = 0
-        var inventedMembers: Int32 = 0
-        var sequence: Int32 = 0
-    }
+    private let statedNode = Mutex<Int32>(0)
+    private let inventedMembers = Atomic<Int32>(0)
+    private let sequence = Atomic<Int32>(0)
 
     private init(_ streams: ScriptedNode, _ datagrams: UDPTransport, address: SocketAddress) {
         self.streams = streams
@@ -55,25 +51,15 @@ final class GossipConversation: Sendable {
     var log: PacketLog { streams.log }
 
     /// The node id that the target states in its packets.
-    var targetNode: Int32 { state.withLock { $0.targetNode } }
+    var targetNode: Int32 { statedNode.withLock { $0 } }
 
     /// The node id of the runner's member.
     var node: Int32 { target.node }
 
     /// Returns an id for a new member that the target does not know.
-    func newMember() -> Int32 {
-        state.withLock { state in
-            state.inventedMembers += 1
-            return target.node + state.inventedMembers
-        }
-    }
+    func newMember() -> Int32 { target.node + inventedMembers.add(1, ordering: .relaxed).newValue }
 
-    func nextSequence() -> Int32 {
-        state.withLock { state in
-            state.sequence += 1
-            return state.sequence
-        }
-    }
+    func nextSequence() -> Int32 { sequence.add(1, ordering: .relaxed).newValue }
 
     /// Keeps the runner's member running until `body` returns.
     func whileRunning(_ body: @escaping @Sendable () async throws -> Void) async throws {
@@ -181,7 +167,7 @@ final class GossipConversation: Sendable {
                 packet.message(GossipDigest.self, in: .a).map { ($0.members, packet.routing?.source) }
             }
             guard let (members, source) = answer else { continue }
-            if let source { state.withLock { $0.targetNode = source } }
+            if let source { statedNode.withLock { $0 = source } }
             return Dictionary(members.map { ($0.node, $0) }) { first, _ in first }
         }
         return nil
