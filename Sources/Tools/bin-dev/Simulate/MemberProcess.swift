@@ -2,7 +2,6 @@ import BINFormats
 import BINHTTPClient
 import BINWire
 import Foundation
-import NIOHTTP1
 
 /// A gossip member that runs as a separate process, and is observed through its output and its HTTP API.
 final class MemberProcess {
@@ -28,13 +27,13 @@ final class MemberProcess {
     let id: Int
     private let arguments: [String]
     private let folder: URL
-    private let call: HTTPCall
+    private let client: GossipClient
     private var process: Process?
     private var runs: [Run] = []
 
     init(id: Int, arguments: [String], host: String, port: Int, folder: URL) {
         (self.id, self.arguments, self.folder) = (id, arguments, folder)
-        call = HTTPCall(HostAndPort(host, port))
+        client = GossipClient(HTTPCall(HostAndPort(host, port)))
     }
 
     deinit { process?.terminate() }
@@ -92,8 +91,8 @@ final class MemberProcess {
     }
 
     private func object(_ path: String) async -> JSONValue? {
-        guard isRunning, let (_, body) = try? await call.ask(.GET, path) else { return nil }
-        return try? JSONParser.parse(body)
+        guard isRunning else { return nil }
+        return try? await client.object(path)
     }
 
     /// Returns all periods during which this member owned a flag, according to the events that it printed.

@@ -85,8 +85,6 @@ final class ProcessTrial {
 
     private var tenures: [MemberProcess.Tenure] { members.flatMap { $0.tenures() } }
 
-    private func say(_ text: String) { onStep?(text) }
-
     /// Waits until every running member in `ids` knows exactly the members in `ids`. Returns the time in seconds.
     @discardableResult
     private func converge(_ ids: Set<Int>, _ occasion: String) async -> Double {
@@ -128,7 +126,7 @@ final class ProcessTrial {
     private func killOwner() async throws {
         guard let owner = await owner() else { return }
         let killed = Self.now
-        say("killing node \(owner.id), the owner of the quorum flag")
+        onStep?("killing node \(owner.id), the owner of the quorum flag")
         owner.kill()
         let rest = Set(members.map(\.id)).subtracting([owner.id])
         await converge(rest, "after node \(owner.id) was killed")
@@ -141,7 +139,7 @@ final class ProcessTrial {
         }
         guard let taken else { return result.violations.append("the flag of node \(owner.id) got no new owner") }
         result.takeovers.append(taken - killed)
-        say("the flag has a new owner after \(seconds(taken - killed))")
+        onStep?("the flag has a new owner after \(seconds(taken - killed))")
         try owner.start()
         await converge(Set(members.map(\.id)), "after node \(owner.id) came back")
     }
@@ -150,7 +148,7 @@ final class ProcessTrial {
         var sides = members.map { _ in random.below(2) }
         if Set(sides).count == 1 { sides[0] = 1 - sides[0] }
         let halves = [0, 1].map { side in Set(members.map(\.id).filter { sides[$0 - 1] == side }) }
-        say("partition between \(halves[0].sorted()) and \(halves[1].sorted())")
+        onStep?("partition between \(halves[0].sorted()) and \(halves[1].sorted())")
         proxy.setRules(LoopbackProxy.Rules(sides: sides))
         await converge(halves[0], "after a partition")
         await converge(halves[1], "after a partition")
@@ -159,20 +157,20 @@ final class ProcessTrial {
         proxy.setRules(LoopbackProxy.Rules())
         let healed = await converge(Set(members.map(\.id)), "after a partition healed")
         result.heals.append(healed)
-        say("the partition healed after \(seconds(healed))")
+        onStep?("the partition healed after \(seconds(healed))")
         await waitForOwners("after a partition healed")
     }
 
     private func stopOwner() async throws {
         guard let owner = await owner() else { return }
         let rounds = 5 + Double(random.below(20))
-        say("stopping node \(owner.id), the owner of the quorum flag, for \(seconds(rounds * round))")
+        onStep?("stopping node \(owner.id), the owner of the quorum flag, for \(seconds(rounds * round))")
         try await owner.pause(seconds: rounds * round)
         await converge(Set(members.map(\.id)), "after node \(owner.id) continued")
     }
 
     private func loseDatagrams() async throws {
-        say("losing a fifth of all datagrams for \(seconds(20 * round))")
+        onStep?("losing a fifth of all datagrams for \(seconds(20 * round))")
         proxy.setRules(LoopbackProxy.Rules(loss: 0.2))
         try await Task.sleep(for: .seconds(20 * round))
         proxy.setRules(LoopbackProxy.Rules())

@@ -110,8 +110,7 @@ struct KaitaiGroup {
                 }
             case .plain(.value64): text.line("type: number_64(len_size)")
             case .plain(.value32): text.line("type: number_32(len_size)")
-            case .plain(.texts): text.line("type: text(len_size)")
-            case .plain(.text): text.line("type: text(len_size)")
+            case .plain(.text), .plain(.texts): text.line("type: text(len_size)")
             case .records: text.line("type: \(KaitaiGroup.recordType(field.name))(layout)")
             case .plain(let shape): preconditionFailure("this export does not support \(shape)")
             }

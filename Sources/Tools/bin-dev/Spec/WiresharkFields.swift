@@ -25,7 +25,6 @@ struct WiresharkFields {
     ]
 
     private(set) var entries: [Entry] = []
-    private var places: [String: [Kind: Int]] = [:]
 
     init(_ catalogue: Catalogue) {
         for capability in catalogue.capabilities {
@@ -41,7 +40,7 @@ struct WiresharkFields {
     }
 
     /// Returns the filter name of a declared field; nil if no field has this name and value type.
-    func key(_ name: String, _ kind: Kind) -> String? { places[name]?[kind].map { entries[$0].key } }
+    func key(_ name: String, _ kind: Kind) -> String? { entries.first { $0.name == name && $0.kind == kind }?.key }
 
     /// Returns the value type of a declared field; nil if the declaration only contains other fields.
     static func kind(_ field: FieldDeclaration) -> Kind? {
@@ -57,13 +56,12 @@ struct WiresharkFields {
     }
 
     private mutating func add(_ name: String, _ kind: Kind, _ meaning: Meaning, _ note: String) {
-        if let place = places[name]?[kind] {
+        if let place = entries.firstIndex(where: { $0.name == name && $0.kind == kind }) {
             if entries[place].meaning != meaning { entries[place].meaning = nil }
             return
         }
-        let isTaken = WiresharkFields.reserved.contains(name) || places[name] != nil
+        let isTaken = WiresharkFields.reserved.contains(name) || entries.contains { $0.name == name }
         let key = isTaken ? "\(name)_\(kind.rawValue)" : name
-        places[name, default: [:]][kind] = entries.count
         entries.append(Entry(key: key, name: name, kind: kind, note: note, meaning: meaning))
     }
 }

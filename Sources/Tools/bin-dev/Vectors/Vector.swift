@@ -106,12 +106,13 @@ struct VectorFile {
             ("flags", .array(vector.flags.map { .string($0.rawValue) })),
         ]
         if let release = vector.release { members.append(("release", "\(release)")) }
-        members += [("packet", hexadecimal(vector.packet)), ("result", .string(vector.result))]
+        members += [("packet", .string(vector.packet.hexadecimal)), ("result", .string(vector.result))]
         switch vector.expectation {
         case .fields(let fields, let routing, _):
             members.append(("fields", fields))
             if let routing { members.append(("routing", routing.json)) }
-            if !vector.inside.isEmpty { members.append(("packets", .array(vector.inside.map(hexadecimal)))) }
+            let inside = vector.inside.map { JSONValue.string($0.hexadecimal) }
+            if !inside.isEmpty { members.append(("packets", .array(inside))) }
         case .error(let reason, let offset): members.append(("error", error(reason, offset)))
         case .stream(let fragments, let packets, let error):
             let places = packets.map { ["offset": .of($0.lowerBound), "length": .of($0.count)] as JSONValue }
@@ -123,11 +124,5 @@ struct VectorFile {
 
     private static func error(_ reason: String, _ offset: Int) -> JSONValue {
         ["offset": .of(offset), "reason": .string(reason)]
-    }
-
-    private static func hexadecimal(_ bytes: [UInt8]) -> JSONValue {
-        let output = OutputBuffer(descriptor: -1, flushThreshold: 2048)
-        output.appendHex(bytes.span.bytes)
-        return .string(output.string)
     }
 }
