@@ -38,11 +38,7 @@ struct DiffCommand: AsyncParsableCommand {
     var ignore: [ContactComparison.Field] = []
 
     private var choice: SourceChoice {
-        get throws {
-            var choice = try SourceChoice([], servers, membership, for: .comparison)
-            choice.timeout = waiting.timeout
-            return choice
-        }
+        get throws { try SourceChoice([], servers, membership, for: .comparison, timeout: waiting.timeout) }
     }
 
     /// The former name of the first `--from`.

@@ -93,9 +93,8 @@ struct MembershipArguments: ParsableArguments {
         try validating {
             // Only a relay can find out the releases, or work with those that misread each other. Other commands fail
             // when they create their member.
-            var cluster = try provisioning()
-            cluster.release = cluster.ownRelease ?? .newest
-            var member = try member(cluster)
+            let cluster = try provisioning()
+            var member = try memberOfAnyRelease(cluster)
             member.becomeHarmless(keeping: [.settings])
             _ = try ClusterMember(member)
             try security(cluster).check(
@@ -143,12 +142,16 @@ struct MembershipArguments: ParsableArguments {
         return member
     }
 
+    /// Returns a member even if no release is stated. Releases from 3.3 on use the same messages about the cluster.
+    func memberOfAnyRelease(_ cluster: Provisioning) throws -> MemberConfiguration {
+        var cluster = cluster
+        cluster.release = cluster.ownRelease ?? .newest
+        return try member(cluster)
+    }
+
     /// Returns a member that observes a cluster. Unless the cluster is closed, it also admits nodes that no option names.
     func guest(of cluster: Provisioning) throws -> MemberConfiguration {
-        var cluster = cluster
-        // Releases from 3.3 on use the same messages about the cluster.
-        cluster.release = cluster.ownRelease ?? .newest
-        var member = try member(cluster)
+        var member = try memberOfAnyRelease(cluster)
         member.discoversNodes = !(cluster.isClosed ?? false)
         return member
     }

@@ -68,11 +68,7 @@ struct TagListCommand: AsyncParsableCommand {
     }
 
     private var choice: SourceChoice {
-        get throws {
-            var choice = try SourceChoice(files, servers, membership, for: .topology)
-            choice.timeout = waiting.timeout
-            return choice
-        }
+        get throws { try SourceChoice(files, servers, membership, for: .topology, timeout: waiting.timeout) }
     }
 
     func run() async throws {

@@ -56,11 +56,7 @@ struct TopologyCommand: AsyncParsableCommand {
     }
 
     private var choice: SourceChoice {
-        get throws {
-            var choice = try SourceChoice(files, servers, membership, for: .topology)
-            choice.timeout = waiting.timeout
-            return choice
-        }
+        get throws { try SourceChoice(files, servers, membership, for: .topology, timeout: waiting.timeout) }
     }
 
     func run() async throws {

@@ -38,8 +38,9 @@ struct RecordArguments: ParsableArguments {
     var isLive: Bool { capture.capture.isEmpty && store == nil }
 
     func choice(_ kind: ClusterRecord.Kind, counterExpiry: UInt64? = nil) throws -> SourceChoice {
-        var choice = try SourceChoice(capture.capture, hasStore: store != nil, servers, membership, for: .records(kind))
-        (choice.timeout, choice.capture) = (waiting.timeout, (capture, counterExpiry))
+        var choice = try SourceChoice(
+            capture.capture, hasStore: store != nil, servers, membership, for: .records(kind), timeout: waiting.timeout)
+        choice.capture = (capture, counterExpiry)
         return choice
     }
 

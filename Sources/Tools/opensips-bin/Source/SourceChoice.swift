@@ -36,16 +36,17 @@ struct SourceChoice: Sendable {
     private let servers: ServerArguments
     private let membership: MembershipArguments
     /// The timeout for answers, in seconds; nil for the default of the source.
-    var timeout: Int?
+    private let timeout: Int?
     /// The options that say which nodes of a capture to rebuild, and how.
     var capture: (arguments: CaptureArguments, counterExpiry: UInt64?)?
 
     /// - Parameter hasStore: whether the command line names a store, which the command reads by itself.
     init(
         _ files: [String], hasStore: Bool = false, _ servers: ServerArguments, _ membership: MembershipArguments,
-        for purpose: Purpose
+        for purpose: Purpose, timeout: Int? = nil
     ) throws {
         (self.files, self.servers, self.membership, self.purpose) = (files, servers, membership, purpose)
+        self.timeout = timeout
         let combines = if case .diagnosis = purpose { true } else { false }
         if !files.isEmpty || hasStore {
             guard !servers.isRequested else {
@@ -209,10 +210,7 @@ struct SourceChoice: Sendable {
     }
 
     private func mirrorMember() throws -> MemberConfiguration {
-        var cluster = try membership.provisioning()
-        // Releases from 3.3 on use the same messages about the cluster.
-        cluster.release = cluster.ownRelease ?? .newest
-        var member = try membership.member(cluster)
+        var member = try membership.memberOfAnyRelease(membership.provisioning())
         // This refuses a release without syncs.
         for subject in ReplicaChunks.Subject.allCases { member.replicate(subject.capability, serves: false) }
         return member
