@@ -148,8 +148,7 @@ import Testing
             ([3, 0x7F, 1], [.interrupt, .backspace]),
         ] as [([UInt8], [Key])])
     func `bytes of a terminal become keys`(bytes: [UInt8], keys: [Key]) {
-        var parser = KeyParser()
-        #expect(parser.keys(in: bytes, isPause: true) == keys)
+        #expect(KeyParser.keys(in: bytes) == keys)
     }
 
     @Test func `only changed rows are drawn, and never control characters`() {

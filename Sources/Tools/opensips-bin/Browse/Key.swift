@@ -6,34 +6,30 @@ enum Key: Hashable {
 }
 
 /// Finds keys in the bytes that a terminal sends.
-struct KeyParser {
-    private var bytes: [UInt8] = []
-
+enum KeyParser {
     /// The sequences after the escape byte, without `[` or `O`. The function keys are those of sngrep.
     private static let sequences: [String: Key] = [
         "A": .up, "B": .down, "C": .right, "D": .left, "H": .home, "F": .end, "1~": .home, "4~": .end, "7~": .home,
         "8~": .end, "5~": .pageUp, "6~": .pageDown, "P": .character("?"), "11~": .character("?"),
         "R": .character("/"), "13~": .character("/"), "18~": .character("/"),
     ]
-    private static let longestSequence = 16
 
-    /// Returns the keys in `new` bytes.
-    /// - Parameter isPause: whether no more bytes follow at once. Then an escape byte at the end is the Escape key.
-    mutating func keys(in new: [UInt8], isPause: Bool) -> [Key] {
-        bytes += new
+    /// Returns the keys in the bytes before a pause. An escape byte at the end is therefore the Escape key.
+    static func keys(in bytes: [UInt8]) -> [Key] {
+        var bytes = bytes
         var keys: [Key] = []
-        while let (key, length) = next(isPause: isPause) {
+        while let (key, length) = next(in: bytes) {
             bytes.removeFirst(length)
             if let key { keys.append(key) }
         }
         return keys
     }
 
-    /// Returns the next key and its number of bytes; nil if it is incomplete. The key is nil if it has no meaning here.
-    private func next(isPause: Bool) -> (Key?, Int)? {
+    /// Returns the next key and its number of bytes; nil at the end. The key is nil if it has no meaning here.
+    private static func next(in bytes: [UInt8]) -> (Key?, Int)? {
         guard let first = bytes.first else { return nil }
         switch first {
-        case 0x1B: return sequence(isPause: isPause)
+        case 0x1B: return sequence(in: bytes)
         case 0x0A, 0x0D: return (.enter, 1)
         case 0x08, 0x7F: return (.backspace, 1)
         case 0x03: return (.interrupt, 1)
@@ -44,7 +40,7 @@ struct KeyParser {
         case ..<0xC2, 0xF5...: return (nil, 1)
         default:
             let length = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2
-            if bytes.count < length { return isPause ? (nil, bytes.count) : nil }
+            if bytes.count < length { return (nil, bytes.count) }
             guard let text = String(validating: bytes[..<length], as: UTF8.self), let character = text.first else {
                 return (nil, 1)
             }
@@ -52,12 +48,10 @@ struct KeyParser {
         }
     }
 
-    private func sequence(isPause: Bool) -> (Key?, Int)? {
-        guard bytes.count > 1 else { return isPause ? (.escape, 1) : nil }
+    private static func sequence(in bytes: [UInt8]) -> (Key?, Int)? {
+        guard bytes.count > 1 else { return (.escape, 1) }
         guard bytes[1] == UInt8(ascii: "[") || bytes[1] == UInt8(ascii: "O") else { return (.escape, 1) }
-        guard let end = bytes[2...].firstIndex(where: { (0x40...0x7E).contains($0) }) else {
-            return isPause || bytes.count > KeyParser.longestSequence ? (nil, bytes.count) : nil
-        }
-        return (KeyParser.sequences[String(decoding: bytes[2...end], as: UTF8.self)], end + 1)
+        guard let end = bytes[2...].firstIndex(where: { (0x40...0x7E).contains($0) }) else { return (nil, bytes.count) }
+        return (sequences[String(decoding: bytes[2...end], as: UTF8.self)], end + 1)
     }
 }

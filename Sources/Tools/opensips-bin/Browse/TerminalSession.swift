@@ -12,7 +12,6 @@ final class TerminalSession {
     /// Leaves the second screen of the terminal, and shows the cursor.
     private static let farewell: StaticString = "\u{1B}[0m\u{1B}[?25h\u{1B}[?1049l"
 
-    private var parser = KeyParser()
     private var shown: Screen?
     private let colours: Terminal
 
@@ -71,6 +70,6 @@ final class TerminalSession {
             // The rest of an escape sequence can come a little later.
             timeout = bytes.last == 0x1B ? 25 : 0
         }
-        return parser.keys(in: bytes, isPause: true)
+        return KeyParser.keys(in: bytes)
     }
 }
