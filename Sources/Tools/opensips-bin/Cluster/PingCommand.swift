@@ -31,7 +31,6 @@ struct PingCommand: AsyncParsableCommand, JoinsBriefly {
     func run() async throws {
         let target = try session.target()
         let timeout = Duration.seconds(session.timeout)
-        let (count, json) = (count, json)
         let configuration = try session.configuration(knowing: target)
         let missing = try await interruptible {
             try await ClusterSession(configuration).run { node in

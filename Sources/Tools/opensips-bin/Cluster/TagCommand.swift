@@ -150,7 +150,7 @@ struct TagActivateCommand: AsyncParsableCommand, JoinsBriefly {
     }
 
     func run() async throws {
-        let (name, once, json) = (WireName(tag), once, json)
+        let name = WireName(tag)
         let target = try session.target()
         var observer = try session.configuration()
         observer.member.permissions.yieldsTags = true
@@ -167,10 +167,7 @@ struct TagActivateCommand: AsyncParsableCommand, JoinsBriefly {
                     return nil
                 }
                 for await event in events {
-                    switch event.event {
-                    case .tag(name, .moved(let node)): return node
-                    default: continue
-                    }
+                    if case .tag(name, .moved(let node)) = event.event { return node }
                 }
                 return nil
             }

@@ -166,17 +166,19 @@ struct ConformanceCommand: AsyncParsableCommand {
         guard !list else { return printCases() }
         let settings = try settings()
         let runner = ConformanceRunner(target: settings, cases: cases)
-        let reporting = Reporting(isJSON: json)
+        let results = Mutex(ConformanceReport())
         do {
-            try await interruptible { try await runner.run { reporting.add($0) } }
-        } catch let failure as ConformanceRunner.Failure {
-            Terminal.complain("\(failure)")
-            throw ExitCode(3)
-        } catch let interrupted as Interrupted {
-            Terminal.complain("\(interrupted)")
+            try await interruptible { [json] in
+                try await runner.run { result in
+                    let lines = results.withLock { $0.add(result) }
+                    Terminal.write(json ? result.json.text + "\n" : lines.printableLines)
+                }
+            }
+        } catch let error where error is ConformanceRunner.Failure || error is Interrupted {
+            Terminal.complain("\(error)")
             throw ExitCode(3)
         }
-        let report = reporting.report
+        let report = results.withLock { $0 }
         if json {
             Terminal.write(JSONValue.object(report.counts.map { ($0.name, .number("\($0.count)")) }).text + "\n")
         } else {
@@ -191,20 +193,6 @@ struct ConformanceCommand: AsyncParsableCommand {
             }
         }
         if report.results.contains(where: { $0.verdict.name == "failed" }) { throw ExitCode(1) }
-    }
-
-    private final class Reporting: Sendable {
-        private let state = Mutex(ConformanceReport())
-        private let isJSON: Bool
-
-        init(isJSON: Bool) { self.isJSON = isJSON }
-
-        var report: ConformanceReport { state.withLock { $0 } }
-
-        func add(_ result: ConformanceResult) {
-            let lines = state.withLock { $0.add(result) }
-            Terminal.write(isJSON ? result.json.text + "\n" : lines.printableLines)
-        }
     }
 
     private func printCases() {

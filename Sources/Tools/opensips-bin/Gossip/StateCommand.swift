@@ -144,12 +144,11 @@ struct StateWatchCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (client, key, json, count) = (member.client, key, json, count)
         do {
             try await interruptible {
                 var remaining = count ?? .max
                 let output = OutputBuffer()
-                try await client.followEvents { event in
+                try await member.client.followEvents { event in
                     guard event["event"] == .string("state"), key == nil || event["key"]?.string == key else {
                         return true
                     }

@@ -83,9 +83,7 @@ struct ListenCommand: AsyncParsableCommand {
         var listeners: [any Listener] = []
         for endpoint in try endpoints() { listeners.append(try await listen(on: endpoint, inbox)) }
         for listener in listeners { Terminal.complain("listening on \(listener.endpoint)") }
-        let packets = ReceivedPackets(
-            inbox: inbox, style: quiet ? .nothing : json ? .json : verbose ? .fields : .lines, display,
-            filter: try selection.filter, release: release, limit: count ?? .max, recorder: recorder)
+        let packets = try ReceivedPackets(self, inbox: inbox, recorder: recorder)
         // Services stop in reverse order. The output stops last, so that it prints all received packets.
         var services = [
             ServiceGroupConfiguration.ServiceConfiguration(
@@ -105,6 +103,12 @@ struct ListenCommand: AsyncParsableCommand {
             "\(packets.outcome.received) packets received"
                 + counts.filter { $0.0 > 0 }.map { ", \($0.0) \($0.1)" }.joined())
         if packets.outcome.hasFailed { throw ExitCode(1) }
+    }
+
+    func style(_ output: OutputBuffer) -> InspectSink.Style {
+        if quiet { return .nothing }
+        if json { return .json(PacketJSON(output)) }
+        return .text(PacketText(output, display.terminal, verbose ? .fields : .line, display.columns))
     }
 
     private func listen(on endpoint: BINEndpoint, _ inbox: PacketInbox) async throws -> any Listener {

@@ -8,31 +8,17 @@ import ServiceLifecycle
 import Synchronization
 
 final class ReceivedPackets: Service {
-    enum Style {
-        case lines, fields, json, nothing
-    }
-
+    private let command: ListenCommand
     private let inbox: PacketInbox
-    private let style: Style
-    private let display: DisplayArguments
     private let filter: PacketFilter
-    private let release: Release?
-    private let limit: Int
     private let recorder: CaptureRecorder?
     private let state = Mutex((received: 0, hasFailed: false))
 
-    init(
-        inbox: PacketInbox, style: Style, _ display: DisplayArguments, filter: PacketFilter, release: Release?,
-        limit: Int,
-        recorder: CaptureRecorder?
-    ) {
+    init(_ command: ListenCommand, inbox: PacketInbox, recorder: CaptureRecorder?) throws {
+        self.command = command
         self.inbox = inbox
-        self.style = style
-        self.display = display
-        self.filter = filter
-        self.release = release
-        self.limit = limit
         self.recorder = recorder
+        filter = try command.selection.filter
     }
 
     /// The number of received packets, and whether writing to the capture file failed.
@@ -53,17 +39,11 @@ final class ReceivedPackets: Service {
 
     private func show() async throws(CaptureRecorder.Failure) {
         let output = OutputBuffer()
-        let sinkStyle: InspectSink.Style =
-            switch style {
-            case .lines: .text(PacketText(output, display.terminal, .line, display.columns))
-            case .fields: .text(PacketText(output, display.terminal, .fields, display.columns))
-            case .json: .json(PacketJSON(output))
-            case .nothing: .nothing
-            }
         var sink = InspectSink(
-            output, sinkStyle, filter: filter, release: release, verifies: false, statistics: false,
-            flushesEachPacket: false)
-        var remaining = limit
+            output, command.style(output), filter: filter, release: command.release, verifies: false,
+            statistics: false, flushesEachPacket: false)
+        let isQuiet = command.quiet
+        var remaining = command.count ?? .max
         for await batch in inbox {
             let connection = batch.connection
             let origin = PacketOrigin(
@@ -72,7 +52,7 @@ final class ReceivedPackets: Service {
             let count = min(batch.count, remaining)
             for index in 0..<count {
                 batch.withPacket(at: index) { bytes, header in
-                    if style != .nothing { sink.receive(bytes, header, from: origin) }
+                    if !isQuiet { sink.receive(bytes, header, from: origin) }
                     do throws(CaptureError) { try recorder?.append(bytes, from: origin) } catch {
                         Terminal.complain("a packet from \(origin.source) is not recorded: \(error)")
                     }

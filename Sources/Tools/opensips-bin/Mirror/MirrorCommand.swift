@@ -101,16 +101,11 @@ struct MirrorCommand: AsyncParsableCommand {
             restore ? .restore : replace ? .replace : .sweep, release: settings.release, matchesCallID: matchCallID)
         // The printer sees the packets only to send them to Homer.
         let (source, running) = try await choice.open(for: mirror, printer, taps: hep != nil, runner.metrics)
-        let part = try await mirror.part(
-            of: source, to: to.location, names: settings.scriptNames, printer, runner.metrics)
+        let names = ScriptNames(
+            branchFlags: settings.branchFlags ?? [], dialogFlags: settings.dialogFlags, sockets: settings.sockets)
+        let part = try await mirror.part(of: source, to: to.location, names: names, printer, runner.metrics)
         try await runner.run([part, running], serving: "nodes and metrics")
         guard let status = mirror.status else { return }
         Terminal.complain("\(status.written) records written, \(status.waiting) not written")
-    }
-}
-
-extension Provisioning {
-    fileprivate var scriptNames: ScriptNames {
-        ScriptNames(branchFlags: branchFlags ?? [], dialogFlags: dialogFlags, sockets: sockets)
     }
 }

@@ -42,13 +42,8 @@ final class ReplayedPackets: PacketSupply {
         var packets: [(packet: OutgoingPacket, time: CaptureTime)] = []
         /// The index in `packets` of the next packet to send.
         var position = 0
-        private var interpreter = Interpreter()
-        private var description = PacketDescription()
-
-        init(filter: PacketFilter, rewrite: NodeRewrite) {
-            self.filter = filter
-            self.rewrite = rewrite
-        }
+        var interpreter = Interpreter()
+        var description = PacketDescription()
 
         mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             if !filter.isEmpty {
@@ -77,7 +72,5 @@ final class ReplayedPackets: PacketSupply {
         ) {
             Terminal.complain("\(origin.source) → \(origin.destination): left out, not a packet: \(error)")
         }
-
-        func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {}
     }
 }

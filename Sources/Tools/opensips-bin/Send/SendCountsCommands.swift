@@ -40,7 +40,7 @@ struct SendProfileCommand: AsyncParsableCommand {
         let counts = [ProfileCount(profile: profile, value: value, count: count)]
         try await target.send(
             try nodes.producing { (producer: consuming ReplicationProducer, framing) throws(ProductionFailure) in
-                PreparedPackets(try producer.profileCounts(counts), framing)
+                PreparedPackets(packets: ArraySlice(try producer.profileCounts(counts)), framing: framing)
             }, nodes)
     }
 }
@@ -90,19 +90,14 @@ struct SendPipeCommand: AsyncParsableCommand {
         let counts = [PipeCount(name: name, algorithm: try pipeAlgorithm, limit: limit, count: count)]
         try await target.send(
             try nodes.producing { (producer: consuming ReplicationProducer, framing) throws(ProductionFailure) in
-                PreparedPackets(try producer.pipeCounts(counts), framing)
+                PreparedPackets(packets: ArraySlice(try producer.pipeCounts(counts)), framing: framing)
             }, nodes)
     }
 }
 
 private struct PreparedPackets: PacketSupply {
-    private var packets: ArraySlice<[UInt8]>
-    private let framing: Framing
-
-    init(_ packets: [[UInt8]], _ framing: Framing) {
-        self.packets = packets[...]
-        self.framing = framing
-    }
+    var packets: ArraySlice<[UInt8]>
+    let framing: Framing
 
     mutating func next() -> OutgoingPacket? {
         packets.popFirst().map { OutgoingPacket(bytes: $0, framing: framing) }

@@ -46,15 +46,12 @@ struct CaptureArguments: ParsableArguments {
     mutating func validate() throws {
         capture += exchange(&namedFiles, with: [])
 
-        guard !capture.isEmpty else {
-            let options = [
-                ("--node", node != nil), ("--at", at != nil), ("--since", since != nil),
-                ("--own-socket", !ownSocket.isEmpty),
-            ]
-            if let given = options.first(where: \.1) {
-                throw ValidationError("\(given.0) can be used only with a capture")
-            }
-            return
+        let options = [
+            ("--node", node != nil), ("--at", at != nil), ("--since", since != nil),
+            ("--own-socket", !ownSocket.isEmpty),
+        ]
+        if capture.isEmpty, let given = options.first(where: \.1) {
+            throw ValidationError("\(given.0) can be used only with a capture")
         }
     }
 

@@ -36,6 +36,6 @@ struct LogArguments: ParsableArguments {
 
     private func logger(default level: Logger.Level) -> Logger {
         let level = self.level.flatMap { Logger.Level(rawValue: $0) } ?? level
-        return Logger(label: "opensips-bin") { _ in TerminalLog(level) }
+        return Logger(label: "opensips-bin") { _ in TerminalLog(logLevel: level) }
     }
 }
