@@ -60,10 +60,6 @@ final class StoredFile: Sendable {
             reason: "a pipe needs a copy in \(temporaryFolder): \(reason); TMPDIR names another folder")
     }
 
-    private static var temporaryFolder: String {
-        environmentVariable("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"
-    }
-
     /// Reads the bytes at `position` into `buffer`, starting at `offset`. Returns their number; 0 at the end.
     func read(at position: UInt64, into buffer: inout [UInt8], at offset: Int) throws(CaptureError) -> Int {
         let room = Swift.min(buffer.count - offset, Int(clamping: size - position))

@@ -53,10 +53,8 @@ final class AnswerSpool: Sendable {
         }
     }
 
-    private static let folder = environmentVariable("TMPDIR") ?? "/tmp"
-
     private static func temporaryFile() throws(ManagementError) -> CInt {
-        let path = "\(folder)/opensips-bin-\(UInt64.random(in: 0 ... .max))"
+        let path = "\(temporaryFolder)/opensips-bin-\(UInt64.random(in: 0 ... .max))"
         let file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw failure() }
         unlink(path)
@@ -64,6 +62,6 @@ final class AnswerSpool: Sendable {
     }
 
     private static func failure() -> ManagementError {
-        .refused("cannot keep the answer in \(folder): \(SystemError.last); TMPDIR names another folder")
+        .refused("cannot keep the answer in \(temporaryFolder): \(SystemError.last); TMPDIR names another folder")
     }
 }

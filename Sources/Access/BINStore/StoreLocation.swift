@@ -15,7 +15,9 @@ package enum StoreLocation: Sendable {
             guard !file.isEmpty else { return nil }
             self = .sqlite(path: String(file))
         } else {
-            guard let location = RedisLocation(url: url) else { return nil }
+            guard var location = RedisLocation(url: url) else { return nil }
+            // Other users can see the arguments of a process, but not its environment.
+            location.login.password = location.login.password ?? environmentVariable("REDISCLI_AUTH")
             self = .redis(location)
         }
     }
@@ -32,9 +34,7 @@ package enum StoreLocation: Sendable {
             }
         #endif
         #if Redis
-            if case .redis(var location) = self {
-                // Other users can see the arguments of a process, but not its environment.
-                location.login.password = location.login.password ?? environmentVariable("REDISCLI_AUTH")
+            if case .redis(let location) = self {
                 let store = try RedisStore(location, name: writer)
                 if mustExist, try await !store.isUsed() {
                     throw StoreFailure(

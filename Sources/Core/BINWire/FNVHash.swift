@@ -25,3 +25,22 @@ package struct FNVHash {
         bytes.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 }
     }
 }
+
+extension RawSpan {
+    /// A fast hash for use inside one process. A peer that can predict bytes can send others with the same hash.
+    package var digest: UInt64 {
+        var hash = FNVHash()
+        var index = 0
+        while index + 8 <= byteCount {
+            hash.combine(uint64(uncheckedAt: index))
+            index += 8
+        }
+        var rest = UInt64(byteCount)
+        while index < byteCount {
+            rest = rest << 8 | UInt64(uint8(uncheckedAt: index))
+            index += 1
+        }
+        hash.combine(rest)
+        return hash.value
+    }
+}

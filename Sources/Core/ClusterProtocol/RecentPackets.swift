@@ -44,21 +44,3 @@ struct RecentPackets: Hashable, Sendable {
         return true
     }
 }
-
-extension RawSpan {
-    /// A 64-bit FNV-1a hash of the bytes. It is not secure: a peer that can predict a packet of another node can send
-    /// packets with the same hash first. This node then does not relay the real packet.
-    var digest: UInt64 {
-        var hash = FNVHash()
-        var offset = 0
-        while offset + 8 <= byteCount {
-            hash.combine(uint64(uncheckedAt: offset))
-            offset += 8
-        }
-        while offset < byteCount {
-            hash.combine(UInt64(uint8(uncheckedAt: offset)))
-            offset += 1
-        }
-        return hash.value
-    }
-}

@@ -81,7 +81,7 @@ struct PacketRoutes: Sendable {
     ) -> Bool {
         let content = bytes.extracting(min(header.typeOffset, bytes.byteCount)..<bytes.byteCount)
             .extracting(droppingLast: trailer)
-        let (hash, id) = (content.hash, receiver?.id ?? -1)
+        let (hash, id) = (content.digest, receiver?.id ?? -1)
         for step in hashes.indices {
             let index = (oldest + step) % PacketRoutes.recentLimit
             guard hashes[index] == hash, recent[index].sender == sender.id, content.isEqual(recent[index].content),

@@ -89,3 +89,5 @@ package struct WholeFile: Sendable {
 
 /// Returns the value of an environment variable; nil if it is not set.
 package func environmentVariable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+
+package let temporaryFolder = environmentVariable("TMPDIR").flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"

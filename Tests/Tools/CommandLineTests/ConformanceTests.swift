@@ -118,6 +118,12 @@ import Testing
                 "bin:10.0.0.2:1", "--hostile",
             ], "--force"
         ),
+        (
+            [
+                "conformance", "--target", "bin:127.invalid:1", "--release", "4.0", "--id", "9", "--listen",
+                "bin:127.0.0.1:1", "--hostile",
+            ], "--force"
+        ),
         (["conformance", "--list", "--only", "nothing/1"], "nothing/1"),
         (
             [

@@ -12,13 +12,15 @@
             let url: String
             private let process = Process()
 
-            init() throws {
+            init(_ options: [String] = []) throws {
                 let port = TestPort.next()
                 url = "redis://127.0.0.1:\(port)"
                 process.executableURL = URL(fileURLWithPath: StoredRedisTests.server)
-                process.arguments = [
-                    "--port", "\(port)", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--daemonize", "no",
-                ]
+                process.arguments =
+                    [
+                        "--port", "\(port)", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--daemonize",
+                        "no",
+                    ] + options
                 process.standardOutput = FileHandle.nullDevice
                 process.standardError = FileHandle.nullDevice
                 try process.run()
@@ -28,6 +30,18 @@
                 // The child inherits a signal mask that blocks SIGTERM.
                 kill(process.processIdentifier, SIGKILL)
             }
+        }
+
+        @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: server), "redis-server is not installed"))
+        func `a reader takes the password from the environment`() async throws {
+            let redis = try RedisProcess(["--requirepass", "secret"])
+            let arguments = ["contacts", "--store", redis.url]
+            #expect(
+                await happens {
+                    (try? await RunningTool(arguments, environment: ["REDISCLI_AUTH": "secret"]).end()) == 0
+                })
+            #expect(try await RunningTool(arguments).end() == 1)
+            withExtendedLifetime(redis) {}
         }
 
         @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: server), "redis-server is not installed"))

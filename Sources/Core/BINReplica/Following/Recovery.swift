@@ -44,13 +44,17 @@ struct Recovery: Sendable {
     mutating func tick(at now: Duration) {
         calmSince = calmSince ?? now
         guard readingSince == nil, let latest = held.last?.arrival else { return }
-        let outdated = held.prefix { latest - $0.arrival > Self.calm * 2 }
-        heldBytes -= outdated.reduce(0) { $0 + $1.bytes.count + 128 }
-        held.removeFirst(outdated.count)
+        dropArrivals(before: latest - Self.calm * 2)
     }
 
     /// Drops the changes that the donor has by now. Those right after a gap can be old, and would undo later ones.
-    mutating func dropSettled(at now: Duration) { held.removeAll { now - $0.arrival > Self.calm / 2 } }
+    mutating func dropSettled(at now: Duration) { dropArrivals(before: now - Self.calm / 2) }
+
+    private mutating func dropArrivals(before time: Duration) {
+        let outdated = held.prefix { $0.arrival < time }
+        heldBytes -= outdated.reduce(0) { $0 + $1.bytes.count + 128 }
+        held.removeFirst(outdated.count)
+    }
 
     func isDue(at now: Duration) -> Bool { readingSince == nil && now - (calmSince ?? now) >= Self.calm }
 }

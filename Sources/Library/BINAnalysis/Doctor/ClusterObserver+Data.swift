@@ -32,7 +32,7 @@ extension ClusterObserver {
             (aor, contact) = (key.aor, key.contact)
         }
         guard !aor.isEmpty, aor.length <= 1024, let name = try? aor.bytes(in: packet.bytes) else { return }
-        let subject = name.hash
+        let subject = name.digest
         noteChange(of: CapabilityName.contacts, context)
         registrations?.note(kind, of: subject, by: context.node, at: context.time) { name.validatedString() ?? "?" }
         switch kind {
@@ -45,7 +45,7 @@ extension ClusterObserver {
         }
         broadcasts.note(
             BroadcastTracker.Change(
-                subject: subject ^ uri.hash &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
+                subject: subject ^ uri.digest &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
                 kind: kind.rawValue, cluster: context.cluster, sender: routing.source),
             to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
     }
@@ -110,10 +110,10 @@ extension ClusterObserver {
             return
         }
         noteChange(of: CapabilityName.dialogs, context)
-        if kind == .dialogDeleted { calls.forget(id.hash, hasEnded: true) }
+        if kind == .dialogDeleted { calls.forget(id.digest, hasEnded: true) }
         broadcasts.note(
             BroadcastTracker.Change(
-                subject: id.hash, capability: .dialogs, isRemoval: kind == .dialogDeleted, kind: kind.rawValue,
+                subject: id.digest, capability: .dialogs, isRemoval: kind == .dialogDeleted, kind: kind.rawValue,
                 cluster: context.cluster, sender: routing.source),
             to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
     }
@@ -147,7 +147,7 @@ extension ClusterObserver {
             else { continue }
             let kind = counter.hasValue == 0 ? "without values" : "with values"
             settings.note(kind, of: .profile(name), on: context.node, at: context.time)
-            calls.note(counter.counter, of: name, value: value.hash, on: context.node, at: context.time)
+            calls.note(counter.counter, of: name, value: value.digest, on: context.node, at: context.time)
         }
     }
 
@@ -207,7 +207,7 @@ extension CallCounts.Call {
         let tag = variables.first { $0.name.elementsEqual("dlgX_shtag".utf8) }
         let profiles = (records(dialog.profiles) ?? []).map { DialogProfile.split($0.name) }
         self.init(
-            id: callID.hash, tag: tag.map { "\(String(decoding: $0.value.prefix(256), as: UTF8.self))/\(cluster)" },
+            id: callID.digest, tag: tag.map { "\(String(decoding: $0.value.prefix(256), as: UTF8.self))/\(cluster)" },
             profiles: profiles.filter { $0.suffix == "/b" }.map {
                 String(decoding: $0.name.prefix(256), as: UTF8.self)
             },

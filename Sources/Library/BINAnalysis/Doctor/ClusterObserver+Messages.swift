@@ -48,7 +48,7 @@ extension ClusterObserver {
         return try? M(decoding: packet, in: layout)
     }
 
-    /// Returns the node with an id for changes; nil if there are too many nodes.
+    /// Changes the node with an id, and adds it first unless there are too many nodes.
     mutating func update(_ id: Int32, _ change: (inout ObservedCluster.Node) -> Void) {
         guard nodes.has(id) || nodes.count < ClusterObserver.limit else { return }
         change(&nodes[id, default: ObservedCluster.Node(id: id)])
@@ -229,23 +229,4 @@ extension ClusterObserver {
 extension Text {
     /// Returns a name that is kept; nil if it is too long for one. So hostile names cannot fill the memory.
     func name(in bytes: RawSpan) -> String? { length <= 256 ? string(in: bytes) : nil }
-}
-
-extension RawSpan {
-    /// A hash for use inside one process run.
-    var hash: UInt64 {
-        var hash = FNVHash()
-        var index = 0
-        while index + 8 <= byteCount {
-            hash.combine(uint64(uncheckedAt: index))
-            index += 8
-        }
-        var rest = UInt64(byteCount)
-        while index < byteCount {
-            rest = rest << 8 | UInt64(uint8(uncheckedAt: index))
-            index += 1
-        }
-        hash.combine(rest)
-        return hash.value
-    }
 }

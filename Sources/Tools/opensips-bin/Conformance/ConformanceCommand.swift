@@ -146,7 +146,7 @@ struct ConformanceCommand: AsyncParsableCommand {
         if settings.isHostile, !hostile {
             throw ValidationError("these cases may crash the target: add --hostile to run them")
         }
-        if hostile, !force, !endpoint.host.hasPrefix("127."), endpoint.host != "::1" {
+        if hostile, !force, IPAddress(endpoint.host)?.isLoopback != true {
             throw ValidationError("--hostile is allowed only for targets on a loopback address; --force overrides this")
         }
         return settings
