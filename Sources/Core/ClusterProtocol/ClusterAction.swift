@@ -119,6 +119,7 @@ public enum SyncFailure: String, Hashable, Sendable {
     case timeout
     /// Some chunks were damaged, missing or not applied.
     case incomplete
+    /// The donor cannot be reached, or may have restarted without data.
     case donorLost
     /// The packets held back during the sync exceeded ``ClusterLimits/heldBytes``.
     case heldTooMuch

@@ -5,7 +5,7 @@ import BINMessages
 extension ClusterMember {
     /// The time after which a guest repeats its announcement, in nanoseconds.
     private static let announcementInterval: Int64 = 10_000_000_000
-    /// The pause at which a member ceases to ask for capabilities, in nanoseconds. A node may have none.
+    /// The longest pause between requests for capabilities, in nanoseconds. A node that has shown none is then left alone.
     private static let longestRequestPause: Int64 = 10_000_000_000
 
     /// Whether this node tells others its links.
@@ -52,16 +52,17 @@ extension ClusterMember {
         announce(announcement)
     }
 
-    /// Repeats the request for the capabilities of a new neighbour. A server ignores it if its number seems old: after a
-    /// restart of this member (CL-23), or if a later update arrives first through another node.
+    /// Asks a neighbour for its capabilities until they are current. A server ignores a request whose number seems old:
+    /// after a restart of this member (CL-23), or if a later update arrives first through another node.
     mutating func askAgainForCapabilitiesIfDue(_ index: Int) {
         let node = table[index]
         guard node.requestDueAt <= now.nanoseconds else { return }
         table[index].requestDueAt = .max
-        guard node.isNeighbour, !node.announcesItself, !node.knowsThisRun || !node.capabilities.isEmpty else { return }
+        guard !node.hasCurrentCapabilities, !node.knowsThisRun || !node.capabilities.isEmpty else { return }
         sendCapabilities(to: index, requiresReply: true)
         let pause = max(node.requestPause.multiplied(by: 2), 100_000_000)
-        if pause < Self.longestRequestPause { table[index].askAgain(after: pause, at: now) }
+        guard pause < Self.longestRequestPause || !node.capabilities.isEmpty else { return }
+        table[index].askAgain(after: min(pause, Self.longestRequestPause), at: now)
     }
 
     /// Returns when to tell a node that this member has restarted (CL-84).

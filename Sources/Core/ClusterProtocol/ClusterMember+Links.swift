@@ -169,6 +169,8 @@ extension ClusterMember {
         self.now = now
         guard let index = table.index(of: id), table[index].isNeighbour, dialect.layout != nil else { return }
         table[index].mayHaveRestarted = true
+        // A busy server sends no PING that would end the doubt (CL-85).
+        table[index].askAgain(after: 100_000_000, at: now)
         table[index].link.forgetPings()
         guard table[index].reviveLimit.allows(at: now) else { return }
         table[index].link.notePing(at: now)
@@ -205,7 +207,10 @@ extension ClusterMember {
         }
         // A node requests the node list only while its link to this node is not up.
         noteLinkBack(index, isUp: ping.requestsNodeList == 0)
-        table[index].mayHaveRestarted = table[index].mayHaveRestarted && ping.requestsNodeList != 0
+        if table[index].mayHaveRestarted, ping.requestsNodeList == 0 {
+            table[index].mayHaveRestarted = false
+            requestPendingSyncs()
+        }
         pingFailedNode(index)
     }
 

@@ -150,6 +150,8 @@ extension ClusterMember {
         let donor = table[index].id
         let (own, reception) = try reception(end.capability, packet, donor)
         guard !reception.isEnded, end.chunkCount >= 0 else { throw Refusal(.unexpectedSync, node: donor) }
+        // The request may have reached a later run of the node, which answers although it has no data (CL-89).
+        guard table[index].canDonate(capabilities[own].name) else { return failSync(own, .donorLost) }
         var current = reception
         current.isEnded = true
         if layout.syncVersion >= 3 { current.announced = Int(end.chunkCount) }

@@ -116,8 +116,8 @@ struct Node: Hashable, Sendable {
         return true
     }
 
-    /// Whether the node's capabilities are up to date. A neighbour must first have announced them itself.
-    var hasCurrentCapabilities: Bool { announcesItself || !isNeighbour }
+    /// Whether the node's capabilities are up to date. A neighbour must have announced them itself, in its present run.
+    var hasCurrentCapabilities: Bool { announcesItself && !mayHaveRestarted || !isNeighbour }
 
     func hasSynced(_ name: WireName) -> Bool {
         hasCurrentCapabilities && capabilities.contains { $0.name == name && $0.isSynced }

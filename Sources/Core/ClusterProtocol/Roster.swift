@@ -38,7 +38,7 @@ package struct Roster: Sendable {
             var peer = peers.first { $0.id == node.id } ?? Peer(id: node.id)
             (peer.isNeighbour, peer.isAlive) = (node.isNeighbour, node.isReachable)
             peer.site = String(decoding: node.sipAddress, as: UTF8.self)
-            peer.isLinked = node.isNeighbour && node.linksBack && node.announcesItself
+            peer.isLinked = node.isNeighbour && node.linksBack && node.hasCurrentCapabilities
             peer.age = peer.isLinked ? peer.age + 1 : 0
             if !node.capabilities.isEmpty {
                 peer.capabilities = Dictionary(

@@ -83,9 +83,15 @@ import Testing
         simulation.connects = { $0 == 9 || $1 == 9 }
         try add(holder(2)) { $0.timing.pingInterval = .seconds(1000) }
         try add(holder(9)) { $0.takesPings = false }
-        simulation.act(9) { $0.connectionClosed(to: 2, at: $1) }
-        try add(holder(1, isSynced: false))
+        try simulation.add(holder(1, isSynced: false))
+        for _ in 1...40 {
+            simulation.act(9) { $0.connectionClosed(to: 2, at: $1) }
+            simulation.run(for: .milliseconds(50))
+        }
         #expect(view(of: 2)?.nextHop == 9 && view(of: 2)?.capabilities == [])
+        // Once a connection lasts, the member asks the node.
+        simulation.run(for: .seconds(1))
+        #expect(view(of: 2)?.capabilities == [AnnouncedCapability(name: contacts, isSynced: true)])
     }
 
     @Test mutating func `the pings of a stopped server are handed over, and back if it only was cut off`() throws {

@@ -65,6 +65,67 @@ import Testing
         #expect(simulation.members[2]?.snapshot.capabilities.first?.isSynced == true)
     }
 
+    /// Replaces node 1 with one that has no data, faster than any PING can show.
+    private func restartEmpty(_ simulation: inout Simulation, _ release: Release) throws {
+        var empty = donor(1, release, [2])
+        empty.capabilities[0].startsUnsynced = true
+        simulation.kill(1)
+        try simulation.add(empty)
+        simulation.act(2) { $0.connectionClosed(to: 1, at: $1) }
+    }
+
+    @Test(arguments: releases)
+    func `a node that may have restarted is not asked for its data`(release: String) throws {
+        let release = try #require(Release(release))
+        var simulation = Simulation(seed: 5)
+        try simulation.add(donor(1, release, [2]))
+        try simulation.add(donor(2, release, [1]))
+        simulation.run(for: .seconds(3))
+        try restartEmpty(&simulation, release)
+        var roster = Roster()
+        simulation.act(2) { member, now in
+            member.requestSync("cap-x", at: now)
+            roster.update(from: member)
+        }
+        simulation.run(for: .seconds(10))
+        #expect(roster.donors(of: "cap-x").isEmpty)
+        #expect(steps(simulation, 2) == [.waiting])
+    }
+
+    @Test func `the answer of a node that has restarted since the request completes no sync`() throws {
+        let release = try #require(Release("4.0"))
+        var simulation = Simulation(seed: 5)
+        try simulation.add(donor(1, release, [2]))
+        try simulation.add(requester(2, release, [1]))
+        simulation.run(for: .seconds(3))
+        try restartEmpty(&simulation, release)
+        simulation.run(for: .seconds(2))
+        // A server answers although it is not synced.
+        simulation.act(1) { member, now in #expect(throws: Never.self) { try member.offerSync("cap-x", to: 2, at: now) }
+        }
+        simulation.offers[1] = simulation.offers[1]?.suffix(1)
+        serve(&simulation, 1, chunks: 0)
+        simulation.run(for: .seconds(1))
+        #expect(steps(simulation, 2).suffix(3) == [.requested(from: 1), .failed(from: 1, .donorLost), .waiting])
+    }
+
+    @Test(arguments: releases)
+    func `a node that sends no PING is a donor again soon after its connection broke`(release: String) throws {
+        let release = try #require(Release(release))
+        var simulation = Simulation(seed: 5)
+        var busy = donor(1, release, [2])
+        busy.timing.pingInterval = .seconds(1000)
+        try simulation.add(busy)
+        try simulation.add(donor(2, release, [1]))
+        simulation.run(for: .seconds(3))
+        simulation.act(2) { member, now in
+            member.connectionClosed(to: 1, at: now)
+            member.requestSync("cap-x", at: now)
+        }
+        simulation.run(for: .milliseconds(500))
+        #expect(steps(simulation, 2) == [.waiting, .requested(from: 1)])
+    }
+
     @Test func `a sync without data ends at once`() throws {
         let release = try #require(Release("4.0"))
         var simulation = Simulation(seed: 5)
