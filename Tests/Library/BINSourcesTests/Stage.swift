@@ -108,11 +108,7 @@ actor Stage {
             _ = replica.apply(packet, header, from: id, chunks: nil)
         }
         guard let node = servers[id]?.node else { return }
-        // The packet has arrived, and is in the tap, when a later PING is answered.
-        @Sendable func deliver(to peer: Int32) async -> Bool {
-            guard (try? await node.send(packet, to: peer)) != nil else { return false }
-            return (try? await node.settle(peer)) != nil
-        }
+        @Sendable func deliver(to peer: Int32) async -> Bool { await node.deliver(packet, to: peer) }
         for peer in await node.snapshot.nodes.map(\.node) where peer != missing {
             if servers[peer] == nil || !cut.isDisjoint(with: [id, peer]) {
                 _ = await deliver(to: peer)
@@ -173,5 +169,13 @@ actor Stage {
             return ["Domains": [["name": "location", "AORs": .array(aors)]]]
         default: return .null
         }
+    }
+}
+
+extension ClusterNode {
+    /// Returns whether a packet has arrived, and is in the tap. A later PING shows that only on the direct link.
+    fileprivate func deliver(_ packet: [UInt8], to peer: Int32) async -> Bool {
+        guard member.nextHop(to: peer) == peer, (try? send(packet, to: peer)) != nil else { return false }
+        return (try? await ping(peer)) != nil
     }
 }
