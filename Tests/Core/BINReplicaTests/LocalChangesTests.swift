@@ -14,5 +14,16 @@ import Testing
         }
         #expect(try [sender(1, 2, "a"), sender(1, 3, "a"), sender(1, 2, "a"), sender(1, 3, "b")] == [1, nil, 1, 1])
         #expect(try [sender(2, 3, "c"), sender(2, 1, "c")] == [nil, 2])
+        changes.tick(at: .seconds(10))
+        #expect(try sender(2, 3, "d") == 2, "the server is silent")
+    }
+
+    @Test func `a capture that has ended is not blamed on the network`() {
+        var changes = LocalChanges(of: 1, release: nil)
+        changes.tick(at: .zero)
+        changes.captureEnded()
+        changes.tick(at: .seconds(1))
+        let reasons = ["no packets of node 1 reach another node", "no traffic shows the changes between two lists"]
+        #expect(changes.gaps.map(\.gap.reason) == reasons)
     }
 }

@@ -1,3 +1,7 @@
+import BINManagement
+import BINQuestions
+import BINReplica
+import BINSources
 import BINWeb
 import BINWire
 import Foundation
@@ -121,6 +125,34 @@ import Testing
         }
         #expect(isShown, "\(tool.errors)")
         #expect(try await tool.interrupt() == 0)
+    }
+
+    @Test func `a signal ends a service that still waits for a server`() async throws {
+        let server = try StandInServer()
+        defer { server.stop() }
+        // The test holds this FIFO open, and never answers.
+        let frozen = server.folder + "/frozen"
+        try #require(mkfifo(frozen, 0o600) == 0)
+        let reader = open(frozen, O_RDWR | O_CLOEXEC)
+        defer { close(reader) }
+        let tool = try RunningTool(["console", "--http", "\(TestPort.next())", "--mi", frozen, "--mi", server.fifo])
+        try #require(await happens { server.methods.withLock { !$0.isEmpty } })
+        // A machine that is busy for ten seconds lets the console start. It then ends without a word.
+        #expect(try await tool.interrupt() == 0 || tool.errors.contains("interrupted"), "\(tool.errors)")
+    }
+
+    @Test func `the doctor of a console compares the other servers while one is silent`() async throws {
+        let servers = try [1, 2, 3].map { try StandInServer($0) }
+        defer { for server in servers { server.stop() } }
+        let group = try await ServerGroup(servers.map { (nil, try ManagementClient(address: "fifo:\($0.fifo)")) })
+        let doctor = ClusterDoctor(of: 50, in: ServerSource(group, cluster: nil), release: nil)
+        unlink(servers[2].fifo)
+        try await doctor.run {
+            try #require(await happens { doctor.silent[3] != nil })
+            try await doctor.compareData()
+        }
+        #expect(doctor.donors(of: .contact).map(\.id) == [1, 2])
+        #expect(!doctor.blindSpots(of: doctor.cluster, beside: []).contains { $0.contains("one by one") })
     }
 
     @Test(arguments: [

@@ -33,6 +33,8 @@ package struct ServerGroup: Sendable {
                 return .failure(error)
             }
         }
+        // An interrupted request says nothing about its server, and a service must not start after it.
+        try Task.checkCancellation()
         for (interface, result) in zip(interfaces, results) {
             switch result {
             case .failure(let error): failures.append((interface, error))

@@ -3,7 +3,7 @@ import BINCapture
 public import BINManagement
 public import BINMember
 public import BINMessages
-import BINReplica
+package import BINReplica
 package import BINSources
 import BINWire
 import ClusterProtocol
@@ -123,7 +123,7 @@ public final class ClusterDoctor: Sendable {
     public func compareData() async throws {
         var (wanted, reasons) = ([ClusterRecord.Kind: [SourceNode]](), [ClusterRecord.Kind: String]())
         for kind in LiveCopies.kinds {
-            let donors = source.donors(of: kind).filter { $0.cluster == id }.sorted { $0.id ?? 0 < $1.id ?? 0 }
+            let donors = donors(of: kind)
             if donors.count > 1 { reasons[kind] = await obstacle(toListing: kind, on: donors) }
             if readsAll || (donors.count > 1 && reasons[kind] == nil) { wanted[kind] = donors }
         }
@@ -148,6 +148,13 @@ public final class ClusterDoctor: Sendable {
         let synced = data.only((wanted[.dialog] ?? []).filter { !$0.isListed }.compactMap(\.id))
         evidence.state.act { $0.observer.note(differences, dialogsOf: synced) }
         obstacles.act { $0 = reasons }
+    }
+
+    /// Returns the nodes whose records can be read now. A silent server has its own finding.
+    package func donors(of kind: ClusterRecord.Kind) -> [SourceNode] {
+        let silent = silent
+        return source.donors(of: kind).filter { $0.cluster == id && !($0.isListed && silent[$0.id ?? 0] != nil) }
+            .sorted { $0.id ?? 0 < $1.id ?? 0 }
     }
 
     private func obstacle(toListing kind: ClusterRecord.Kind, on nodes: [SourceNode]) async -> String? {

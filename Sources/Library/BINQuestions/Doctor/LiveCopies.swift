@@ -26,8 +26,7 @@ package final class LiveCopies: SourceObserver {
         /// The changes that wait while servers list their records; nil if none does.
         var held: [(bytes: [UInt8], header: PacketHeader, address: IPAddress)]?
         var heldBytes = 0
-        /// The time that the lists of the latest reading took.
-        var listTime = Duration.zero
+        var rest = Duration.zero
 
         mutating func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress, _ keeper: Keeper?) {
             keeper?.take(bytes, header, address)
@@ -58,7 +57,10 @@ package final class LiveCopies: SourceObserver {
     package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
 
     /// The pause that servers need after a reading. Lists may take a twentieth of their time.
-    package var rest: Duration { state.act { $0.listTime * 20 } }
+    package var rest: Duration { state.act { $0.rest } }
+
+    /// The pause before another reading if a node did not give its records.
+    package static let retryPause = Duration.seconds(60)
 
     // MARK: Observing
 
@@ -131,7 +133,7 @@ package final class LiveCopies: SourceObserver {
             try Task.checkCancellation()
         }
         if nodes.values.joined().allSatisfy(\.isListed) {
-            state.act { $0.listTime = .now - start }
+            state.act { $0.rest = max((.now - start) * 20, failures.isEmpty ? .zero : Self.retryPause) }
         } else {
             // Changes from the last moment may still be on their way.
             try await Task.sleep(for: Survey.settling)

@@ -14,6 +14,8 @@ package final class ServerSource: ClusterSource {
     private let poll: ServerPoll
     private let observers = SharedValue(SourceObservers())
     private let traffic = SharedValue<LocalTraffic?>(nil)
+    /// Whether the observers know which server is local.
+    private let hasStarted = SharedValue(false)
 
     /// - Parameter others: further servers by id, which have not been asked yet.
     package init(_ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:]) {
@@ -49,7 +51,9 @@ package final class ServerSource: ClusterSource {
     }
 
     package func reach(unless down: (@Sendable () -> Set<Int32>)?) async throws -> Bool {
-        observers.act { $0.interests.contains(.health) } ? try await poll.waitForAnswer() : true
+        let interests = observers.act { $0.interests }
+        while !interests.isEmpty, !hasStarted.act({ $0 }) { try await Task.sleep(for: .milliseconds(5)) }
+        return interests.contains(.health) ? try await poll.waitForAnswer() : true
     }
 
     // MARK: Traffic
@@ -61,14 +65,18 @@ package final class ServerSource: ClusterSource {
         if found == nil { found = await LocalTraffic(of: group) }
         guard let local = found, let id = local.server.id else {
             observers.note(.noTraffic(LocalTraffic.elsewhere, cluster: nil))
+            hasStarted.act { $0 = true }
             async let _ = poll.run(for: observers)
-            return await tick(observers) { [.gap(Self.betweenLists, ClusterRecord.Kind.allCases)] }
+            return await tick(observers) {
+                [.gap(ClusterGap(LocalChanges.withoutTraffic), ClusterRecord.Kind.allCases)]
+            }
         }
         traffic.act { $0 = local }
         observers.note(.local(id, local.listening))
         for cluster in clusters where local.isEncrypted(in: cluster) {
             observers.note(.noTraffic(LocalTraffic.encrypted, cluster: cluster))
         }
+        hasStarted.act { $0 = true }
         let (changes, start) = (SharedValue(LocalChanges(of: id, release: local.server.release)), ContinuousClock.now)
         await withDiscardingTaskGroup { [poll] tasks in
             tasks.addTask { await poll.run(for: observers, following: observers.interests.contains(.gaps) ? id : nil) }
@@ -88,8 +96,6 @@ package final class ServerSource: ClusterSource {
             }
         }
     }
-
-    private static let betweenLists = ClusterGap("no traffic shows the changes between two lists")
 
     private func tick(_ observers: SourceObservers, after events: @Sendable () -> [SourceEvent]) async {
         repeat {

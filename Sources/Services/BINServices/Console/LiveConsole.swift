@@ -36,8 +36,6 @@ package final class LiveConsole: ConsoleModel {
         pool.start()
         return pool
     }()
-    /// The pause before another sync if a node did not send its data.
-    private static let retryPause = Duration.seconds(60)
 
     /// Begins to observe the first cluster of a source that does not run yet.
     /// - Parameters:
@@ -98,12 +96,12 @@ package final class LiveConsole: ConsoleModel {
                 events.append("not_checked", [("text", .string("not checked: \(spot)"))], at: .now)
             }
             reported = Set(spots)
-            let donors = [ClusterRecord.Kind.contact, .dialog].flatMap(doctor.source.donors)
+            let donors = [ClusterRecord.Kind.contact, .dialog].flatMap(doctor.donors)
             let running = Set(await doctor.picture.nodes.filter(\.isRunning).map(\.id))
-            let holders = running.intersection(donors.filter { $0.cluster == doctor.id }.compactMap(\.id))
+            let holders = running.intersection(donors.compactMap(\.id))
             // A node that stopped is asked again after its return.
             asked.formIntersection(holders)
-            var pause = known.isSuperset(of: holders) ? LiveConsole.syncPause : LiveConsole.retryPause
+            var pause = known.isSuperset(of: holders) ? LiveConsole.syncPause : LiveCopies.retryPause
             // Without the traffic, only lists show changes.
             if staleness != nil, donors.contains(where: \.isListed) { pause = .seconds(10) }
             if doctor.copies.isDue { pause = .zero }
