@@ -2,6 +2,7 @@ import BINFormats
 import BINMember
 import BINMessages
 import BINReplica
+import BINTransport
 import BINWeb
 import BINWire
 import ClusterProtocol
@@ -25,6 +26,8 @@ actor Stage {
     private var servers: [Int32: Server] = [:]
     private var replicas: [Int32: LiveReplica] = [:]
     private var cut: Set<Int32> = []
+    /// The servers that have got the packet of the latest change, which is given without its routing.
+    private let arrival = SharedValue<(packet: [UInt8], servers: Set<Int32>)>(([], []))
     private static let release = Release(4, 0, 1)
     private static let contacts = WireName(CapabilityName.contacts)
 
@@ -54,8 +57,10 @@ actor Stage {
         (capability.isAnnounced, capability.servesSync, capability.syncsAtStart) = (true, true, isEmpty)
         configuration.member.capabilities = [capability]
         let (own, first) = (IPEndpoint(address(id), port: UInt16(port)), address(1))
-        configuration.observePacket = { [tap] bytes, _, source in
+        configuration.observePacket = { [tap, arrival] bytes, _, source in
             if own.address == first || source == first { tap.record(bytes.array, from: source, to: own) }
+            let content = bytes.array.dropLast(12)
+            arrival.act { if $0.packet.elementsEqual(content) { $0.servers.insert(id) } }
         }
         let node = try ClusterNode(configuration, handlers: replicas[id]?.handlers ?? [])
         servers[id] = Server(node: node, task: Task { try? await node.run() })
@@ -108,13 +113,15 @@ actor Stage {
             _ = replica.apply(packet, header, from: id, chunks: nil)
         }
         guard let node = servers[id]?.node else { return }
-        @Sendable func deliver(to peer: Int32) async -> Bool { await node.deliver(packet, to: peer) }
+        arrival.act { $0 = (packet.dropLast(12), []) }
         for peer in await node.snapshot.nodes.map(\.node) where peer != missing {
             if servers[peer] == nil || !cut.isDisjoint(with: [id, peer]) {
-                _ = await deliver(to: peer)
+                _ = await node.sendDirectly(packet, to: peer)
             } else {
-                // On a busy machine, a link between servers can be down for a moment.
-                try #require(await happens { await deliver(to: peer) })
+                // On a busy machine, a link between servers can be down for a moment. A second copy could arrive late.
+                try #require(await happens { await node.sendDirectly(packet, to: peer) })
+                let hasArrived = await happens { [arrival] in arrival.act { $0.servers.contains(peer) } }
+                try #require(hasArrived)
             }
         }
     }
@@ -173,9 +180,8 @@ actor Stage {
 }
 
 extension ClusterNode {
-    /// Returns whether a packet has arrived, and is in the tap. A later PING shows that only on the direct link.
-    fileprivate func deliver(_ packet: [UInt8], to peer: Int32) async -> Bool {
-        guard member.nextHop(to: peer) == peer, (try? send(packet, to: peer)) != nil else { return false }
-        return (try? await ping(peer)) != nil
+    /// Returns whether a packet was sent on the direct link. On another route, the tap would see it twice.
+    fileprivate func sendDirectly(_ packet: [UInt8], to peer: Int32) -> Bool {
+        member.nextHop(to: peer) == peer && (try? send(packet, to: peer)) != nil
     }
 }
