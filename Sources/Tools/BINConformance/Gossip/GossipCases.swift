@@ -88,25 +88,10 @@ extension ConformanceCase {
                     "updates about a member: incarnation 2, alive; incarnation 1, down; incarnation 2, suspected; a new generation",
                 expected: "the target accepts all except the second"
             ) { conversation in
-                let node = conversation.newMember()
-                let updates: [(incarnation: Int32, status: Int32, later: Int32)] = [
-                    (2, 0, 0), (1, 2, 0), (2, 1, 0), (0, 0, 1),
-                ]
                 let expected = ["+0 2 0", "+0 2 0", "+0 2 1", "+1 0 0"]
-                func text(_ known: GossipKnowledge) -> String {
-                    "+\(known.generation &- conversation.generation) \(known.incarnation) \(known.status)"
-                }
                 var seen: [String] = []
-                for (update, expected) in zip(updates, expected) {
-                    let known = try await known(conversation, node, until: { text($0) == expected }) { texts in
-                        [
-                            conversation.update(
-                                of: node, version: 1, incarnation: update.incarnation, status: update.status,
-                                later: update.later, [(1, "url", "bin:192.0.2.1:1")], &texts)
-                        ]
-                    }
-                    seen.append(known.map(text) ?? "unknown")
-                }
+                // The member never answers, so after some seconds the target suspects it by itself. That spoils a slow try.
+                for _ in 0..<3 where seen != expected { seen = try await standings(conversation, expecting: expected) }
                 return .check(seen == expected, "generation, incarnation, status: \(seen.joined(separator: ", "))")
             },
             ConformanceCase(
@@ -163,6 +148,29 @@ extension ConformanceCase {
                 return .check(!isKnown, isKnown ? "both members are known" : "one member is known")
             },
         ]
+    }
+
+    /// Sends four standings of a new member, and returns what the target knows after each, up to the first surprise.
+    private static func standings(
+        _ conversation: GossipConversation, expecting expected: [String]
+    ) async throws -> [String] {
+        let node = conversation.newMember()
+        let updates: [(incarnation: Int32, status: Int32, later: Int32)] = [(2, 0, 0), (1, 2, 0), (2, 1, 0), (0, 0, 1)]
+        func text(_ known: GossipKnowledge) -> String {
+            "+\(known.generation &- conversation.generation) \(known.incarnation) \(known.status)"
+        }
+        var seen: [String] = []
+        for (update, wanted) in zip(updates, expected) where expected.starts(with: seen) {
+            let known = try await known(conversation, node, until: { text($0) == wanted }) { texts in
+                [
+                    conversation.update(
+                        of: node, version: 1, incarnation: update.incarnation, status: update.status,
+                        later: update.later, [(1, "url", "bin:192.0.2.1:1")], &texts)
+                ]
+            }
+            seen.append(known.map(text) ?? "unknown")
+        }
+        return seen
     }
 
     /// Sends updates, and returns what the target then knows about a member. Repeats the question for a while, because it
