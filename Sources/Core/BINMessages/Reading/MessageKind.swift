@@ -29,9 +29,10 @@ public enum MessageKind: UInt8, Sendable {
     var belongsToCluster: Bool { rawValue <= MessageKind.sharingTagActive.rawValue }
 
     /// The name of the message in the specification, such as `PING`; `other` for ``other``.
-    public var name: String {
-        guard self != .other else { return "other" }
-        let candidates = Catalogue.declared.index.families.lazy.flatMap(\.candidates)
-        return candidates.first { $0.kind == self }?.name.description ?? "other"
-    }
+    public var name: String { Self.names[self] ?? "other" }
+
+    private static let names = Dictionary(
+        Catalogue.declared.index.families.flatMap(\.candidates).filter { $0.kind != .other }
+            .map { ($0.kind, $0.name.description) }
+    ) { first, _ in first }
 }
