@@ -95,9 +95,9 @@ public struct CaptureNodes: PacketSink, Sendable {
             addresses.insert(address)
         }
         if let routing = description.routing {
-            votes[origin.source.address]?.others[routing.source, default: 0] += 1
+            votes.change(origin.source.address) { $0?.others[routing.source, default: 0] += 1 }
             if routing.destinationCluster == nil {
-                votes[origin.destination.address]?.others[routing.destination, default: 0] += 1
+                votes.change(origin.destination.address) { $0?.others[routing.destination, default: 0] += 1 }
             }
         } else if case .node(_, let node) = description.sender {
             if [.ping, .pong].contains(description.candidate?.kind) {
@@ -238,5 +238,7 @@ extension CapabilityUpdate {
 
 extension MessageCandidate {
     /// A layout that fits packets of the clusterer module. All releases of a candidate send the same fields.
-    var clustererLayout: ClustererLayout? { ClustererLayout.allCases.first { $0.releases.overlaps(releases) } }
+    var clustererLayout: ClustererLayout? { Self.clustererLayouts.first { $0.releases.overlaps(releases) }?.layout }
+
+    private static let clustererLayouts = ClustererLayout.allCases.map { (layout: $0, releases: $0.releases) }
 }

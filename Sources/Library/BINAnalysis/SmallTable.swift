@@ -40,6 +40,15 @@ struct SmallTable<Key: Hashable & Sendable, Value: Sendable>: Sequence, Sendable
         }
     }
 
+    /// Changes the value of a key, and returns whether there is one. Unlike the subscripts, this never allocates memory.
+    @discardableResult @inline(__always)
+    mutating func change(_ key: Key, _ body: (inout Value?) -> Void) -> Bool {
+        guard let index = position(of: key) else { return false }
+        body(&slots[index])
+        if case nil = slots[index] { remove(at: index) }
+        return true
+    }
+
     private func position(of key: Key) -> Int? { positions.isEmpty ? keys.firstIndex(of: key) : positions[key] }
 
     /// Adds a key without a value, and returns its position.

@@ -126,8 +126,8 @@ extension [NodeCopy] {
                 pass(.dialog($0[0].dialog), from: $0[0].dialog.sender, on: $0.lazy.map(\.node))
             }
         }
-        data.forEachContact(at: first?.time?.seconds ?? 0) { copies in
-            guard let (contact, sender) = data.nodes[copies[0].node].contacts.copyWithSender(of: copies[0].handle)
+        data.forEachContact(at: first?.time?.seconds ?? 0) { store, copies in
+            guard let (contact, sender) = store.copyWithSender(of: copies[0].handle)
             else { return true }
             return pass(.contact(contact), from: sender, on: copies.lazy.map { $0.node })
         }

@@ -5,6 +5,7 @@ package import BINMessages
 package import BINReplica
 package import BINWire
 package import ClusterProtocol
+import Synchronization
 
 /// Learns from a ``ClusterSource`` what happens in a cluster. Calls come from any thread, and must return soon.
 package protocol SourceObserver: Sendable {
@@ -113,23 +114,23 @@ struct SourceObservers: Sendable {
 }
 
 /// An observer that passes the traffic to a packet sink.
-package final class SinkObserver<Sink: PacketSink & Sendable>: SourceObserver {
-    private let value: SharedValue<Sink>
+private final class SinkObserver: SourceObserver {
+    /// With a generic type, each packet would look up the layout of the lock.
+    let sink: Mutex<any PacketSink & Sendable>
 
-    package init(_ sink: Sink) { value = SharedValue(sink) }
+    init(_ sink: some PacketSink & Sendable) { self.sink = Mutex(sink) }
 
-    package var interests: Interests { .traffic }
-    package var sink: Sink { value.act { $0 } }
+    var interests: Interests { .traffic }
 
-    package func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
-        value.act { $0.receive(bytes, header, from: origin) }
+    func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        sink.withLock { $0.receive(bytes, header, from: origin) }
     }
 
-    package func note(_ event: SourceEvent) {
+    func note(_ event: SourceEvent) {
         switch event {
-        case .notice(let notice, let origin): value.act { $0.notice(notice, from: origin) }
-        case .ended(let origin): value.act { $0.ended(from: origin) }
-        case .connection(let event, let origin): value.act { $0.connection(event, from: origin) }
+        case .notice(let notice, let origin): sink.withLock { $0.notice(notice, from: origin) }
+        case .ended(let origin): sink.withLock { $0.ended(from: origin) }
+        case .connection(let event, let origin): sink.withLock { $0.connection(event, from: origin) }
         default: break
         }
     }
@@ -141,6 +142,6 @@ extension ClusterSource {
         let observer = SinkObserver(sink)
         add(observer)
         _ = try await advance { false }
-        return observer.sink
+        return observer.sink.withLock { $0 } as? Sink ?? sink
     }
 }

@@ -9,32 +9,33 @@ extension ClusterData {
     /// - Parameters:
     ///   - aors: the only addresses of record; nil for all.
     ///   - seconds: the Unix time at which contacts must be valid; 0 includes expired ones.
-    ///   - body: receives the position in ``nodes`` and the handle of each copy.
+    ///   - body: receives the store of the first copy, and the position in ``nodes`` and the handle of each copy.
     package func forEachContact(
-        of aors: [AddressOfRecord]? = nil, at seconds: UInt64, _ body: ([(node: Int, handle: ContactHandle)]) -> Bool
+        of aors: [AddressOfRecord]? = nil, at seconds: UInt64,
+        _ body: (ContactStore, [(node: Int, handle: ContactHandle)]) -> Bool
     ) {
         let stores = nodes.map(\.contacts)
         var matched = stores.map { _ in ContactHandleSet() }
         var copies: [(node: Int, handle: ContactHandle)] = []
-        func visit(_ handles: [ContactHandle], of index: Int) -> Bool {
+        func visit(_ handles: [ContactHandle], of index: Int, in store: ContactStore) -> Bool {
             for handle in handles where !matched[index].contains(handle) {
                 copies.removeAll(keepingCapacity: true)
                 copies.append((index, handle))
                 for later in stores.indices.dropFirst(index + 1) {
                     guard
                         let twin = stores[later].twin(
-                            of: handle, in: stores[index], at: seconds, except: matched[later])
+                            of: handle, in: store, at: seconds, except: matched[later])
                     else { continue }
                     matched[later].insert(twin)
                     copies.append((later, twin))
                 }
-                guard body(copies) else { return false }
+                guard body(store, copies) else { return false }
             }
             return true
         }
         guard let aors else {
             for (index, store) in stores.enumerated() where matched[index].count < store.count {
-                guard visit(store.registered(at: seconds), of: index) else { return }
+                guard visit(store.registered(at: seconds), of: index, in: store) else { return }
             }
             return
         }
@@ -42,7 +43,7 @@ extension ClusterData {
             for (index, store) in stores.enumerated() {
                 let handles = store.addressOfRecord(aor.name, domain: aor.domain).map { Array(store.contacts(of: $0)) }
                 let valid = (handles ?? []).filter { store.contact($0)?.isValid(at: seconds) == true }
-                guard visit(valid, of: index) else { return }
+                guard visit(valid, of: index, in: store) else { return }
             }
         }
     }

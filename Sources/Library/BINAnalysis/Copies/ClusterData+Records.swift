@@ -85,7 +85,7 @@ extension ClusterData {
         // Each node sets these fields itself.
         let fields = ContactComparison.Field.allCases.filter { ![.socket, .lastModified, .contactID].contains($0) }
         var found: [HeldContact] = []
-        forEachContact(of: aors, at: seconds) { places in
+        forEachContact(of: aors, at: seconds) { _, places in
             let copies = places.compactMap { index, handle -> (node: Int32, contact: Contact, sender: Int32)? in
                 nodes[index].contacts.copyWithSender(of: handle).map { (nodes[index].id, $0, $1) }
             }

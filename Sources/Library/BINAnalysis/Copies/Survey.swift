@@ -69,7 +69,7 @@ package struct Survey: Sendable {
             return (found, counts)
         }
         let time = ReplicaTime(data.time).seconds + tolerance
-        data.forEachContact(at: 0) { copies in
+        data.forEachContact(at: 0) { _, copies in
             for copy in copies { counts[copy.node] += 1 }
             guard copies.count < counts.count || !fields.isEmpty else { return true }
             let contacts = copies.compactMap { data.nodes[$0.node].contacts.copy(of: $0.handle) }

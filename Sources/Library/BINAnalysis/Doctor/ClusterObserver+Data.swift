@@ -70,8 +70,7 @@ extension ClusterObserver {
 
     /// Notes whether a node names its phones with or without a domain.
     private mutating func noteFormat(of aor: RawSpan, _ context: Context) {
-        var hasDomain = false
-        for index in 0..<aor.byteCount where aor.uint8(uncheckedAt: index) == UInt8(ascii: "@") { hasDomain = true }
+        let hasDomain = (0..<aor.byteCount).contains { aor.uint8(uncheckedAt: $0) == UInt8(ascii: "@") }
         update(context.node) { node in
             let example = node.aors.exampleTime == nil ? aor.validatedString() : nil
             if hasDomain { node.aors.withDomain += 1 } else { node.aors.plain += 1 }

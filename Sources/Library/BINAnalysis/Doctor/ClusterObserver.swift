@@ -143,7 +143,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
         guard let packet = try? OpenedPacket(bytes, header) else { return }
         if !packet.belongsToCluster {
             note(.server, of: node)
-            links[route]?.data.add(origin.time)
+            links.change(route) { $0?.data.add(origin.time) }
         }
         let context = Context(
             cluster: cluster, node: node, candidate: message, origin: origin, destination: destination)
@@ -192,7 +192,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     }
 
     private mutating func noteSign(of address: IPAddress, at time: CaptureTime) {
-        if (signs[address]?.last = time) == nil, signs.count < ClusterObserver.limit {
+        if !signs.change(address, { $0?.last = time }), signs.count < ClusterObserver.limit {
             signs[address] = Signs(first: time, last: time)
         }
     }
@@ -204,7 +204,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     private mutating func isBesideLink(_ key: ClusterRoute, _ kind: MessageKind, _ origin: PacketOrigin) -> Bool {
         guard origin.destination.port < origin.source.port else { return false }
         if kind == .ping { return links[key]?.port.map { $0 != origin.destination.port } ?? false }
-        if kind != .pong { links[key]?.notePort(origin.destination.port) }
+        if kind != .pong { links.change(key) { $0?.notePort(origin.destination.port) } }
         return false
     }
 
