@@ -23,7 +23,7 @@ struct RecentPackets: Hashable, Sendable {
         self.limit = Swift.max(1, limit)
     }
 
-    /// Counts a packet, and returns whether it may be relayed.
+    /// Counts a packet, and returns whether it may be relayed. A peer that forges the digest of a packet can hold that back.
     mutating func allows(_ digest: UInt64, at now: Instant) -> Bool {
         if let index = entries.firstIndex(where: { $0.digest == digest }) {
             if now.nanoseconds.adding(-entries[index].at) >= memory {

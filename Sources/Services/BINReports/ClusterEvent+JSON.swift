@@ -154,7 +154,7 @@ extension SyncFailure {
         switch self {
         case .timeout: "no data arrived in time"
         case .incomplete: "some records are missing"
-        case .donorLost: "the node cannot be reached any more"
+        case .donorLost: "the node cannot be reached any more, or has restarted"
         case .heldTooMuch: "too many changes arrived meanwhile"
         case .refused: "the data cannot be applied"
         }
