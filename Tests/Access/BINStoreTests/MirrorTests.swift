@@ -41,6 +41,7 @@
 
         /// Mirrors a first sync to a file with 30 contacts. Returns the number of contacts that the file has then, and
         /// the status of the mirror.
+        @available(*, deprecated)
         private static func sync(_ numbers: Range<Int>, _ acceptsSmallSyncs: Bool) async throws -> (Int, Mirror.Status)
         {
             let file = TemporaryFile()
@@ -73,6 +74,7 @@
             return (try store.count(of: .contacts, at: 0), mirror.currentStatus)
         }
 
+        @available(*, deprecated)
         @Test(arguments: [
             // Before the sync, the file has 30 contacts that have not expired, and one that has.
             (0..<0, false, 31), (0..<14, false, 31), (0..<15, false, 15), (0..<30, false, 30), (0..<0, true, 0),
