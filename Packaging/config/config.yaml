@@ -12,9 +12,10 @@ cluster: 1
 # The release of the servers. Mirror and relay detect it.
 #release: 4.0
 
-# Names from the routing script that packets do not carry. A server needs them to start from the mirror's file.
+# Settings of the routing script that packets do not carry. A server needs them to start from the mirror's file.
 #flags: [NAT]
 #dialog-flags: [BILLED]
+#dialog-hash-size: 4096
 #sockets: ["udp:10.0.0.1:5060 tag phones"]
 
 # The management interfaces of the servers. Commands that only look ask these; by default, the server of this machine.

@@ -30,6 +30,7 @@ extension Provisioning {
             case joinWarning = "join-warning"
             case own = "self"
             case dialogFlags = "dialog-flags"
+            case dialogHashSize = "dialog-hash-size"
         }
         try YAMLReader.document(bytes).forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
             switch key {
@@ -61,6 +62,7 @@ extension Provisioning {
                 (node, url) = (own.node, own.url)
             case .flags: branchFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
             case .dialogFlags: dialogFlags = try value.list { (item) throws(ProvisioningError) in try item.text() }
+            case .dialogHashSize: dialogHashSize = try value.number(1...1 << 30)
             case .sockets:
                 let tagged = try value.list { (item) throws(ProvisioningError) in try item.taggedSocket() }
                 sockets = Dictionary(tagged) { first, _ in first }

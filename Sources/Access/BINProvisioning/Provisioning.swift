@@ -33,6 +33,8 @@ package struct Provisioning: Sendable {
     package var branchFlags: [String]?
     /// The flags of dialogs in the order of their bits.
     package var dialogFlags: [String] = []
+    /// The parameter `hash_size` of the module `dialog`.
+    package var dialogHashSize: Int32?
     /// The address of each tagged socket, by its name in packets, such as `udp:phones`.
     package var sockets: [String: String] = [:]
     /// The PEM files with the certificate of this node, its private key, and the root certificates of its peers.

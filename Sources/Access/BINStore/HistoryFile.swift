@@ -12,6 +12,7 @@ package final class HistoryFile: Sendable {
     private let first = Mutex<Int64?>(nil)
     #if SQLite
         private let file: SQLiteFile
+        private let lock: WriterLock?
     #endif
 
     /// Creates the file, or empties that of an earlier run.
@@ -24,6 +25,9 @@ package final class HistoryFile: Sendable {
                 file = try SQLiteFile(path: path, .writing, patience: 5000)
                 try file.read(HistoryFile.check)
                 try file.use { try $0.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF") }
+                lock = try WriterLock(file, against: "console")
+                // One part is small, but a long reader lets the log grow.
+                try file.use { try $0.execute("PRAGMA journal_size_limit = \(8 << 20)") }
                 try file.write { database in
                     try database.execute(
                         """

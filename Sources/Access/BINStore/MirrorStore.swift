@@ -6,8 +6,19 @@ package import BINReplica
 /// A sync cannot tell a phone that has left from one that the servers have lost. So the records that a sync removes are
 /// *swept*: set aside until they expire, or return.
 package protocol MirrorStore: RecordSink {
-    /// Marks the store as that of a cluster. Throws, and changes nothing, if it is that of another.
+    /// Marks the store as that of a cluster. Throws, and changes nothing, if it is that of another, or if it admits only
+    /// one mirror and has one.
     func claim(cluster: Int32) async throws(StoreFailure)
+
+    /// Ends the claim of this mirror, so that another one can start.
+    func release() async
+
+    /// Leaves a note for readers, which counts for some seconds.
+    /// - Parameter problem: why the store may differ from the servers; nil if it is current.
+    func report(problem: String?) async throws(StoreFailure)
+
+    /// Why the store does not keep what is written to it, as of the last ``RecordSink/maintain(_:)``; nil if it does.
+    var problem: String? { get async }
 
     /// Stores the state of the servers, also in place of versions that look newer. Removed records are swept.
     func repair(_ changes: [RecordChange]) async throws(StoreFailure)
@@ -25,7 +36,7 @@ package protocol MirrorStore: RecordSink {
     /// - Parameter servers: for each server, the releases that it may run.
     func adapt(to servers: [ReleaseSet]) async throws(StoreFailure)
 
-    /// What a server would lose if it loaded the store, as sentences.
+    /// Settings that can lose records, such as those that a server needs to load the store, as sentences.
     var warnings: [String] { get async }
 }
 
@@ -36,9 +47,12 @@ package struct PlainStore: MirrorStore {
     package init(_ sink: any RecordSink) { self.sink = sink }
 
     package var mayLackRecords: Bool { false }
+    package var problem: String? { nil }
     package var warnings: [String] { [] }
 
     package func claim(cluster: Int32) {}
+    package func release() {}
+    package func report(problem: String?) {}
     package func recoverable(_ kind: RecordKind, at time: UInt64) -> RecoverableRecords { RecoverableRecords() }
     package func discardSwept(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64) {}
     package func adapt(to servers: [ReleaseSet]) {}

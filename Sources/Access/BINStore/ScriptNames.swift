@@ -2,7 +2,7 @@ package import BINMessages
 package import BINReplica
 import BINWire
 
-/// The names in the script of the servers that their tables need, but their packets lack.
+/// The names and sizes in the script of the servers that their tables need, but their packets lack.
 package struct ScriptNames: Sendable {
     /// The branch flags in the order of their bits.
     package var branchFlags: [String]
@@ -10,8 +10,15 @@ package struct ScriptNames: Sendable {
     package var dialogFlags: [String]
     /// The address of each tagged socket, such as `udp:192.0.2.1:5060` for `udp:phones`.
     package var sockets: [String: String]
+    /// The number of hash buckets for dialogs, a power of two; nil if it is unknown.
+    package let dialogBuckets: UInt32?
 
-    package init(branchFlags: [String] = [], dialogFlags: [String] = [], sockets: [String: String] = [:]) {
+    /// - Parameter dialogHashSize: the parameter `hash_size` of `dialog`. Servers round it down to a power of two.
+    package init(
+        branchFlags: [String] = [], dialogFlags: [String] = [], sockets: [String: String] = [:],
+        dialogHashSize: Int32? = nil
+    ) {
+        dialogBuckets = dialogHashSize.map { 1 << (31 - max(1, $0).leadingZeroBitCount) }
         self.branchFlags = branchFlags
         self.dialogFlags = dialogFlags
         self.sockets = sockets

@@ -10,6 +10,7 @@ protocol StoreReader {
     mutating func profiles() throws(StoreFailure) -> [ProfileRecord]
     mutating func callCounts() throws(StoreFailure) -> [ProfileLink: Int]
     mutating func pipes() throws(StoreFailure) -> [PipeRecord]
+    mutating func currency() throws(StoreFailure) -> StoreCurrency
 }
 
 // Reads the records that a mirror wrote, or that an OpenSIPS server wrote into its SQLite database.
@@ -46,6 +47,11 @@ extension StoreLocation {
     package func pipes() throws(StoreFailure) -> [PipeRecord] {
         var reader = try openReader()
         return try reader.pipes()
+    }
+
+    package func currency() throws(StoreFailure) -> StoreCurrency {
+        var reader = try openReader()
+        return try reader.currency()
     }
 
     private func openReader() throws(StoreFailure) -> any StoreReader {

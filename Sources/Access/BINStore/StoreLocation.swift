@@ -8,16 +8,27 @@ package enum StoreLocation: Sendable {
     package static let schemes = ["sqlite:", "redis:", "rediss:"]
 
     /// Parses `sqlite:FILE`, or the URL of Redis.
-    package init?(url: String) {
+    /// - Throws: a sentence without the passwords in `url`.
+    package init(url: String) throws(StoreFailure) {
         if url.hasPrefix("sqlite:") {
             let path = url.dropFirst("sqlite:".count)
             let file = path.hasPrefix("//") ? path.dropFirst(2) : path
-            guard !file.isEmpty else { return nil }
+            guard !file.isEmpty else { throw StoreFailure("'\(url)' is not a store: name its file") }
             self = .sqlite(path: String(file))
         } else {
-            guard var location = RedisLocation(url: url) else { return nil }
+            let name =
+                url.contains { "@?".contains($0) }
+                ? (url.firstRange(of: "://").map { url[..<$0.upperBound] } ?? "") + "…" : url[...]
+            guard Self.schemes.contains(where: url.hasPrefix) else {
+                throw StoreFailure("'\(name)' is not a store: write sqlite:FILE, or redis://HOST:PORT")
+            }
+            var location: RedisLocation
+            do { location = try RedisLocation(parsing: url) } catch {
+                throw StoreFailure("'\(name)' is not a store: \(error)")
+            }
             // Other users can see the arguments of a process, but not its environment.
             location.login.password = location.login.password ?? environmentVariable("REDISCLI_AUTH")
+            location.sentinelPassword = location.sentinelPassword ?? environmentVariable("OPENSIPS_BIN_SENTINEL_AUTH")
             self = .redis(location)
         }
     }

@@ -25,6 +25,9 @@ public final class ClusterMirror: Sendable {
         var keptCheck = ContinuousClock.now
         var losses = ContactLosses()
         var warnings: Set<String> = []
+        var storeProblem: String?
+        /// The latest note for the readers of the store.
+        var note: (time: ContinuousClock.Instant, isCurrent: Bool)?
     }
 
     /// The longest call of a store that still counts as prompt.
@@ -83,7 +86,7 @@ public final class ClusterMirror: Sendable {
 
     package func problem(remedyForLoss: String) -> String? {
         guard state.act({ $0.isRunning }), !follower.isEnded else { return "the mirror does not run" }
-        let (status, state) = (status, state.act { ($0.written, $0.busySince, $0.isRewriting) })
+        let (status, state) = (status, state.act { ($0.written, $0.busySince, $0.isRewriting, $0.storeProblem) })
         if let failure = status.failure { return "cannot write to the store: \(failure)" }
         let (gap, counts) = follower.act { ($0.gap(in: Kind.allCases), Kind.allCases.map($0.gapCount)) }
         if let gap { return gap.reason }
@@ -93,20 +96,26 @@ public final class ClusterMirror: Sendable {
         if let (kind, _) = zip(Kind.allCases, counts).first(where: { state.0[$0] != $1 }) {
             return "the \(kind)s of the latest sync are not written yet"
         }
+        if let problem = state.3 { return problem }
         if state.2 { return "the store may have lost records, which are being written again" }
         return state.1.map { .now - $0 > Self.longestCall } == true ? "the store does not answer in time" : nil
     }
 
     /// Writes changes until the task is cancelled or the cluster is left, then tries once more to write the remaining ones.
-    /// - Throws: the reason why the store cannot be used at the start, such as that it is that of another cluster.
+    /// - Throws: the reason why the store cannot be used at the start, such as that another mirror writes the file.
     public func run() async throws(StoreFailure) {
         try await withTaskExecutorPreference(executor) { () async throws(StoreFailure) in
             try await store.claim(cluster: source.clusters.first ?? 1)
             state.act { $0.isRunning = true }
-            defer { state.act { $0.isRunning = false } }
-            guard await writer.insist(on: store.beginResync) != nil else { return }
-            repeat { await copy() } while (try? await Task.sleep(for: .milliseconds(20))) != nil && !follower.isEnded
-            await copy()
+            if await writer.insist(on: store.beginResync) != nil {
+                repeat {
+                    await copy()
+                } while (try? await Task.sleep(for: .milliseconds(20))) != nil && !follower.isEnded
+                await copy()
+            }
+            state.act { ($0.isRunning, $0.note) = (false, nil) }
+            await tellReaders()
+            await store.release()
         }
     }
 
@@ -129,6 +138,7 @@ public final class ClusterMirror: Sendable {
         }
         await flush(repairs: false)
         for (kind, gaps) in complete where !Task.isCancelled { await settle(kind, afterGaps: gaps) }
+        await tellReaders()
     }
 
     private func restoreIfDue() async {
@@ -217,6 +227,7 @@ public final class ClusterMirror: Sendable {
     ///
     /// A mirror that may be stale skips it. It then loses its share of a Redis store, and overwrites nothing.
     private func maintain(atOnce: Bool = false) async {
+        await tellReaders(onlyOfProblems: true)
         let isCurrent = follower.act { $0.gap(in: [$0.unshared.contains(.contact) ? .dialog : .contact]) == nil }
         let mayLackRecords = await store.mayLackRecords
         if mayLackRecords { state.act { $0.isRewriting = true } }
@@ -229,8 +240,13 @@ public final class ClusterMirror: Sendable {
             let records = try await timed { [follower] () throws(StoreFailure) in
                 try await store.maintain { follower.act { $0.replica } }
             }
+            let storeProblem = await store.problem
+            state.act { state in
+                state.storeProblem = storeProblem
+                if records.contains(where: \.isContactOrDialog) { state.isRewriting = true }
+            }
             writer.update { $0.failure = nil }
-            if records.contains(where: \.isContactOrDialog) { state.act { $0.isRewriting = true } }
+            await tellReaders(onlyOfProblems: true)
             pending.append(records.map(\.renumbered))
             await flush(repairs: true)
             state.act { ($0.isRewriting, $0.maintained) = (false, .now) }
@@ -243,6 +259,21 @@ public final class ClusterMirror: Sendable {
         for warning in await store.warnings where state.act({ $0.warnings.insert(warning).inserted }) {
             say(.remark(warning))
         }
+    }
+
+    /// Leaves a note in the store when it becomes stale or current, and repeats it.
+    ///
+    /// Readers call a store without a recent note stale. So a note that cannot be written needs no second attempt.
+    private func tellReaders(onlyOfProblems: Bool = false) async {
+        let problem = problem(remedyForLoss: "its mirror must restore or replace them")
+        guard status.failure == nil, problem != nil || !onlyOfProblems else { return }
+        if let note = state.act({ $0.note }), note.isCurrent == (problem == nil),
+            .now - note.time < StoreCurrency.noteInterval
+        {
+            return
+        }
+        try? await timed { () throws(StoreFailure) in try await store.report(problem: problem) }
+        state.act { $0.note = (.now, problem == nil) }
     }
 
     private func adaptTables() async {

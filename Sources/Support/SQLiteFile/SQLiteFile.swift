@@ -92,6 +92,12 @@
 
         deinit { sqlite3_close_v2(handle) }
 
+        /// The path of the write-ahead log, with links resolved; nil for a database in memory.
+        package var logPath: String? {
+            guard let path = sqlite3_db_filename(handle, "main"), path.pointee != 0 else { return nil }
+            return String(cString: path) + "-wal"
+        }
+
         /// Runs statements that have no parameters and return no rows.
         package func execute(_ script: String) throws(SQLiteError) {
             let code = sqlite3_exec(handle, script, nil, nil, nil)

@@ -113,6 +113,11 @@ extension RootCommand {
     /// Hides the logins of URLs on the command line. Messages about a misplaced argument repeat it.
     private static func withoutLogins(_ message: String) -> String {
         CommandLine.arguments.reduce(message) { message, argument in
+            var (message, argument) = (message, argument[...])
+            if let option = argument.firstRange(of: "password=") {
+                message.replace(argument[option.lowerBound...], with: "password=…")
+                argument = argument[..<option.lowerBound]
+            }
             guard let start = argument.firstRange(of: "://")?.upperBound, let end = argument.lastIndex(of: "@"),
                 start < end
             else { return message }

@@ -10,6 +10,11 @@ import Testing
 #endif
 
 @Suite struct ProvisioningTests {
+    @Test func `the hash size of dialogs is a positive number`() throws {
+        #expect(try Provisioning(yaml: Array("dialog-hash-size: 32768".utf8)).dialogHashSize == 32768)
+        #expect(throws: ProvisioningError.self) { try Provisioning(yaml: Array("dialog-hash-size: 0".utf8)) }
+    }
+
     @Test func `a YAML file can set every option of a member`() throws {
         let member = try Provisioning(
             yaml: Array(

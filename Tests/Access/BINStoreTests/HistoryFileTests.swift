@@ -19,7 +19,17 @@
             // The part before a moment contains it.
             #expect(try parts(45...50) == [4, 0, 255, 5, 0, 255])
             #expect(try parts(0...39) == [3, 0, 255])
-            #expect(try HistoryFile(path: file.path, limit: 3).start == nil)
+            let failure = #expect(throws: StoreFailure.self) { try HistoryFile(path: file.path, limit: 3) }
+            #expect(failure?.description.contains("another console writes it") == true)
+            #expect(try parts(0...39) == [3, 0, 255])
+        }
+
+        @Test func `the next console starts with an empty history`() throws {
+            let file = TemporaryFile()
+            try HistoryFile(path: file.path, limit: 3).append([1], from: 10)
+            let history = try HistoryFile(path: file.path, limit: 3)
+            #expect(history.start == nil)
+            try history.forEachPart(in: 0...20) { Issue.record("\($0) is left") }
         }
 
         @Test func `a file with other tables is not overwritten`() throws {

@@ -30,7 +30,8 @@
             (state.state, state.startTime, state.timeout, state.userFlags) = (4, 1_600_000_000, 2_000_000_000, flags)
             state.variables = texts.add(DialogText.write([.init(name: [0x61], value: binary)], .typed))
             state.profiles = texts.add("tenant/b#1#acme|")
-            return try #require(Dialog(state, texts: texts.bytes, id: 7 << 32 | 9))
+            return try #require(
+                Dialog(state, texts: texts.bytes, id: DialogIDs.id(9, callID: Array("call".utf8), buckets: 4096)))
         }
 
         /// Calls `body` with a function that opens the same store each time.
@@ -154,7 +155,7 @@
             let changes: [RecordChange] = [.contact(serial: 1, phone), .dialog(serial: 2, try Self.call(flags: 2))]
             let names = ScriptNames(
                 branchFlags: ["NAT", "PING", "OPEN"], dialogFlags: ["FREE", "BILLED"],
-                sockets: ["udp:phones": "udp:192.0.2.9:5060"])
+                sockets: ["udp:phones": "udp:192.0.2.9:5060"], dialogHashSize: 4096)
             let file = TemporaryFile()
             let other = TemporaryFile()
             let store = try SQLiteStore(path: file.path, .writing, names: names)
@@ -168,7 +169,7 @@
             #expect(try store.recoverable(.dialogs, at: 0).records == [.dialog(Self.call(flags: 2))])
             let unnamed = try SQLiteStore(path: other.path, .writing)
             try unnamed.write(changes)
-            #expect(unnamed.warnings.count == 3)
+            #expect(unnamed.warnings.count == 4)
         }
 
         @Test(arguments: [

@@ -24,6 +24,24 @@ import Testing
         #expect(RedisLocation(url: url) == RedisLocation(servers, login: login))
     }
 
+    @Test func `a URL names a client certificate and the login of Sentinels`() throws {
+        let url = "rediss://pw@a?cert=/c.pem&key=/k.pem&sentinel-user=w%40tch&sentinel-password=a%26b@c"
+        let location = try #require(RedisLocation(url: url))
+        #expect([location.login.certificate, location.login.privateKey] == ["/c.pem", "/k.pem"])
+        #expect(
+            [location.login.password, location.sentinelUser, location.sentinelPassword] == ["pw", "w@tch", "a&b@c"])
+    }
+
+    @Test(arguments: [
+        ("redis://secret@a?cert=c", "cert needs rediss://"), ("rediss://secret@a?key=k", "key needs cert"),
+        ("redis://a?sentinel-password=secret%", "percent-encoded"), ("redis://x?secret=1@a", "its options are"),
+        ("redis://a/x?sentinel-password=secret", "the database"), ("secret@a", "write sqlite:FILE"),
+    ])
+    func `a fault is named without the passwords`(url: String, cause: String) throws {
+        let text = try #require(throws: StoreFailure.self) { try StoreLocation(url: url) }.description
+        #expect(text.contains(cause) && !text.contains("secret"), "\(text)")
+    }
+
     @Test(arguments: [
         "redis:", "redis://", "redis://a:0", "redis://a:x", "redis://a,", "redis://a:1:2", "redis://joe:@a",
         "redis://%4@a",

@@ -51,7 +51,8 @@
             var arguments = ["--port", "\(address.port)", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"]
             arguments += ["--dir", directory.path, "--daemonize", "no"]
             if let roots = login.trustRoots, login.usesTLS {
-                arguments += ["--port", "0", "--tls-port", "\(address.port)", "--tls-auth-clients", "no"]
+                arguments += ["--port", "0", "--tls-port", "\(address.port)"]
+                arguments += ["--tls-auth-clients", login.certificate == nil ? "no" : "yes"]
                 arguments += ["--tls-cert-file", roots, "--tls-key-file", roots, "--tls-ca-cert-file", roots]
             }
             if let password = login.password {
@@ -72,11 +73,13 @@
         }
 
         /// Starts a Sentinel that knows the first server as `main`, and returns its address.
-        func startSentinel() async throws -> HostAndPort {
+        /// - Parameter settings: further lines of its configuration.
+        func startSentinel(_ settings: String = "") async throws -> HostAndPort {
             let (address, file) = (
                 HostAndPort("127.0.0.1", TestPort.next()), directory.appendingPathComponent("sentinel.conf")
             )
-            try "port \(address.port)\nbind 127.0.0.1\nsentinel monitor main 127.0.0.1 \(addresses[0].port) 2\n"
+            try
+                "port \(address.port)\nbind 127.0.0.1\nsentinel monitor main 127.0.0.1 \(addresses[0].port) 2\n\(settings)\n"
                 .write(to: file, atomically: false, encoding: .utf8)
             let process = Process()
             process.executableURL = URL(fileURLWithPath: RedisServers.server)
@@ -84,7 +87,9 @@
             process.standardOutput = FileHandle.nullDevice
             try process.run()
             processes[address] = process
-            try await RedisServers.wait { try RedisServers.ask(address, "PING").string == "PONG" }
+            try await RedisServers.wait {
+                try RedisConnection(unauthenticated: address, RedisLogin()).ask(["PING"]) != .null
+            }
             return address
         }
 
@@ -138,7 +143,8 @@
         static func ask(
             _ address: HostAndPort, _ words: String, _ login: RedisLogin = RedisLogin()
         ) throws -> RedisReply {
-            try RedisConnection(address, login).run([words.split(separator: " ").map { Array($0.utf8) }])[0]
+            try RedisConnection(address, of: RedisLocation([address], login: login))
+                .run([words.split(separator: " ").map { Array($0.utf8) }])[0]
         }
 
         static func wait(seconds: Int = 60, _ condition: () throws -> Bool) async throws {

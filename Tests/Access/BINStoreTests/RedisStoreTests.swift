@@ -303,10 +303,8 @@
         }
 
         #if TLS
-            @Test func `a mirror connects with TLS and checks the certificate`() async throws {
-                let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pem")
-                    .path
-                defer { try? FileManager.default.removeItem(atPath: file) }
+            /// Writes a certificate for 127.0.0.1 and its key to one file.
+            private static func makeCertificate(_ file: String) throws {
                 let openssl = Process()
                 openssl.executableURL = URL(fileURLWithPath: "/usr/bin/openssl")
                 openssl.arguments = [
@@ -320,6 +318,44 @@
                 let certificate = try Data(contentsOf: URL(fileURLWithPath: file + ".crt"))
                 try FileManager.default.removeItem(atPath: file + ".crt")
                 try (certificate + Data(contentsOf: URL(fileURLWithPath: file))).write(to: URL(fileURLWithPath: file))
+            }
+
+            @Test func `a mirror shows its certificate, and is told if it needs one`() async throws {
+                let (own, foreign, key) = (TemporaryPEM(), TemporaryPEM(), TemporaryPEM())
+                for file in [own.path, foreign.path] { try Self.makeCertificate(file) }
+                var login = RedisLogin()
+                (login.usesTLS, login.trustRoots, login.certificate) = (true, own.path, own.path)
+                let servers = try await RedisServers(1, cluster: false, login: login)
+                try await RedisStore(servers.location, name: "one").write([.contact(serial: 1, Self.contact(1))])
+                func failure(_ options: String) throws -> String {
+                    let url = "rediss://\(servers.addresses[0])?cacert=\(own.path)\(options)"
+                    let location = try #require(RedisLocation(url: url))
+                    do { return try Self.held(location).count == 1 ? "" : "no contact" } catch { return "\(error)" }
+                }
+                #expect(try failure("&cert=\(own.path)&key=\(key.path)").contains("cannot read \(key.path)"))
+                try FileManager.default.copyItem(atPath: own.path, toPath: key.path)
+                #expect(try failure("&cert=\(own.path)&key=\(key.path)") == "")
+                #expect(try failure("&cert=\(own.path)&key=\(foreign.path)").contains("cannot use the certificates"))
+                for version in ["TLSv1.3", "TLSv1.2"] {
+                    _ = try RedisServers.ask(servers.addresses[0], "CONFIG SET tls-protocols \(version)", login)
+                    let (missing, untrusted) = (try failure(""), try failure("&cert=\(foreign.path)"))
+                    #expect(missing.contains("add ?cert=FILE&key=FILE"), "\(version)")
+                    #expect(untrusted.contains("trusts the client certificate"), "\(version)")
+                }
+            }
+
+            private final class TemporaryPEM {
+                let path = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pem")
+                    .path
+
+                deinit { try? FileManager.default.removeItem(atPath: path) }
+            }
+
+            @Test func `a mirror connects with TLS and checks the certificate`() async throws {
+                let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pem")
+                    .path
+                defer { try? FileManager.default.removeItem(atPath: file) }
+                try Self.makeCertificate(file)
                 var login = RedisLogin()
                 login.usesTLS = true
                 login.trustRoots = file

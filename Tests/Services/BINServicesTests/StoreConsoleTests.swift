@@ -36,6 +36,7 @@
                 for (path, schema) in expected {
                     let (status, json, text) = try await site.get("/v1/\(path)")
                     #expect(status == 200, "\(path): \(text)")
+                    #expect(json?["stale"]?.string?.hasPrefix("no mirror has reported") == true, "\(path)")
                     let reference = JSONValue.object([("$ref", .string(schema))])
                     #expect(schemas.faults(try #require(json), reference) == [], "\(path)")
                 }
@@ -58,6 +59,7 @@
                     let answer = try await site.get("/v1/\(target)")
                     #expect(answer.status == status && answer.json?["error"]?.string?.isEmpty == false, "\(target)")
                 }
+                #expect(try await site.get("/v1/contacts/carol").text.contains("but the store may be stale"))
                 let page = try await site.get("/").text
                 #expect(page.contains("<body class=\"store\">"))
             }

@@ -56,6 +56,21 @@
             }
         }
 
+        @Test func `readers of the file learn whether it is current, and a second mirror is refused`() async throws {
+            let location = StoreLocation.sqlite(path: path)
+            try await TestCluster.run { servers in
+                try await mirror(servers) { _ in
+                    try await eventually { (try? location.currency()) == .current }
+                    #expect(throws: StoreFailure.self) { try SQLiteStore(path: path, .writing).beginResync() }
+                    await servers.setReachable(false)
+                    try await eventually { (try? location.currency().doubt?.contains("node")) == true }
+                    await servers.setReachable(true)
+                    try await eventually { (try? location.currency()) == .current }
+                }
+                #expect(try location.currency().doubt != nil)
+            }
+        }
+
         @Test(arguments: [16, 0])
         func `contacts and calls that restarted servers lack can be restored`(registeredAgain: Int) async throws {
             try await TestCluster.run { servers in

@@ -62,11 +62,16 @@ import Testing
                 let text = String(decoding: metrics, as: UTF8.self)
                 #expect(text.contains("bin_mirror_held{kind=\"contacts\"} \(count).0\n"), "\(text)")
                 #expect(text.contains("bin_mirror_records_waiting 0.0\n") && text.contains("bin_mirror_failing 0.0\n"))
+                let second = try Tool.run([
+                    "mirror", "--from", "1=bin:\(url(1))", "--id", "4", "--listen", "bin:\(url(4))", "--to",
+                    "sqlite:\(file)",
+                ])
+                #expect(second.status == 1 && second.errors.contains("another mirror writes it"), "\(second.errors)")
                 #expect(try await mirror.interrupt(SIGTERM) == 0)
             }
             func stored() throws -> [String: Int] {
                 let result = try Tool.run(["contacts", "--store", file, "--json"])
-                #expect(result.status == 0, "\(result.errors)")
+                #expect(result.status == 0 && result.errors.contains("the store may be stale"), "\(result.errors)")
                 var stored: [String: Int] = [:]
                 for line in result.lines {
                     let object = try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any]

@@ -157,6 +157,8 @@ import Testing
 
     @Test(arguments: [
         ["tag", "--mi", "htp://u:secret@h"], ["diff", "http://u:secret@h"], ["doctor", "http://u:secret@h"],
+        ["mirror", "--to", "sqlite:x", "redis://secret@h?sentinel-password=a@secret"],
+        ["contacts", "--store", "redsi://h?sentinel-password=secret"], ["mirror", "--to", "redis://a?secret@h"],
     ])
     func `a misplaced password is not printed`(arguments: [String]) async throws {
         let tool = try RunningTool(arguments)

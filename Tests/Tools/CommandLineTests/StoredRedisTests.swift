@@ -91,6 +91,19 @@
             _ = try await member.interrupt(SIGTERM)
         }
 
+        @Test(
+            .enabled(if: FileManager.default.isExecutableFile(atPath: server), "redis-server is not installed"),
+            arguments: ["contacts", "dialogs", "profiles", "pipes"])
+        func `a store that no mirror has written gets a warning`(command: String) async throws {
+            let redis = try RedisProcess()
+            #expect(
+                await happens {
+                    guard let tool = try? RunningTool([command, "--store", redis.url]) else { return false }
+                    return (try? await tool.end()) == 0 && tool.errors.contains("warning: no mirror has written")
+                })
+            withExtendedLifetime(redis) {}
+        }
+
         @Test func `an unreachable server is reported in one sentence`() throws {
             let result = try Tool.run(["contacts", "--store", "redis://127.0.0.1:1"])
             #expect(result.status == 1)

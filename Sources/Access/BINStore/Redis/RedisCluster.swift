@@ -43,6 +43,7 @@
         private(set) var doubtful: Set<Int> = []
         /// The run id of each server, which changes when the server restarts.
         private var runIDs: [HostAndPort: String] = [:]
+        private(set) var evictions = RedisEvictions()
 
         /// - Parameter scripts: Lua scripts, which are loaded into each server before its first command.
         init(_ location: RedisLocation, scripts: [[UInt8]]) {
@@ -66,19 +67,23 @@
             return Int(crc) % slotCount
         }
 
-        /// Finds servers that restarted since the last call, and adds their slots to ``doubtful``.
-        mutating func findRestarts() throws(StoreFailure) {
+        /// Finds servers that restarted or evicted keys since the last call, and adds their slots to ``doubtful``.
+        mutating func findLosses() throws(StoreFailure) {
             // A primary that is cut off from its Sentinels goes on accepting writes.
             if usesSentinels { try refresh() }
             for server in try primaries() {
                 // If a server does not answer, the next call asks it again.
-                let reply = try? run([["INFO", "server"].map { Array($0.utf8) }], at: server).first
-                let lines = reply?.string?.split(whereSeparator: \.isNewline) ?? []
-                guard let line = lines.first(where: { $0.hasPrefix("run_id:") }) else { continue }
-                let before = runIDs.updateValue(String(line), forKey: server)
-                guard let before, before != String(line) else { continue }
-                doubt(server)
+                guard let reply = try? run([[Array("INFO".utf8)]], at: server).first else { continue }
+                if case .error(let text) = reply, text.hasPrefix("NOPERM") || text.contains("unknown command") {
+                    evictions.noteRefusal(by: server)
+                }
+                let info = reply.info
+                guard let id = info["run_id"] else { continue }
+                let isRestarted = runIDs.updateValue(id, forKey: server) ?? id != id
+                if isRestarted { doubt(server) }
+                evictions.note(info, of: server, isRestarted: isRestarted)
             }
+            for server in evictions.takeDue(at: .now) { doubt(server) }
         }
 
         private mutating func doubt(_ server: HostAndPort) {
@@ -165,11 +170,14 @@
                 if parts.count == 3, let address = RedisCluster.address(parts[2], beside: server) {
                     assign(command.slot, to: address)
                 } else {
-                    isStale = true
+                    (trouble, isStale) = ("\(server): \(text)", true)
                 }
             case "ASK":
                 // The slot is moving to another server, which already handles this key.
-                guard parts.count == 3, let address = RedisCluster.address(parts[2], beside: server) else { return nil }
+                guard parts.count == 3, let address = RedisCluster.address(parts[2], beside: server) else {
+                    (trouble, isStale) = ("\(server): \(text)", true)
+                    return nil
+                }
                 let answers = try connection(to: address).run([[Array("ASKING".utf8)], words(command)])
                 if case .error? = answers.last { return nil }
                 return answers.last
@@ -184,12 +192,16 @@
 
         // MARK: Servers
 
+        /// Reads the address in a redirection by `server`.
         private static func address(_ text: Substring, beside server: HostAndPort) -> HostAndPort? {
-            guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]) else {
-                return nil
-            }
-            let host = text[..<colon]
-            return HostAndPort(host.isEmpty ? server.host : String(host), port)
+            guard let colon = text.lastIndex(of: ":") else { return nil }
+            return address(String(text[..<colon]), Int64(text[text.index(after: colon)...]), beside: server)
+        }
+
+        /// - Parameter host: empty if the node has the host of `server`, and `?` if it lacks the name that should stand here.
+        private static func address(_ host: String, _ port: Int64?, beside server: HostAndPort) -> HostAndPort? {
+            guard host != "?", let port, (1...65_535).contains(port) else { return nil }
+            return HostAndPort(host.isEmpty ? server.host : host, Int(port))
         }
 
         private mutating func server(of slot: Int) throws(StoreFailure) -> HostAndPort {
@@ -208,7 +220,8 @@
 
         private mutating func connection(to server: HostAndPort) throws(RedisDisconnection) -> RedisConnection {
             if let known = connections[server] { return known }
-            let connection = try RedisConnection(server, location.login, database: location.database)
+            let connection = try RedisConnection(
+                server, of: location, isNamedBySentinel: usesSentinels && server == primary)
             try loadScripts(into: connection)
             connections[server] = connection
             return connection
@@ -268,17 +281,37 @@
         ) throws(RedisDisconnection) -> Bool {
             let answer = try connection.ask(["CLUSTER", "SLOTS"])
             if case .error(let text) = answer { throw RedisDisconnection(reason: text) }
-            guard let ranges = answer.array, !ranges.isEmpty else { return false }
-            for range in ranges {
+            var isFound = false
+            for range in answer.array ?? [] {
                 guard let parts = range.array, parts.count >= 3, let first = parts[0].integer,
-                    let last = parts[1].integer, let node = parts[2].array, node.count >= 2,
-                    let host = node[0].string, let port = node[1].integer, first >= 0, first <= last,
+                    let last = parts[1].integer, let node = parts[2].array, node.count >= 2, first >= 0, first <= last,
                     last < RedisCluster.slotCount
                 else { continue }
-                let address = HostAndPort(host.isEmpty ? server.host : host, Int(port))
+                // Since Redis 7, a node behind a proxy names no host, and one without its host name has its address last.
+                var host = node[0].string ?? ""
+                if host == "?" { host = node.last?["ip"]?.string ?? host }
+                guard let address = RedisCluster.address(host, node[1].integer, beside: server) else {
+                    throw RedisDisconnection(reason: "it names no address for slot \(first)")
+                }
                 for slot in Int(first)...Int(last) { assign(slot, to: address) }
+                isFound = true
             }
-            return true
+            return isFound
+        }
+    }
+
+    extension RedisReply {
+        /// The values in the answer to `INFO`, by their names.
+        fileprivate var info: [String: String] {
+            guard case .text(let bytes) = self else { return [:] }
+            var values: [String: String] = [:]
+            for line in bytes.split(whereSeparator: { $0 == UInt8(ascii: "\r") || $0 == UInt8(ascii: "\n") }) {
+                let parts = line.split(separator: UInt8(ascii: ":"), maxSplits: 1).map {
+                    String(decoding: $0, as: UTF8.self)
+                }
+                if parts.count == 2 { values[parts[0]] = parts[1] }
+            }
+            return values
         }
     }
 #endif

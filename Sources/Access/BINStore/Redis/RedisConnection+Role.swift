@@ -43,7 +43,7 @@
 
     extension RedisReply {
         /// Looks up a value in a list of names and values.
-        fileprivate subscript(name: String) -> RedisReply? {
+        subscript(name: String) -> RedisReply? {
             guard let list = array else { return nil }
             return stride(from: 1, to: list.count, by: 2).first { list[$0 - 1].string == name }.map { list[$0] }
         }

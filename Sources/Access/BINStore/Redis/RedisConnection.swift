@@ -21,6 +21,14 @@
         var reason: String
     }
 
+    extension RedisLogin {
+        /// The reason for a TLS connection that the server ended before its first answer.
+        fileprivate var certificateRefusal: String {
+            certificate.map { "the server ended the TLS connection; check that it trusts the client certificate \($0)" }
+                ?? "the server ended the TLS connection; by default it needs a client certificate: add ?cert=FILE&key=FILE"
+        }
+    }
+
     /// A connection to one Redis server. Calls block the thread.
     final class RedisConnection {
         private let context: UnsafeMutablePointer<redisContext>
@@ -28,7 +36,8 @@
         /// The timeout for connecting and for each answer, in seconds.
         static let patience = 2
 
-        init(_ address: HostAndPort, _ login: RedisLogin = RedisLogin(), database: Int = 0) throws(RedisDisconnection) {
+        /// Connects without logging in.
+        init(unauthenticated address: HostAndPort, _ login: RedisLogin) throws(RedisDisconnection) {
             let wait = timeval(tv_sec: RedisConnection.patience, tv_usec: 0)
             let opened =
                 login.usesTLS
@@ -39,12 +48,10 @@
             self.context = context
             guard context.pointee.err == 0 else { throw RedisDisconnection(reason: RedisConnection.reason(context)) }
             redisSetTimeout(context, wait)
-            var greeting = login.password.map { [["AUTH"] + (login.user.isEmpty ? [] : [login.user]) + [$0]] } ?? []
-            if database != 0 { greeting.append(["SELECT", "\(database)"]) }
-            for words in greeting {
-                guard case .error(let text) = try ask(words) else { continue }
-                // A Sentinel has no databases, and often no password.
-                guard try ask(["SENTINEL", "MASTERS"]).array != nil else { throw RedisDisconnection(reason: text) }
+            // In TLS 1.3, a server refuses a client only after the handshake has ended for that client.
+            if login.usesTLS, (try? ask(["PING"])) == nil {
+                let isSilent = context.pointee.err == REDIS_ERR_IO && errno == EAGAIN
+                throw RedisDisconnection(reason: isSilent ? RedisConnection.reason(context) : login.certificateRefusal)
             }
         }
 
@@ -57,13 +64,22 @@
             _ address: HostAndPort, _ login: RedisLogin
         ) throws(RedisDisconnection) -> CInt {
             #if TLS
-                let roots = login.trustRoots.map { TLSOptions.PEM.file($0) }
+                let key = login.privateKey ?? login.certificate
+                for path in [login.trustRoots, login.certificate, key].compactMap(\.self) where access(path, R_OK) != 0
+                {
+                    throw RedisDisconnection(reason: "cannot read \(path): \(SystemError.last)")
+                }
+                let options = TLSOptions(
+                    certificateChain: login.certificate.map { .file($0) }, privateKey: key.map { .file($0) },
+                    trustRoots: login.trustRoots.map { .file($0) }, verification: .chainAndHost)
                 do {
-                    return try TLSTunnel.open(
-                        host: address.host, port: address.port,
-                        TLSOptions(trustRoots: roots, verification: .chainAndHost), withinSeconds: patience)
+                    return try TLSTunnel.open(host: address.host, port: address.port, options, withinSeconds: patience)
                 } catch {
-                    throw RedisDisconnection(reason: "\(SocketFailure(error))")
+                    let reason = "\(SocketFailure(error))"
+                    // An alert comes from the server. It may also have closed the connection before the tunnel was ready.
+                    let signs = ["_ALERT_", "closed channel", "ioOnClosedChannel"]
+                    throw RedisDisconnection(
+                        reason: signs.contains(where: reason.contains) ? login.certificateRefusal : reason)
                 }
             #else
                 throw RedisDisconnection(reason: "this build has no TLS: build it with --traits TLS,Redis")

@@ -8,6 +8,8 @@
             try forEach(kind) { json in ListedRecord(json: json).map(body) ?? true }
         }
 
+        mutating func currency() throws(StoreFailure) -> StoreCurrency { try cluster.currency() }
+
         mutating func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
             var records: [ListedRecord] = []
             for name in user.likelyNames {

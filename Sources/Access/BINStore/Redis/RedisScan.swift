@@ -66,7 +66,7 @@
 
     extension RedisReply {
         /// The fields of a hash; nil if this is not the answer to `HGETALL`.
-        fileprivate var fields: [String: String]? {
+        var fields: [String: String]? {
             guard let flat = array?.compactMap(\.string), flat.count % 2 == 0 else { return nil }
             var fields: [String: String] = [:]
             for index in stride(from: 0, to: flat.count, by: 2) { fields[flat[index]] = flat[index + 1] }

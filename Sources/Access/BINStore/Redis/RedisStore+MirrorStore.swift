@@ -4,9 +4,15 @@
     import BINFormats
 
     extension RedisStore: MirrorStore {
-        package var warnings: [String] { [] }
+        package var problem: String? { cluster.evictions.problem }
+        package var warnings: [String] { [cluster.evictions.warning].compactMap(\.self) }
 
         package func adapt(to servers: [ReleaseSet]) {}
+        package func release() {}
+
+        package func report(problem: String?) throws(StoreFailure) {
+            try run([cluster.note(of: name, problem: problem)])
+        }
 
         /// Returns whether a mirror has ever written to the store.
         package func isUsed() throws(StoreFailure) -> Bool { try cluster.isUsed() }

@@ -3,7 +3,6 @@
     public import BINReplica
     import BINFormats
     import BINWire
-    import LibC
 
     /// Stores the records of a replica in a Redis server or cluster.
     ///
@@ -35,7 +34,7 @@
             var sweeps = false
         }
 
-        private let name: String
+        let name: String
         /// The cluster of a follower, which decides by itself which version of a record is right; nil for other writers.
         var claimed: Int32?
         /// When this mirror last registered, and when it last saw the mirrors change.
@@ -245,16 +244,12 @@
 
         /// Registers this mirror, looks up the others, and detects servers that may have lost records.
         private func meet() throws(StoreFailure) {
-            try cluster.findRestarts()
+            try cluster.findLosses()
             conflict = try cluster.versionConflict(marks: true)
             if conflict == nil, let claimed { conflict = try cluster.clusterConflict(with: claimed) }
             if let conflict { throw conflict }
-            let (servers, start) = (try cluster.primaries(), ContinuousClock.now)
-            // All mirrors ask the same server for the time, because the clocks of their own hosts may differ.
-            guard let server = servers.min(by: { $0.description < $1.description }) else { return }
-            // Not every user may ask.
-            let told = try cluster.run([[Array("TIME".utf8)]], at: server).first?.array?.first?.string
-            let now = told.flatMap { Int64($0) } ?? Int64(time(nil))
+            let start = ContinuousClock.now
+            let now = try cluster.now()
             let key = cluster.mirrorsKey
             let answers = try cluster.run([
                 RedisCommand("ZADD", key, "\(now)", name),
@@ -330,7 +325,7 @@
 
         public func beginResync() async throws(StoreFailure) {
             // A follower takes its share of the work only when it is current.
-            if claimed == nil { try meet() }
+            if claimed == nil { try meet() } else { try cluster.findLosses() }
             settled = mirrors
             callIDs = [:]
         }

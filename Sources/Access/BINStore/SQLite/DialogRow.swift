@@ -27,6 +27,7 @@
 
     /// A dialog as a row of the table `dialog`.
     struct DialogRow: SQLiteValue {
+        let id: Int64
         private let dialog: Dialog
         private let scriptFlags: String
         private let textForm: DialogText.Form
@@ -38,6 +39,7 @@
 
         init(_ dialog: Dialog, in form: inout RowForm) {
             self.dialog = dialog
+            id = form.id(of: dialog)
             scriptFlags = form.scriptFlags(dialog.state.userFlags)
             textForm = form.dialogVersion >= 12 ? .typed : .untyped
         }
@@ -49,7 +51,7 @@
             func optional(_ path: KeyPath<DialogState, Text>) {
                 if state[keyPath: path].isEmpty { row.appendNull() } else { text(path) }
             }
-            row.append(Int64(bitPattern: dialog.id))
+            row.append(id)
             text(\.callID)
             text(\.fromURI)
             text(\.fromTag)

@@ -1,9 +1,10 @@
 #if SQLite
     import BINMessages
+    import BINReplica
     import BINWire
     import SQLiteFile
 
-    /// The conversion of records to rows that servers can load. It collects a warning for each missing name.
+    /// The conversion of records to rows that servers can load. It collects a warning for each missing setting.
     struct RowForm: Sendable {
         var names = ScriptNames()
         var dialogVersion = StoredTables.dialogVersion
@@ -31,6 +32,26 @@
             }
             contact.socket = address
             return contact
+        }
+
+        /// Returns the column `dlg_id`.
+        mutating func id(of dialog: Dialog) -> Int64 {
+            let key = "dialog-hash-size"
+            guard let buckets = names.dialogBuckets else {
+                warnings[key] =
+                    "a server loads the calls in the file only if its 'hash_size' of dialog is 4096: "
+                    + "state the size as '\(key)' in the configuration file"
+                return Int64(bitPattern: dialog.id)
+            }
+            let callID = Array(dialog.bytes(dialog.state.callID))
+            let id = DialogIDs.id(dialog.id, callID: callID, buckets: buckets)
+            // Only the list of a server has ids that are not those of the default size.
+            if dialog.id != id, dialog.id != DialogIDs.id(id, callID: callID, buckets: DialogIDs.defaultBuckets) {
+                warnings[key] =
+                    "a server that loads the file would lose calls: its 'hash_size' of dialog is not \(buckets); "
+                    + "correct '\(key)' in the configuration file"
+            }
+            return Int64(bitPattern: id)
         }
 
         /// Returns the column `script_flags`: names since version 12, and a number for the bits without a name.

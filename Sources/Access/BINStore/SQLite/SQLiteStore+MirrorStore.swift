@@ -6,9 +6,22 @@
 
     extension SQLiteStore: MirrorStore {
         package var mayLackRecords: Bool { false }
+        package var problem: String? { nil }
         package var warnings: [String] { rows.withLock { $0.form.warnings.values.sorted() } }
 
         package func claim(cluster: Int32) throws(StoreFailure) {
+            try lockOutOthers()
+            do {
+                try mark(cluster: cluster)
+            } catch {
+                release()
+                throw error
+            }
+        }
+
+        package func release() { writerLock.withLock { $0 = nil } }
+
+        private func mark(cluster: Int32) throws(StoreFailure) {
             try withFailure {
                 try file.write { database in
                     guard let owner = try database.integer("cluster", of: "SELECT cluster FROM bin_mirror") else {

@@ -7,7 +7,7 @@
     /// Stores a replica in an SQLite file that OpenSIPS servers and their tools can read.
     ///
     /// The file has the tables `location` (OpenSIPS 2.4 and later), `dialog`, and some whose names begin with `bin_`.
-    /// Only one process may write it.
+    /// Only one mirror may write it. The first one locks out others when it starts.
     public final class SQLiteStore: RecordSink {
         /// How a file is opened.
         public enum Access: Sendable {
@@ -20,6 +20,7 @@
         public let path: String
         let file: SQLiteFile
         let rows: Mutex<StoredRows>
+        let writerLock = Mutex<WriterLock?>(nil)
 
         /// - Throws: ``StoreFailure`` if the file cannot be opened or is not an OpenSIPS database.
         public convenience init(path: String, _ access: Access) throws(StoreFailure) {
@@ -42,8 +43,7 @@
                     if try database.hasRow("SELECT 1 FROM sqlite_master") { try StoredTables.check(database) }
                     // With synchronous = FULL, each commit waits for the disk.
                     try database.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL")
-                    // Copies the WAL to the main file rarely, because each copy writes many scattered pages.
-                    try database.execute("PRAGMA wal_autocheckpoint = 65536")
+                    try database.limitLog()
                 }
                 if access == .writing { try file.write { try StoredTables.create($0) } }
                 let version = try file.read { database in
@@ -57,7 +57,17 @@
             }
         }
 
+        // The log must still exist when its lock ends.
+        deinit { writerLock.withLock { $0 = nil } }
+
         // MARK: Writing
+
+        /// Makes this the only mirror of the file. Two would each add a row for the same contact.
+        func lockOutOthers() throws(StoreFailure) {
+            try withFailure {
+                try writerLock.withLock { if $0 == nil { $0 = try WriterLock(file, against: "mirror") } }
+            }
+        }
 
         /// Writes either all changes to disk or none. Failed writes can be repeated.
         public func write(_ changes: [RecordChange]) throws(StoreFailure) { try write(changes, sweeps: false) }
@@ -70,6 +80,7 @@
                         for index in SQLiteStore.inIndexOrder(changes) {
                             try rows.apply(changes[index], sweeps: sweeps, to: database)
                         }
+                        try database.limitLog()
                     }
                     rows.commit()
                 } catch {
@@ -93,10 +104,13 @@
 
         /// Prepares the file for the first sync. Contacts and dialogs of an earlier run remain until
         /// ``endResync(of:_:)``. Profile counters and pipes are deleted, because nodes send them again within seconds.
+        /// - Throws: ``StoreFailure`` if another mirror writes the file.
         public func beginResync() throws(StoreFailure) {
+            try lockOutOthers()
             try withRows { rows in
                 rows = try file.write { [form = rows.form] database in
                     try CounterRows.clear(database)
+                    if let buckets = form.names.dialogBuckets { try DialogIDs.renumber(for: buckets, database) }
                     return try StoredRows(waitingIn: database, form: form)
                 }
             }

@@ -45,6 +45,8 @@
         /// Rows of an earlier run that the first sync has not confirmed yet.
         private var waiting: [Identity: [Place]] = [:]
         private var waitingDialogs: Set<Int64> = []
+        /// Further rows of confirmed contacts. Two mirrors of earlier builds could write them to one file.
+        private var duplicates: [Place] = []
 
         /// Rows that the current transaction deletes. If it fails, ``rollBack()`` puts them back into ``contacts``.
         private var removed: [(serial: UInt64, place: Place)] = []
@@ -98,12 +100,13 @@
                 removed.append((serial, place))
                 try delete(place, sweeps: sweeps, database)
             case .dialog(let serial, let dialog):
-                let id = Int64(bitPattern: dialog.id)
+                let row = DialogRow(dialog, in: &form)
+                let id = row.id
                 if let old = dialogs[serial], old != id { try deleteDialog(old, sweeps: false, database) }
                 dialogs[serial] = id
                 waitingDialogs.remove(id)
-                try database.run(DialogRow.insert, DialogRow(dialog, in: &form))
-                try SweptRows.remove(dialog, database)
+                try database.run(DialogRow.insert, row)
+                try SweptRows.remove(dialog: id, database)
             case .dialogRemoved(let serial, _, _):
                 guard let id = dialogs.removeValue(forKey: serial) else { return }
                 removedDialogs.append((serial, id))
@@ -146,9 +149,9 @@
         private mutating func takeWaiting(_ contact: Contact) -> Place? {
             guard !waiting.isEmpty else { return nil }
             let identity = Identity(aor: contact.aor, uri: contact.uri, callID: contact.callID)
-            let place = waiting[identity]?.popLast()
-            if waiting[identity]?.isEmpty == true { waiting[identity] = nil }
-            return place
+            guard let places = waiting.removeValue(forKey: identity) else { return nil }
+            duplicates += places.dropLast()
+            return places.last
         }
 
         /// Sweeps the rows of an earlier run that the first sync did not contain, and returns their number.
@@ -157,6 +160,7 @@
             case .contacts:
                 let places = Array(waiting.values.joined())
                 for place in places { try delete(place, sweeps: true, database) }
+                for place in duplicates { try delete(place, sweeps: false, database) }
                 return places.count
             case .dialogs:
                 for id in waitingDialogs { try deleteDialog(id, sweeps: true, database) }
@@ -167,7 +171,7 @@
         /// Call this after the transaction of ``removeWaiting(_:from:)``, so that a failed one can be repeated.
         mutating func forgetWaiting(_ kind: RecordKind) {
             switch kind {
-            case .contacts: waiting = [:]
+            case .contacts: (waiting, duplicates) = ([:], [])
             case .dialogs: waitingDialogs = []
             }
         }

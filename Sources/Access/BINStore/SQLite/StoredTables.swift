@@ -10,7 +10,8 @@
         /// The version of ``ownTables``.
         static let ownVersion = 1
         /// The tables that OpenSIPS does not know.
-        static let ownTables = CounterRows.tables.union([SweptRows.contacts, SweptRows.dialogs, "bin_mirror"])
+        static let ownTables = CounterRows.tables.union([SweptRows.contacts, SweptRows.dialogs, "bin_mirror", status])
+        static let status = "bin_status"
         static let tableLimit = 16
 
         static func create(_ database: Database) throws {
@@ -25,6 +26,7 @@
             try CounterRows.create(database)
             try SweptRows.create(database)
             try database.execute("CREATE TABLE IF NOT EXISTS bin_mirror (cluster INTEGER NOT NULL)")
+            try database.execute("CREATE TABLE IF NOT EXISTS \(status) (time INTEGER NOT NULL, problem TEXT)")
             for name in ownTables.sorted() { try note(name, ownVersion, database) }
             if try !database.hasTable("dialog") { try createDialogs(version: dialogVersion, database) }
         }

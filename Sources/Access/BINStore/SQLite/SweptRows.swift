@@ -45,8 +45,8 @@
             try database.run(sql, id, table)
         }
 
-        static func remove(_ dialog: Dialog, _ database: Database) throws {
-            try database.run("DELETE FROM \(dialogs) WHERE dlg_id = ?", Int64(bitPattern: dialog.id))
+        static func remove(dialog id: Int64, _ database: Database) throws {
+            try database.run("DELETE FROM \(dialogs) WHERE dlg_id = ?", id)
         }
 
         static func discard(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64, _ database: Database) throws {

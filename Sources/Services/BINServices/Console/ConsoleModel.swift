@@ -8,8 +8,8 @@ package protocol ConsoleModel: Sendable {
     var isStore: Bool { get }
     /// Whether the cluster goes on while it is shown.
     var isLive: Bool { get }
-    /// Why the latest records of a live cluster may be stale; nil if they are current.
-    var staleness: String? { get }
+    /// Why the latest records of a live cluster or a store may be stale; nil if they are current.
+    var staleness: String? { get async throws }
     /// The time of which the state is known.
     var period: ClosedRange<CaptureTime> { get }
     var rates: TrafficRates { get }

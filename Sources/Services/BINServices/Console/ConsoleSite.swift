@@ -69,7 +69,24 @@ package struct ConsoleSite: Sendable {
         let parts = request.path.split(separator: "/", maxSplits: 2).map(String.init)
         guard parts.first == "v1", parts.count > 1 else { throw ConsoleProblem.unknownPath }
         if parts == ["v1", "events"] { return events(request) }
-        return .json(try await value(of: parts[1], parts.count > 2 ? parts[2] : nil, request).text)
+        let (kind, name) = (parts[1], parts.count > 2 ? parts[2] : nil)
+        guard model.isStore, ["contacts", "dialogs", "profiles", "pipes"].contains(kind) else {
+            return .json(try await value(of: kind, name, request).text)
+        }
+        return .json(try await storedRecords(of: kind, name, request).text)
+    }
+
+    /// Adds to each answer whether the store is stale, because a store has no answer about nodes that could say so.
+    private func storedRecords(of kind: String, _ name: String?, _ request: HTTPRequest) async throws -> JSONValue {
+        let staleness = try await model.staleness
+        do {
+            let answer = try await value(of: kind, name, request)
+            guard case .object(let members) = answer else { return answer }
+            return .object(members + [("stale", staleness.map { .string($0) } ?? .null)])
+        } catch var problem as ConsoleProblem where problem.status == .notFound {
+            if let staleness { problem.reason += ", but the store may be stale: \(staleness)" }
+            throw problem
+        }
     }
 
     private func value(of kind: String, _ name: String?, _ request: HTTPRequest) async throws -> JSONValue {
@@ -97,7 +114,7 @@ package struct ConsoleSite: Sendable {
         let period = model.period
         return [
             "time": .seconds(picture.time), "live": .bool(model.isLive),
-            "stale": model.staleness.map { .string($0) } ?? .null,
+            "stale": try await model.staleness.map { .string($0) } ?? .null,
             "from": .seconds(period.lowerBound), "to": .seconds(period.upperBound),
             "nodes": .array(picture.nodes.map { $0.json(host: hosts[$0.id]) }),
             "links": .array(picture.links.map(\.json)),

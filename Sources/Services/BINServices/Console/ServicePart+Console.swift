@@ -36,10 +36,9 @@ extension ServicePart {
         return console(live, access, live.jobs { complain("not checked: \($0)") })
     }
 
-    /// Shows the records in the store of a mirror. Throws at once if it cannot be read.
-    package static func console(of store: StoreLocation, access: ConsoleAccess) throws -> ServicePart {
-        _ = try store.page(of: .contacts, StoreQuery(limit: 1, at: 0))
-        return console(StoreConsole(store), access)
+    /// Shows the records in the store of a mirror.
+    package static func console(of store: StoreLocation, access: ConsoleAccess) -> ServicePart {
+        console(StoreConsole(store), access)
     }
 
     private static func console(_ model: any ConsoleModel, _ access: ConsoleAccess, _ jobs: [Job] = []) -> ServicePart {

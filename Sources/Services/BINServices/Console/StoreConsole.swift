@@ -15,6 +15,9 @@ package struct StoreConsole: ConsoleModel {
 
     package var isStore: Bool { true }
     package var isLive: Bool { false }
+    package var staleness: String? {
+        get async throws { try await NIOThreadPool.singleton.runIfActive { try store.currency().doubt } }
+    }
     package var rates: TrafficRates { TrafficRates() }
     package var period: ClosedRange<CaptureTime> {
         let now = CaptureTime.now

@@ -77,7 +77,13 @@ async function get(path, parameters = {}) {
   const response = await fetch(`v1/${path}?${query}`);
   const answer = await response.json().catch(() => ({}));
   if (!response.ok) throw new Error(answer.error ?? `the server answers ${response.status}`);
+  if (isStore) showStale(answer.stale);
   return answer;
+}
+
+function showStale(reason) {
+  id("stale").hidden = !reason;
+  id("stale").textContent = reason ? `Phones and calls may be out of date: ${reason}.` : "";
 }
 
 // Returns a function that runs `task`. Calls during a run cause one more run, so that a slider sends no crowd of requests.
@@ -355,8 +361,7 @@ function showTime() {
   id("moment").textContent = `${day(time)} ${clock(time)} UTC`;
   id("latest").textContent = cluster.live ? "Live" : "End";
   id("latest").disabled = state.at === null;
-  id("stale").hidden = !cluster.stale || state.at !== null;
-  id("stale").textContent = cluster.stale ? `Phones and calls may be out of date: ${cluster.stale}.` : "";
+  showStale(state.at === null && cluster.stale);
   const slider = id("slider"), range = Math.max(1e-6, cluster.to - cluster.from);
   if (document.activeElement !== slider || state.at === null) slider.value = Math.round(1000 * (time - cluster.from) / range);
   slider.setAttribute("aria-valuetext", id("moment").textContent);

@@ -41,7 +41,7 @@ struct JoinCommand: AsyncParsableCommand {
 
             Other keys are mi (addresses as for --mi; commands that only look then ask these instead of joining), \
             join-warning (false, also in OPENSIPS_BIN_JOIN_WARNING), release, sip-address, priority, ping-retries, enabled, closed, seed; certificate, key and trust, \
-            as the options; flags, dialog-flags and sockets (see help mirror); for nodes also release, sip-address, priority, ping-retries, enabled, addresses; capabilities \
+            as the options; flags, dialog-flags, dialog-hash-size and sockets (see help mirror); for nodes also release, sip-address, priority, ping-retries, enabled, addresses; capabilities \
             (each a name, or name, announce, serve, sync, donors, own-site-only, and for 2.2 silence-limit in seconds); tags \
             (each a name, or name and active); bridges-in, bridges-out; permissions (commands, remove-nodes, yield-tags, \
             messages). The file can also be an SQLite database with OpenSIPS's table clusterer, with --id and --release.

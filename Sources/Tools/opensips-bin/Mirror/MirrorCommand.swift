@@ -24,7 +24,8 @@ struct MirrorCommand: AsyncParsableCommand {
 
             SQLite: the tables 'location' and 'dialog' have the schema of OpenSIPS, so its servers and tools can read them. For \
             that, the configuration file must list the branch flags of servers up to 3.5 (flags), the flags of dialogs \
-            (dialog-flags), and tagged sockets (sockets, such as 'udp:10.0.0.1:5060 tag phones'). Profile \
+            (dialog-flags), tagged sockets (sockets, such as 'udp:10.0.0.1:5060 tag phones'), and the hash_size of dialog \
+            (dialog-hash-size). A second mirror on the same file is refused. Profile \
             counters and rate-limit pipes are in the additional tables 'bin_profiles' and 'bin_pipes'. They start empty after each \
             restart, because no sync contains them and nodes repeat them all the time. Records count as written once they are on the \
             disk.
@@ -32,9 +33,10 @@ struct MirrorCommand: AsyncParsableCommand {
             Redis: one hash per address of record, 'contacts:{TABLE/AOR}', one per Call-ID, 'dialogs:{CALL-ID}', and one per \
             counter, 'profiles:{NAME}' or 'pipes:{NAME}'. Counters expire if no mirror writes for a minute. Name several \
             servers, separated by ',', for a primary and its replicas, for Sentinels, or for a Redis Cluster. The URL may end \
-            with /DATABASE, and with ?prefix=TEXT, master=NAME (for Sentinels) and cacert=FILE (with rediss://), joined by \
-            '&'. Special characters in user and password are percent-encoded. Several mirrors of one cluster share the work; \
-            if one ends or is cut off, the others take over.
+            with /DATABASE, and with options after '?', joined by '&': prefix=TEXT; for Sentinels master=NAME, \
+            sentinel-user=NAME and sentinel-password=TEXT; with rediss:// cacert=FILE, and cert=FILE and key=FILE for a client \
+            certificate. Special characters in users and passwords are percent-encoded. Several mirrors of one cluster share \
+            the work; if one ends or is cut off, the others take over. If Redis evicts keys, the mirror writes all records again.
 
             Prints a line for each event, and once per second if something changed. With --json each line is an object with time and \
             event: the events of 'join'; current; stale with reason; swept with kind and count; and 'mirror' with written, \
@@ -45,8 +47,8 @@ struct MirrorCommand: AsyncParsableCommand {
             metrics of 'join' and bin_copy_current, bin_mirror_records_written_total, …_swept_total, …_waiting and …_refused, \
             bin_mirror_contacts_lost, bin_mirror_failing, and bin_mirror_held per kind.
 
-            Exit status: 0 ended by a signal, 1 cannot open the store, read the server or listen on the address, or the id is \
-            in use, 2 wrong usage.
+            Exit status: 0 ended by a signal, 1 cannot open the store, read the server or listen on the address, or the id or \
+            the file is in use, 2 wrong usage.
             """)
 
     @OptionGroup var servers: ServerArguments
@@ -55,9 +57,10 @@ struct MirrorCommand: AsyncParsableCommand {
     @Option(
         help: """
             The store: sqlite:FILE, redis://[[USER:]PASSWORD@]HOST:PORT[,HOST:PORT…], the same with rediss:// for TLS, or memory: to \
-            store nothing. The password can also be in the environment variable REDISCLI_AUTH.
+            store nothing. The password can also be in the environment variable REDISCLI_AUTH, and that of Sentinels in \
+            OPENSIPS_BIN_SENTINEL_AUTH.
             """)
-    var to: MirrorTarget
+    var to: String
 
     @Flag(
         help: """
@@ -84,7 +87,7 @@ struct MirrorCommand: AsyncParsableCommand {
 
     func validate() throws {
         if restore, replace { throw ValidationError("--restore and --replace exclude each other") }
-        if restore, to.location == nil {
+        if try StoreLocation(target: to) == nil, restore {
             throw ValidationError("--restore needs a store, but memory: stores nothing")
         }
         try choice.check()
@@ -102,8 +105,10 @@ struct MirrorCommand: AsyncParsableCommand {
         // The printer sees the packets only to send them to Homer.
         let (source, running) = try await choice.open(for: mirror, printer, taps: hep != nil, runner.metrics)
         let names = ScriptNames(
-            branchFlags: settings.branchFlags ?? [], dialogFlags: settings.dialogFlags, sockets: settings.sockets)
-        let part = try await mirror.part(of: source, to: to.location, names: names, printer, runner.metrics)
+            branchFlags: settings.branchFlags ?? [], dialogFlags: settings.dialogFlags, sockets: settings.sockets,
+            dialogHashSize: settings.dialogHashSize)
+        let part = try await mirror.part(
+            of: source, to: StoreLocation(target: to), names: names, printer, runner.metrics)
         try await runner.run([part, running], serving: "nodes and metrics")
         guard let status = mirror.status else { return }
         Terminal.complain("\(status.written) records written, \(status.waiting) not written")

@@ -39,8 +39,10 @@ struct ProfilesCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let store = source.store {
-            let (profiles, calls) = try StoreLocation(argument: store).profiles()
-            return print(Counters(profiles: profiles), calls: calls)
+            return try await StoreLocation(argument: store).read { store in
+                let (profiles, calls) = try store.profiles()
+                print(Counters(profiles: profiles), calls: calls)
+            }
         }
         try await counting.read(.profile, named: profile?.withoutReplicationSuffix, from: source) {
             print($0, calls: nil)
@@ -91,7 +93,9 @@ struct PipesCommand: AsyncParsableCommand {
     func validate() throws { try counting.validate(with: source) }
 
     func run() async throws {
-        if let store = source.store { return print(Counters(pipes: try StoreLocation(argument: store).pipes())) }
+        if let store = source.store {
+            return try await StoreLocation(argument: store).read { print(Counters(pipes: try $0.pipes())) }
+        }
         try await counting.read(.pipe, named: pipe?.withoutReplicationSuffix, from: source) { print($0) }
     }
 

@@ -13,7 +13,8 @@ struct RecordArguments: ParsableArguments {
 
     @Option(
         help: """
-            The store of a mirror: a file, or redis://HOST:PORT[,HOST:PORT…]. Also the SQLite database of a server.
+            The store of a mirror: a file, or redis://HOST:PORT[,HOST:PORT…]. Also the SQLite database of a server. A warning \
+            says if the store is stale, or was never written.
             """)
     var store: String?
 
@@ -66,7 +67,9 @@ struct RecordArguments: ParsableArguments {
             Terminal.complain(printer.summary("\(kind)", of: total) + (printer.count == 0 ? filter.hint : ""))
         }
         if let store = try store.map(StoreLocation.init(argument:)) {
-            return try await print { try kind == .contact ? store.forEachContact($0) : store.forEachDialog($0) }
+            return try await store.read { store in
+                try await print { try kind == .contact ? store.forEachContact($0) : store.forEachDialog($0) }
+            }
         }
         try await choice.ask { source in
             let nodes = try await source.namedNodes(for: kind)
