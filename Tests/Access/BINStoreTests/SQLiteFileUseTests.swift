@@ -68,13 +68,6 @@
             #expect(try store.endResync(of: .dialogs, Self.empty) == 0)
         }
 
-        @Test func `a hash size that the list of a server contradicts is reported`() throws {
-            let file = TemporaryFile()
-            let store = try open(file.path, size: 256)
-            try store.write([.dialog(serial: 1, Self.call(bucket: 16846))])
-            #expect(store.warnings.first?.contains("is not 256") == true)
-        }
-
         // MARK: Writers
 
         @Test func `a second mirror is refused under any name of the file, until the first has ended`() throws {

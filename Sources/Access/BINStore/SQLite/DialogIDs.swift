@@ -1,15 +1,12 @@
 #if SQLite
     import BINMessages
-    import BINReplica
     import SQLiteFile
 
     /// The column `dlg_id`, whose upper half depends on the number of hash buckets of a server (DL-4).
     ///
-    /// Packets carry only the lower half. A server drops each row whose bucket differs from its own result.
+    /// Packets carry only the lower half, so followers assume 4096 buckets. A server drops each row whose bucket
+    /// differs from its own result.
     enum DialogIDs {
-        /// The default of servers. Replicas assume it for the dialogs in packets.
-        static let defaultBuckets = DialogRules(.newest).buckets
-
         /// Returns an id with the bucket of a Call-ID in a table of `buckets`.
         static func id(_ id: UInt64, callID: [UInt8], buckets: UInt32) -> UInt64 {
             UInt64(KeyHash.hash(callID.span.bytes) & (buckets - 1)) << 32 | id & 0xFFFF_FFFF

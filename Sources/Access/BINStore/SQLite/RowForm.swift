@@ -44,14 +44,7 @@
                 return Int64(bitPattern: dialog.id)
             }
             let callID = Array(dialog.bytes(dialog.state.callID))
-            let id = DialogIDs.id(dialog.id, callID: callID, buckets: buckets)
-            // Only the list of a server has ids that are not those of the default size.
-            if dialog.id != id, dialog.id != DialogIDs.id(id, callID: callID, buckets: DialogIDs.defaultBuckets) {
-                warnings[key] =
-                    "a server that loads the file would lose calls: its 'hash_size' of dialog is not \(buckets); "
-                    + "correct '\(key)' in the configuration file"
-            }
-            return Int64(bitPattern: id)
+            return Int64(bitPattern: DialogIDs.id(dialog.id, callID: callID, buckets: buckets))
         }
 
         /// Returns the column `script_flags`: names since version 12, and a number for the bits without a name.
