@@ -69,6 +69,17 @@ class Specimens(OnBench):
         self.mirror("redis-4.0", "4.0", url)
         self.bench.until("version", lambda: ask("get", "opensips-bin:version") == b"1\n")
 
+    def test_notes_of_mirrors(self):
+        self.assertEqual(len(self.bench.records("contacts --store mirror-status.db")), 5)
+        for store, time in (("mirror-status.db", "13:17:01"), (self.bench.redis("redis-status.json")[0], "13:17:05")):
+            done = self.bench.run(f"contacts --store {store}")
+            self.assertEqual(done.returncode, 0)
+            self.assertRegex(done.stderr, f"may be stale: .* 2026-12-26 {time}")
+
+    def test_stores_without_a_note(self):
+        for store in ("mirror-4.0.db", self.bench.redis("redis-4.0.json")[0]):
+            self.assertIn("no mirror has reported on this store", self.bench.run(f"contacts --store {store}").stderr)
+
     def test_recordings(self):
         for name in ("record.pcap", "listen.pcap"):
             self.expect(name, self.bench.records(f"inspect {name}"))
@@ -155,7 +166,8 @@ class Refusals(OnBench):
 
     def test_newer_tables(self):
         joining, file = self.bench.node(), self.folder / "newer.db"
-        for table, version in (("location", 1014), ("dialog", 99), ("bin_profiles", 2), ("bin_pipes", 2)):
+        newer = {"location": 1014, "dialog": 99, "bin_profiles": 2, "bin_pipes": 2, "bin_status": 2}
+        for table, version in newer.items():
             file.write_bytes((self.folder / "mirror-4.0.db").read_bytes())
             self.change(file, f"DELETE FROM version WHERE table_name = '{table}';"
                               f"INSERT INTO version (table_name, table_version) VALUES ('{table}', {version})")
