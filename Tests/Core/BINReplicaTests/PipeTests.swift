@@ -6,7 +6,9 @@ import Testing
 
 /// Decisions about calls, and the counts that are broadcast.
 @Suite struct PipeTests {
-    private func counters(_ count: Int32, _ algorithm: Int32 = 1, flags: Int32 = 1, from node: Int32 = 2) throws
+    private func counters(
+        _ count: Int32, _ algorithm: Int32 = 1, flags: Int32 = 1, from node: Int32 = 2, limit: Int32 = 20
+    ) throws
         -> TestPacket
     {
         var arena = Arena()
@@ -14,7 +16,7 @@ import Testing
         pipe.name = arena.text("inv")
         pipe.flags = flags
         pipe.algorithm = algorithm
-        pipe.limit = 20
+        pipe.limit = limit
         pipe.counter = count
         var message = PipeCounters()
         message.pipes = [pipe]
@@ -38,6 +40,22 @@ import Testing
         #expect(replica.pipes.record(of: "inv", at: time(10_007))?.total == 1)
         let sent = replica.pipes.round(at: time(10_007)).map(\.count)
         #expect(sent == [30])
+    }
+
+    @Test func `a follower has the limit in use, and a server the first one`() throws {
+        var (server, follower) = (replica(), Follower(release: newest, seed: 1))
+        follower.follow([.pipe])
+        let steps: [(node: Int32, count: Int32, limit: Int32, expected: Int32)] = [
+            (2, 5, 10, 10), (2, 5, 500, 500), (3, 0, 10, 500), (3, 4, 10, 500), (2, 0, 500, 500), (3, 4, 30, 30),
+            (2, 0, 500, 30),
+        ]
+        for step in steps {
+            let packet = try counters(step.count, from: step.node, limit: step.limit)
+            server.apply(packet)
+            follower.receive(packet.bytes.span.bytes, packet.header, of: .pipe, from: step.node)
+            #expect(follower.replica.pipes.record(of: "inv", at: time(0))?.limit == step.expected, "\(step)")
+        }
+        #expect(server.pipes.record(of: "inv", at: time(0))?.limit == 10)
     }
 
     @Test func `a limit applies per second by default`() throws {

@@ -12,6 +12,7 @@ extension Replica {
         dialogs.ended = RecentValues()
         profiles.keepsAllNames = true
         pipes.keepsAllNames = true
+        pipes.followsLimits = true
     }
 
     /// Replaces all records of a kind.

@@ -6,6 +6,8 @@ struct PipeCounter: Sendable {
     var flags: PipeFlags
     /// The limit that this node used last. A pipe that only other nodes use keeps the limit of its first packet.
     var limit: Int32
+    /// The node whose limit this is, if the store follows the limits of others.
+    var limitOrigin: Int32?
     /// This node's calls in the current interval. For a sliding window: the sum of the window at the last call (RL-1).
     var current = 0
     /// This node's calls in the last complete interval.

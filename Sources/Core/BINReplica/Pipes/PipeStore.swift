@@ -8,6 +8,8 @@ public struct PipeStore: Sendable {
     private(set) var pipes: [String: PipeCounter] = [:]
     /// Whether names that are not UTF-8 are accepted.
     var keepsAllNames = false
+    /// Whether pipes take the present limits of their senders. A server keeps the first one (RL-12).
+    package var followsLimits = false
     private var intervalStart: ReplicaTime?
 
     init(release: Release, parameters: PipeParameters = PipeParameters()) {
@@ -99,7 +101,27 @@ public struct PipeStore: Sendable {
         for record in records {
             guard let (name, index) = use(record, packet, hasFlags, now, &changes) else { continue }
             note(name, pipes.values[index].peers.set(node, record.counter, at: now), record.counter, &changes)
+            if followsLimits, followLimit(record, at: index, from: node, now) { changes.append(.pipe(name), .updated) }
         }
+    }
+
+    /// Takes the limit of a sender if it is the one in use. Returns whether the limit has changed.
+    ///
+    /// An idle node repeats the limit of its last request. So the limit follows one node, until that is idle while
+    /// another one counts, or falls silent.
+    private mutating func followLimit(
+        _ record: Pipe, at index: [String: PipeCounter].Index, from node: Int32, _ now: ReplicaTime
+    ) -> Bool {
+        let (origin, isOther) = (pipes.values[index].limitOrigin, pipes.values[index].limit != record.limit)
+        if let origin, origin != node {
+            guard isOther || record.counter > 0 else { return false }
+            let count = pipes.values[index].peers.count(of: origin, at: now, expiry: parameters.peerExpiry)
+            guard count.map({ $0 <= 0 && record.counter > 0 }) ?? true else { return false }
+        } else if origin != nil, !isOther {
+            return false
+        }
+        (pipes.values[index].limit, pipes.values[index].limitOrigin) = (record.limit, node)
+        return isOther
     }
 
     /// Applies the pipe counts that another cluster sent (RL-5).

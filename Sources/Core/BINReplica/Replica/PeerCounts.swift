@@ -22,6 +22,11 @@ struct PeerCounts: Sendable {
         return 0
     }
 
+    /// Returns the count of a peer; nil if it has none that is at most `expiry` milliseconds old.
+    func count(of peer: Int32, at now: ReplicaTime, expiry: UInt64) -> Int32? {
+        slots.first { $0.peer == peer && $0.arrival.advanced(by: expiry) >= now }?.count
+    }
+
     /// Returns the sum of the counts that are at most `expiry` milliseconds old.
     func sum(at now: ReplicaTime, expiry: UInt64) -> Int {
         var sum = 0

@@ -37,6 +37,7 @@ package struct NodeCopies: CollectingSink, Sendable {
     package init(release: Release?, listsFields: Bool = false) {
         nodes = CaptureNodes(release: release, listsFields: listsFields)
         counters = Replica(.exact(release ?? .newest))
+        counters.pipes.followsLimits = true
     }
 
     /// The memory of all data, in bytes.
