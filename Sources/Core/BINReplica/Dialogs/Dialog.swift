@@ -46,6 +46,8 @@ public struct Dialog: Sendable {
     public internal(set) var bucket: UInt32
     /// Whether the current sync has confirmed the dialog.
     var isSynced = false
+    /// The limits of a dialog that only a list has shown; nil for others.
+    package internal(set) var listing: DialogListing?
 
     package init(_ state: DialogState, texts: [UInt8], sender: Int32, bucket: UInt32) {
         self.state = state

@@ -50,7 +50,7 @@ extension DialogStore {
             guard let dialog = dialogs[serial] else { return false }
             let ownFrom = dialog.bytes(dialog.state.fromTag)
             let ownTo = dialog.bytes(dialog.state.toTag)
-            if ownFrom.elementsEqual(from), ownTo.elementsEqual(to) { return true }
+            if ownFrom.elementsEqual(from), ownTo.elementsEqual(to) || dialog.isUndecided { return true }
             return rules.lookUp == .tagsInEitherOrder && ownFrom.elementsEqual(to) && ownTo.elementsEqual(from)
         }
     }
@@ -69,6 +69,7 @@ extension DialogStore {
         let found = find(
             callID: state.callID, state.fromTag, state.toTag, hashID: state.hashID, message)
         if let found {
+            if !isChunk, dialogs[found]?.listing != nil { return apply(updated: state, message, &changes) }
             if isChunk { dialogs[found]?.isSynced = true }
             return changes.ignore(.dialog(DialogHandle(serial: found)), .knownDialog)
         }
@@ -132,10 +133,17 @@ extension DialogStore {
         }
         let subject = ReplicaChange.Subject.dialog(DialogHandle(serial: found))
         if rules.ignoresUpdatesOfEnded, dialog.hasEnded { return changes.ignore(subject, .endedDialog) }
+        if dialog.isUndecided {
+            // The packet has the To tag, which is a part of the identity.
+            remove(found)
+            changes.append(subject, .deleted)
+            return insert(state, isSynced: false, message, &changes)
+        }
         guard bytes + message.packet.byteCount < limits.bytes else { return changes.ignore(subject, .limit(.memory)) }
         bytes -= dialog.size
         defer { bytes += dialogs[found]?.size ?? 0 }
         dialogs[found] = nil
+        if dialog.listing != nil { takeAll(of: state, into: &dialog, message) }
         take(state, into: &dialog, message)
         dialog.set(message.records(state.variables))
         count(dialog.link(message.records(state.profiles), isNew: false), by: 1)
@@ -143,6 +151,14 @@ extension DialogStore {
         dialogs[found] = dialog
         schedule(found, dialog)
         changes.append(subject, .updated)
+    }
+
+    /// Gives a listed dialog the fields that an update does not change, because its list lacked some of them.
+    private func takeAll(of state: DialogState, into dialog: inout Dialog, _ message: borrowing DialogMessage) {
+        var whole = state
+        (whole.variables, whole.profiles, whole.hashID) = (Text(), Text(), dialog.state.hashID)
+        guard let texts = DialogStore.collect(&whole, from: message.packet) else { return }
+        (dialog.state, dialog.texts, dialog.listing) = (whole, texts, nil)
     }
 
     /// Copies the fields that an update may change from `state` to `dialog` (DL-21).

@@ -148,6 +148,20 @@ package struct Follower: Sendable {
         let release = releases.release(of: node, bytes, header, looksCloser: fresh.contacts.count == 0)
         changes.removeAll()
         fresh.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
+        return putBack(fresh, of: kind, from: node)
+    }
+
+    /// Adds a record of a list to the running read. The record keeps the fields of the copy that lists do not show.
+    /// - Returns: false if the record is lost.
+    @discardableResult
+    package mutating func read(listed record: ClusterRecord, from node: Int32, release: Release?) -> Bool {
+        guard var fresh = recoveries[record.kind]?.fresh.take() else { return true }
+        changes.removeAll()
+        fresh.insert(listed: replica.completing(record, of: release), from: node, keepsBucket: false, into: &changes)
+        return putBack(fresh, of: record.kind, from: node)
+    }
+
+    private mutating func putBack(_ fresh: Replica, of kind: Kind, from node: Int32) -> Bool {
         recoveries[kind]?.fresh = fresh
         guard let loss = changes.loss else { return true }
         recoveries[kind]?.failures += 1

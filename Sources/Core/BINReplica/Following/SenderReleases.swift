@@ -14,13 +14,17 @@ package struct SenderReleases: Sendable {
     /// The release of the nodes that ``stated`` does not name; nil to detect it.
     package var common: Release?
     package var stated: [Int32: Release] = [:]
+    /// The releases that servers have named on their management interfaces. Packets overrule them after an upgrade.
+    package var named: [Int32: Release] = [:]
     private var senders: [Int32: Sender] = [:]
 
     package init() {}
 
     /// Returns the releases that a node may run.
     package func possible(on node: Int32) -> ReleaseSet {
-        (stated[node] ?? common).map { ReleaseSet($0) } ?? senders[node]?.possible ?? .all
+        let detected = senders[node]?.possible ?? .all
+        let release = stated[node] ?? common ?? named[node].flatMap { detected.contains($0) ? $0 : nil }
+        return release.map { ReleaseSet($0) } ?? detected
     }
 
     /// Returns the release in whose layouts a node can get records. Servers read those of earlier releases, so the oldest

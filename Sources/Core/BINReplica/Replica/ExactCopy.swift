@@ -29,23 +29,7 @@ package struct ExactCopy: Sendable {
     /// Adds a contact or dialog of a list.
     package mutating func insert(_ record: ClusterRecord) {
         changes.removeAll()
-        switch record {
-        case .contact(let contact):
-            let texts = contact.texts.bytes
-            do throws(ReplicaChange.Reason) {
-                try unsafe replica.contacts.apply(
-                    contact.record, isUpdate: false, ContactMessage(texts.span.bytes, .k, sender: 0, now: 0), &changes)
-            } catch {
-                changes.ignore(.packet, error)
-            }
-        case .dialog(let dialog):
-            let limits = replica.dialogs.limits
-            guard replica.dialogs.count < limits.dialogs, replica.dialogs.bytes < limits.bytes else {
-                return loss = loss ?? .limit(.dialogs)
-            }
-            _ = replica.dialogs.add(dialog)
-        case .profile, .pipe: break
-        }
+        replica.insert(listed: record, from: 0, keepsBucket: true, into: &changes)
         loss = loss ?? changes.loss
     }
 }
