@@ -1,4 +1,5 @@
 import LibC
+import ManagementProtocol
 import Synchronization
 
 /// An answer between its arrival and its use. A long one waits in a temporary file without a name.
@@ -7,30 +8,34 @@ import Synchronization
 /// slow its consumer is. The methods block. Each call of the system gets an array with its own length.
 final class AnswerSpool: Sendable {
     private struct State {
+        var limits: AnswerLimits
         var tail: [UInt8] = []
         var file: CInt = -1
         var written = 0
         var read = 0
     }
 
-    private let state = Mutex(State())
-    private let limit: Int
+    private let state: Mutex<State>
 
     private static let partSize = 256 << 10
 
-    /// - Parameter limit: the maximum length of the answer, in bytes.
-    init(limit: Int) { self.limit = limit }
+    init(_ limits: AnswerLimits) { state = Mutex(State(limits: limits)) }
 
     deinit { state.withLock { if $0.file >= 0 { close($0.file) } } }
 
     func append(_ bytes: ArraySlice<UInt8>) throws(ManagementError) {
         try state.withLock { (state) throws(ManagementError) in
+            if let failure = state.limits.add(bytes) { throw .refused(failure.description) }
             state.tail += bytes
-            guard state.written + state.tail.count <= limit else {
-                throw .refused("the answer has more than \(limit >> 20) MB")
-            }
             guard state.tail.count >= Self.partSize else { return }
             if state.file < 0 { state.file = try Self.temporaryFile() }
+            var disk = statvfs()
+            // Some file systems report no size.
+            if fstatvfs(state.file, &disk) == 0, disk.f_blocks > 0,
+                !state.limits.fits(besideFree: Double(disk.f_bavail) * Double(disk.f_frsize))
+            {
+                throw Self.failure("it would take more than half of the free space")
+            }
             while !state.tail.isEmpty {
                 let count = write(state.file, state.tail, state.tail.count)
                 guard count > 0 else { throw Self.failure() }
@@ -61,7 +66,7 @@ final class AnswerSpool: Sendable {
         return file
     }
 
-    private static func failure() -> ManagementError {
-        .refused("cannot keep the answer in \(temporaryFolder): \(SystemError.last); TMPDIR names another folder")
+    private static func failure(_ reason: String = "\(SystemError.last)") -> ManagementError {
+        .refused("cannot keep the answer in \(temporaryFolder): \(reason); TMPDIR names another folder")
     }
 }

@@ -1,6 +1,7 @@
+import BINMessages
 import LibC
 
-// The transport of `mi_fifo` (MI-2, MI-3). Each call of the system gets an array with its own length.
+// The transport of `mi_fifo` (MI-2 to MI-4). Each call of the system gets an array with its own length.
 
 extension Exchange {
     /// The number of bytes that a FIFO takes in one piece. Longer requests could mix with those of other programs.
@@ -23,6 +24,7 @@ extension Exchange {
         guard fstat(server, &status) == 0, status.st_mode & S_IFMT == S_IFIFO else {
             throw .refused("the file is not a FIFO")
         }
+        try takeTurn(at: server, work)
         // No command tells `reply_dir`, and a wrong guess costs an error in the log. So each likely folder gets a FIFO.
         let beside = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         let folders = Set([replyFolder, beside, "/tmp"].compactMap { $0 }).sorted()
@@ -37,6 +39,19 @@ extension Exchange {
         } catch {
             if isLong { for reply in replies { reply.discardRest() } }
             throw error
+        }
+    }
+
+    /// Waits until no other client of this kind has a request open, if the server would lose one of them (MI-3).
+    ///
+    /// The lock ends with the descriptor. It delays a server of an unknown release only briefly, because its holder may hang.
+    private func takeTurn(at server: CInt, _ work: BlockingWork) throws(ManagementError) {
+        if let release, release.major > 3 || release.minor > 1 { return }
+        while flock(server, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK || errno == EINTR {
+            if release == nil, elapsed > min(timeout / 4, .seconds(1)) { return }
+            guard !work.isCancelled else { throw .silent("interrupted") }
+            guard elapsed < timeout else { throw .silent("it is busy with another request") }
+            usleep(2000)
         }
     }
 

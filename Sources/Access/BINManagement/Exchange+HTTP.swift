@@ -31,7 +31,8 @@ extension Exchange {
         case 401: throw .refused("HTTP status 401: the user or the password is wrong")
         case 400, 404: throw .refused("HTTP status \(status.code): the path is wrong, or mi_http is not loaded")
         case 500 where isLong:
-            throw .refused("HTTP status 500: the answer probably exceeds buf_size of httpd; raise it, or use the FIFO")
+            throw .refused(
+                "HTTP status \(ManagementError.overflow) exceeds buf_size of httpd; raise it, or use the FIFO")
         default: throw .refused("HTTP status \(status.code)")
         }
     }

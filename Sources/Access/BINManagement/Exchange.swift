@@ -1,3 +1,4 @@
+import BINMessages
 import LibC
 import ManagementProtocol
 
@@ -7,15 +8,20 @@ struct Exchange: Sendable {
     let timeout: Duration
     /// Whether the answer grows with the data of the server.
     let isLong: Bool
+    /// The release of the server; nil if it is not known yet.
+    let release: Release?
     let answer: AnswerSpool
     private let start = ContinuousClock.now
 
-    init(_ request: [UInt8], timeout: Duration, isLong: Bool) {
+    init(_ request: [UInt8], timeout: Duration, isLong: Bool, release: Release?) {
         self.request = request
         self.timeout = timeout
         self.isLong = isLong
-        answer = AnswerSpool(limit: isLong ? 2047 << 20 : AnswerReader.limit)
+        self.release = release
+        answer = AnswerSpool(AnswerLimits(isList: isLong))
     }
+
+    var elapsed: Duration { .now - start }
 
     /// Sends the request, and fills ``answer``.
     func perform(at address: ManagementAddress) async throws(ManagementError) {
@@ -38,7 +44,6 @@ struct Exchange: Sendable {
     func wait(for descriptors: [CInt], _ work: BlockingWork, hint: String = "") throws(ManagementError) -> CInt {
         var waiting = descriptors.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         while true {
-            let elapsed = ContinuousClock.now - start
             guard elapsed < timeout else { throw .silent("no answer in time" + hint) }
             // A short request may finish, because servers log an error if its reader has left.
             guard !work.isCancelled || elapsed < .milliseconds(500) else { throw .silent("interrupted") }
@@ -50,6 +55,12 @@ struct Exchange: Sendable {
 }
 
 extension ManagementError {
+    /// The words of each error about an answer that exceeds the buffer of the server (MI-6).
+    static let overflow = "500: the answer probably"
+
+    /// Whether a shorter answer may succeed.
+    var isOverflow: Bool { description.contains(Self.overflow) }
+
     /// Explains why the last call of the system could not reach the file or port of a server.
     static var unreached: ManagementError {
         let error = SystemError.last

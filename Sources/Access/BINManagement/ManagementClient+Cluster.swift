@@ -24,7 +24,15 @@ extension ManagementClient: ServerManagement {
 extension ManagementClient {
     /// Returns whether the module `clusterer` may be loaded. Trying one of its commands would log an error if not.
     package func mayHaveClusters(within timeout: Duration) async throws(ManagementError) -> Bool {
-        try await resultIfAny(of: .commands, within: timeout)?.text.contains("clusterer") ?? true
+        try await commands(within: timeout)?.contains("clusterer") ?? true
+    }
+
+    /// Returns a text with the names of all commands, and notes the modules that matter for lists.
+    @discardableResult
+    func commands(within timeout: Duration) async throws(ManagementError) -> String? {
+        let names = try await resultIfAny(of: .commands, within: timeout)?.text
+        traits.change { $0.hasMediaRelay = names?.contains("rtp_relay") == true }
+        return names
     }
 
     /// Returns the clusters of the server, by id; nil if the module `clusterer` is not loaded.

@@ -21,7 +21,8 @@ extension ManagementClient {
 
     /// Calls `body` with each contact of the server, including expired ones, until `body` returns false.
     ///
-    /// `lastModified` and `keyValues` are empty, and `expires` can be a second early.
+    /// `lastModified` is 0, and `expires` can be a second early. `keyValues` is empty unless the server has the parameter
+    /// `mi_dump_kv_store`. A server that keeps its contacts only in a database lists none.
     public func forEachContact(within timeout: Duration, _ body: (Contact) -> Bool) async throws(ManagementError) {
         let now = Self.now
         try await result(of: .contacts, within: timeout) {
@@ -45,7 +46,8 @@ extension ManagementClient {
     }
 
     /// Returns the contacts of a user in all tables. Lists the names of all users only if the domain is missing.
-    package func contacts(of user: EnteredUser, within timeout: Duration) async throws(ManagementError) -> [Contact] {
+    /// - Returns: nil if that list was needed, and is empty.
+    func contacts(of user: EnteredUser, within timeout: Duration) async throws(ManagementError) -> [Contact]? {
         let tables = try await statistics(within: timeout).tables.keys.sorted()
         var found: [Contact] = []
         for table in tables.isEmpty ? ["location"] : tables {
@@ -62,27 +64,17 @@ extension ManagementClient {
 
     private func contacts(
         inAnyDomainOf user: EnteredUser, within timeout: Duration
-    ) async throws(ManagementError) -> [Contact] {
-        var aors: [AddressOfRecord] = []
+    ) async throws(ManagementError) -> [Contact]? {
+        var (aors, isEmpty) = ([AddressOfRecord](), true)
         try await result(of: .addressesOfRecord, within: timeout) { record in
             let name = record.value.text(of: "AOR")
+            isEmpty = false
             if user.has(name) { aors.append(AddressOfRecord(name, domain: record.group)) }
             return true
         }
         var found: [Contact] = []
         for aor in aors { found += try await contacts(of: aor, within: timeout) ?? [] }
-        return found
-    }
-
-    // MARK: Dialogs
-
-    /// Calls `body` with each dialog that has not ended, until `body` returns false.
-    package func forEachDialog(within timeout: Duration, _ body: (Dialog) -> Bool) async throws(ManagementError) {
-        try await result(of: .dialogs, within: timeout) { Dialog(listed: $0.value).map(body) ?? true }
-    }
-
-    package func dialog(callID: String, within timeout: Duration) async throws(ManagementError) -> Dialog? {
-        try await lookUp(.dialog(callID: callID), within: timeout)?["Dialog"].flatMap(Dialog.init(listed:))
+        return isEmpty ? nil : found
     }
 
     // MARK: Counters
@@ -94,27 +86,35 @@ extension ManagementClient {
         var counts: [ProfileCount] = []
         for profile in try await result(of: .profiles, within: timeout)["Profiles"]?.array ?? [] {
             let name = profile.text(of: "name")
-            guard wanted ?? name == name else { continue }
-            // The list leaves out the suffix that the other commands need.
-            for suffix in ["/b", "", "/s"] {
-                guard let size = try await lookUp(.size(ofProfile: name + suffix), within: timeout) else { continue }
-                // Servers cannot list the values that are in a cachedb.
-                if profile["has value"] == .bool(true), suffix != "/s" {
-                    try await result(of: .values(ofProfile: name + suffix), within: timeout) {
-                        let (value, count) = ($0.value["value"]?.string, $0.value["count"]?.int32 ?? 0)
-                        counts.append(ProfileCount(profile: name, value: value, count: count))
-                        return true
-                    }
-                } else {
-                    counts.append(ProfileCount(profile: name, count: size["Profile"]?["count"]?.int32 ?? 0))
+            guard wanted ?? name == name, let (suffix, size) = try await find(profile: name, within: timeout) else {
+                continue
+            }
+            // Servers cannot list the values that are in a cachedb.
+            if profile["has value"] == .bool(true), suffix != "/s" {
+                try await result(of: .values(ofProfile: name + suffix), within: timeout) {
+                    let (value, count) = ($0.value["value"]?.string, $0.value["count"]?.int32 ?? 0)
+                    counts.append(ProfileCount(profile: name, value: value, count: count))
+                    return true
                 }
-                break
+            } else {
+                counts.append(ProfileCount(profile: name, count: size))
             }
         }
         let time = ReplicaTime(milliseconds: Self.now * 1000)
         return counts.sorted { ($0.profile, $0.value ?? "") < ($1.profile, $1.value ?? "") }.map {
             ProfileRecord(profile: $0.profile, value: $0.value, total: Int($0.count), nodes: [:], time: time)
         }
+    }
+
+    /// Returns the suffix and the size of a profile. Lists leave out the suffix, which other commands need.
+    func find(
+        profile name: String, within timeout: Duration
+    ) async throws(ManagementError) -> (suffix: String, size: Int32)? {
+        for suffix in ["/b", "", "/s"] {
+            guard let size = try await lookUp(.size(ofProfile: name + suffix), within: timeout) else { continue }
+            return (suffix, size["Profile"]?["count"]?.int32 ?? 0)
+        }
+        return nil
     }
 
     /// Returns all pipes, or one, with the counts of the last interval.

@@ -7,11 +7,27 @@ import Synchronization
 /// The management interface (MI) of an OpenSIPS server of release 3.0 or later.
 public struct ManagementClient: Sendable, CustomStringConvertible {
     package let address: ManagementAddress
-    private let naming = Naming()
+    let traits = SharedTraits()
 
-    /// Whether the server has the command names of 4.0. An upgrade changes this while a client lives.
-    private final class Naming: Sendable {
-        let isQualified = Atomic(false)
+    /// The facts that the server has shown. An upgrade or a restart changes them while a client lives.
+    struct Traits {
+        /// Whether it has the command names of 4.0.
+        var isQualified = false
+        var release: Release?
+        /// Whether the module `rtp_relay` is loaded.
+        var hasMediaRelay = false
+        /// Whether a look-up of a contact is known to cause a query of a database.
+        var queriesForContacts: Bool?
+        /// Whether it is known to keep contacts in memory.
+        var hasShownContacts = false
+    }
+
+    final class SharedTraits: Sendable {
+        private let traits = Mutex(Traits())
+
+        var value: Traits { traits.withLock { $0 } }
+
+        func change(_ body: (inout Traits) -> Void) { traits.withLock { body(&$0) } }
     }
 
     /// The outcome of a command that a server has read.
@@ -40,7 +56,7 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         guard let release = try await resultIfAny(of: .version, within: timeout).flatMap(Release.init(version:)) else {
             return nil
         }
-        naming.isQualified.store(release.major >= 4, ordering: .relaxed)
+        traits.change { ($0.isQualified, $0.release) = (release.major >= 4, release) }
         return release
     }
 
@@ -72,12 +88,12 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         to command: ManagementRequest, within timeout: Duration, each: (AnswerReader.Element) -> Bool = { _ in true }
     ) async throws(ManagementError) -> Reply {
         let end = ContinuousClock.now + timeout
-        let isQualified = naming.isQualified.load(ordering: .relaxed)
+        let isQualified = traits.value.isQualified
         let first = try await send(command, isQualified: isQualified, within: timeout, each)
         guard case .error(Reply.unknownCommand, _) = first else { return first }
         let second = try await send(command, isQualified: !isQualified, within: end - .now, each)
         if case .error(Reply.unknownCommand, _) = second { return second }
-        naming.isQualified.store(!isQualified, ordering: .relaxed)
+        traits.change { $0.isQualified = !isQualified }
         return second
     }
 
@@ -87,11 +103,12 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
     ) async throws(ManagementError) -> Reply {
         let id = Int32.random(in: 1 ... .max)
         let exchange = Exchange(
-            command.request(id: id, isQualified: isQualified), timeout: timeout, isLong: command.list != nil)
+            command.request(id: id, isQualified: isQualified), timeout: timeout, isLong: command.list != nil,
+            release: traits.value.release)
         try await exchange.perform(at: address)
         guard let answer = try await read(exchange.answer, of: command, each) else { return .result(.null) }
-        // Other users of this machine can write to the FIFO or socket of an answer.
-        if address.host == nil, answer["id"]?.int32 != id { throw .refused("the answer belongs to another request") }
+        // Others can write to the FIFO or socket of an answer.
+        if !address.isWeb, answer["id"]?.int32 != id { throw .refused("the answer belongs to another request") }
         if let error = answer["error"] {
             return .error(code: error["code"]?.integer ?? 0, message: error.text(of: "message"))
         }

@@ -1,4 +1,5 @@
 package import BINFormats
+import BINWire
 
 /// Parses an answer of the management interface piece by piece.
 ///
@@ -12,6 +13,8 @@ package struct AnswerReader: Sendable {
 
     package struct Failure: Error, Equatable, CustomStringConvertible {
         package let description: String
+
+        static let longPart = Failure(description: "a part of the answer has more than \(limit >> 20) MB")
     }
 
     /// The maximum length of one element, and of the answer without its elements, in bytes.
@@ -43,9 +46,7 @@ package struct AnswerReader: Sendable {
                 element.removeAll(keepingCapacity: true)
             }
         }
-        guard max(frame.count, element.count) <= Self.limit else {
-            throw Failure(description: "a part of the answer has more than \(Self.limit >> 20) MB")
-        }
+        guard max(frame.count, element.count) <= Self.limit else { throw .longPart }
         return elements
     }
 
@@ -102,8 +103,8 @@ package struct AnswerReader: Sendable {
 
     private static func parse(_ bytes: [UInt8]) throws(Failure) -> JSONValue {
         do {
-            // Servers copy the bytes of phones, which need not be UTF-8 (MI-5).
-            return try JSONParser.parse(Array(String(decoding: bytes, as: UTF8.self).utf8))
+            // Servers copy the bytes of phones, which need not be UTF-8, and can repeat a name (MI-5).
+            return try JSONParser.parse(Array(String(wire: bytes).utf8), isStrict: false)
         } catch {
             throw Failure(description: "the answer is not JSON: \(error.reason)")
         }

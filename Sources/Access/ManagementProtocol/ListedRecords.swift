@@ -28,6 +28,8 @@ extension Contact {
             contact.methods = SIPMethods(rawValue: item.bits(of: "Methods"))
             contact.attributes = item.text(of: "Attr")
             contact.instance = item.text(of: "SIP_instance")
+            let keyValues = item.text(of: "KV-Store").wireBytes
+            contact.keyValues = KeyValues(received: keyValues.span.bytes)
             return contact
         }
     }
@@ -44,51 +46,12 @@ extension Contact {
 
     /// The fields of a listed contact whose values are unknown, by their names in the specification.
     package var unlistedFields: Set<String> {
-        expires == Self.listedAsExpired ? ["lastModified", "kv", "expires"] : ["lastModified", "kv"]
+        var fields: Set<String> = ["lastModified"]
+        // A list does not tell an empty map from a server that lists none (MI-10).
+        if record.keyValues.isEmpty { fields.insert("kv") }
+        if expires == Self.listedAsExpired { fields.insert("expires") }
+        return fields
     }
-}
-
-extension Dialog {
-    /// Creates a dialog; nil if it has ended. Servers list ended dialogs for some more seconds.
-    package init?(listed item: JSONValue) {
-        var (state, texts) = (DialogState(), TextArena())
-        state.state = item.bits(of: "state")
-        guard state.state != 5 else { return nil }
-        func add(_ name: String, of object: JSONValue) -> Text { texts.add(object.text(of: name)) }
-        func fill(_ leg: inout DialogLeg, _ side: String, facing other: String, from object: JSONValue) {
-            leg.socket = add("\(side)_bind_addr", of: object)
-            leg.cseq = add("\(other)_cseq", of: object)
-            leg.routeSet = add("\(side)_route_set", of: object)
-            leg.contact = add("\(side)_contact", of: object)
-            leg.receivedSDP = add("\(side)_sdp", of: object)
-            leg.sentSDP = add("\(side)_sent_sdp", of: object)
-        }
-        // The list does not mark the branch of a forked call that answered. That branch has a contact.
-        let callees = item["CALLEES"]?.array ?? []
-        let callee = callees.last { !$0.text(of: "callee_contact").isEmpty } ?? callees.last ?? .null
-        fill(&state.caller, "caller", facing: "callee", from: item)
-        fill(&state.callee, "callee", facing: "caller", from: callee)
-        state.callID = add("callid", of: item)
-        state.fromURI = add("from_uri", of: item)
-        state.toURI = add("to_uri", of: item)
-        state.fromTag = add("caller_tag", of: item)
-        state.toTag = add("callee_tag", of: callee)
-        state.startTime = item.bits(of: "timestart")
-        state.timeout = item.bits(of: "timeout")
-        let id = UInt64(item.text(of: "db_id")) ?? UInt64(item.text(of: "ID")) ?? 0
-        state.hashID = Int32(truncatingIfNeeded: id)
-        self.init(state, texts: texts.bytes, sender: 0, bucket: UInt32(id >> 32))
-    }
-
-    /// Whether the call was answered. Servers replicate a dialog from then on.
-    package var isAnswered: Bool { state.state >= 3 }
-
-    /// The fields of a listed dialog whose values are unknown, by their names in the specification.
-    package static let unlistedFields: Set<String> = [
-        "calleeMangledFromUri", "calleeMangledToUri", "callerAdvertisedContact", "calleeAdvertisedContact", "vars",
-        "profiles", "userFlags", "modFlags", "flags", "optionsPingInterval", "reInvitePingInterval",
-        "callerLastGeneratedCseq", "calleeLastGeneratedCseq", "onAnswerRoute", "onTimeoutRoute", "onHangupRoute",
-    ]
 }
 
 extension PipeRecord {

@@ -65,6 +65,16 @@ package enum ManagementAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    package var isWeb: Bool { if case .http = self { true } else { false } }
+
+    /// Whether an answer must fit into one datagram.
+    package var usesDatagrams: Bool {
+        switch self {
+        case .udp, .unix: true
+        case .fifo, .http: false
+        }
+    }
+
     /// The host of the server; nil if the address is a file of this machine.
     package var host: String? {
         switch self {

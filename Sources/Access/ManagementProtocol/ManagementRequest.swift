@@ -37,9 +37,13 @@ package struct ManagementRequest: Sendable {
     package static let capabilities = Self("clusterer_list_cap", "clusterer:list_cap")
     package static let tags = Self("clusterer_list_shtags", "clusterer:list_shtags")
     package static let statistics = Self("get_statistics", "statistics:get", ["statistics": ["usrloc:", "dialog:"]])
+    package static let storageStatistics = Self(
+        "get_statistics", "statistics:get",
+        ["statistics": ["usrloc:", "accepted_regs", "sql_total_queries", "cdb_total_queries"]])
+    package static let contactSyncReports = Self(
+        "sr_list_reports", "status_report:reports", ["group": "clusterer", "identifier": "cap:usrloc-contact-repl"])
     package static let contacts = Self("ul_dump", "usrloc:dump", list: "AORs")
     package static let addressesOfRecord = Self("ul_dump", "usrloc:dump", ["brief": 1], list: "AORs")
-    package static let dialogs = Self("dlg_list", "dialog:list", list: "Dialogs")
     package static let profiles = Self("list_all_profiles", "dialog:list_all_profiles")
     package static let pipes = Self("rl_list", "ratelimit:list", list: "Pipes")
 
@@ -51,7 +55,19 @@ package struct ManagementRequest: Sendable {
         Self("ul_show_contact", "usrloc:show_contact", ["table_name": .string(table), "aor": .string(aor)])
     }
 
-    package static func dialog(callID: String) -> Self { Self("dlg_list", "dialog:list", ["callid": .string(callID)]) }
+    /// - Parameters:
+    ///   - context: whether to list variables and profiles.
+    ///   - page: the positions of the dialogs; nil for all.
+    package static func dialogs(context: Bool, page: Range<Int>? = nil) -> Self {
+        let suffix = context ? "_ctx" : ""
+        let parameters = page.map { page -> JSONValue in ["index": .of(page.lowerBound), "counter": .of(page.count)] }
+        return Self("dlg_list" + suffix, "dialog:list" + suffix, parameters, list: "Dialogs")
+    }
+
+    /// Asks for the oldest dialog with a Call-ID and a From tag (MI-14).
+    package static func dialog(callID: String, fromTag: String) -> Self {
+        Self("dlg_list", "dialog:list", ["callid": .string(callID), "from_tag": .string(fromTag)])
+    }
 
     package static func size(ofProfile name: String) -> Self {
         Self("profile_get_size", "dialog:profile_get_size", ["profile": .string(name)])

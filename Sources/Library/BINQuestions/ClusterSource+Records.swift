@@ -66,9 +66,7 @@ extension ClusterSource {
         let aors = survey.differences.compactMap {
             if case .contact(let contact) = $0.record { contact.aor } else { nil }
         }
-        // Of several dialogs with one Call-ID, a server names only the first.
-        let hasTwins = names.contains { name in data.nodes.contains { $0.dialogs.dialogs(callID: name).count > 1 } }
-        let part: RecordQuestion.Part = kind == .contact ? .addresses(Set(aors)) : hasTwins ? .all : .names(names)
+        let part: RecordQuestion.Part = kind == .contact ? .addresses(Set(aors)) : .names(names)
         try await Task.sleep(for: Survey.settling)
         survey.confirm(with: try await self.data(RecordQuestion(kind, part), of: nodes))
         return survey

@@ -32,7 +32,7 @@ import Testing
         let text = #"""
             {"result": {"Domains": [{"name": "AORs", "AORs": []}, {"name": "second", "AORs": [
               {"AOR": "a", "Contacts": [{"Contact": "sip:a", "Expires": 60, "Q": "0.29", "Methods": 4294967295,
-                                         "User-agent": "]}\"\\~", "Cflags": "NAT X"}]},
+                                         "User-agent": "]}\"\\~", "Cflags": "NAT X", "KV-Store": "{\"_st\":\"vip\"}"}]},
               {"AOR": "b", "Contacts": [{"Contact": "sip:b", "Expires": "permanent"}, {"Expires": "expired"}]}]}]}, "id": 3}
             """#
         let bytes = text.utf8.map { $0 == UInt8(ascii: "~") ? 0xFF : $0 }
@@ -43,7 +43,9 @@ import Testing
         #expect(try reader.finish()["id"] == 3)
         try #require(contacts.map(\.expires) == [1060, Contact.permanent, Contact.listedAsExpired])
         #expect(contacts[0].aor == AddressOfRecord("a", domain: "second") && contacts.map(\.q) == [290, -1, -1])
-        #expect(contacts[0].userAgent == "]}\"\\\u{FFFD}" && contacts[0].methods == .notStated)
+        #expect(contacts[0].userAgent.wireBytes == Array("]}\"\\".utf8) + [0xFF])
+        #expect(contacts[0].methods == .notStated && contacts[0].sharingTag == "vip")
+        #expect(contacts.map { $0.unlistedFields.contains("kv") } == [false, true, true])
         #expect(contacts[0].branchFlags.names == ["NAT", "X"] && contacts[2].unlistedFields.contains("expires"))
     }
 
@@ -57,6 +59,18 @@ import Testing
         var reader = AnswerReader(list: "L")
         let bytes = Array(#"{"L":[{"a":""#.utf8) + [UInt8](repeating: 65, count: AnswerReader.limit)
         #expect(throws: AnswerReader.Failure.self) { try reader.read(bytes) }
+    }
+
+    @Test func `a list is refused while it arrives`() {
+        let part = [UInt8](repeating: 65, count: 1 << 16)[...]
+        var limits = AnswerLimits(isList: true)
+        let firstRefused = (1...100).first { _ in limits.add(part) != nil }
+        #expect(firstRefused == 65)
+        limits = AnswerLimits(isList: true)
+        let record = part.dropLast() + [UInt8(ascii: "}")]
+        let lastTaken = (1...65536).prefix { _ in limits.add(record) == nil }.last
+        #expect(lastTaken == AnswerLimits.list >> 16)
+        #expect(limits.fits(besideFree: 3e9) && !limits.fits(besideFree: 2e9))
     }
 
     @Test(arguments: [

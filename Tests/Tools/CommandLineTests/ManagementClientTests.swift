@@ -91,25 +91,90 @@ import Testing
         #expect(try await failure(of: "http://\(place)")?.description.contains("a login is needed") == true)
     }
 
-    @Test func `a request travels in a datagram`() async throws {
-        typealias Datagram = AddressedEnvelope<ByteBuffer>
-        let server = try StandInServer()
+    @Test func `requests to the FIFO of an old release take turns`() async throws {
+        let server = try StandInServer(release: "3.1.3")
         defer { server.stop() }
-        let socket = try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton).bind(
-            host: "127.0.0.1", port: 0
-        ) { channel in
+        let client = try ManagementClient(address: server.fifo)
+        #expect(try await client.release(within: busyLimit) == Release(3, 1, 3))
+        let other = open(server.fifo, O_WRONLY | O_CLOEXEC)
+        defer { close(other) }
+        #expect(await happens { flock(other, LOCK_EX | LOCK_NB) == 0 })
+        await #expect(throws: ManagementError.silent("it is busy with another request")) {
+            try await client.release(within: .milliseconds(50))
+        }
+        #expect(server.methods.withLock { $0 } == ["version"])
+        flock(other, LOCK_UN)
+        #expect(try await client.release(within: busyLimit) == Release(3, 1, 3))
+    }
+
+    // MARK: Datagrams
+
+    private typealias Datagram = AddressedEnvelope<ByteBuffer>
+
+    private func socket(at address: SocketAddress) async throws -> NIOAsyncChannel<Datagram, Datagram> {
+        try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton).bind(to: address) { channel in
             channel.eventLoop.makeCompletedFuture {
                 try NIOAsyncChannel<Datagram, Datagram>(wrappingChannelSynchronously: channel)
             }
         }
-        let client = try ManagementClient(address: "udp:127.0.0.1:\(socket.channel.localAddress?.port ?? 0)")
-        async let release = client.release(within: busyLimit)
-        try await socket.executeThenClose { inbound, outbound in
+    }
+
+    /// Answers the first request at one socket from another.
+    private func answer(
+        at socket: NIOAsyncChannel<Datagram, Datagram>, from sender: NIOAsyncChannel<Datagram, Datagram>
+    ) async throws {
+        let server = try StandInServer()
+        defer { server.stop() }
+        try await socket.executeThenClose { inbound, _ in
             for try await request in inbound.prefix(1) {
                 let answer = ByteBuffer(string: server.answer(Array(buffer: request.data)))
-                try await outbound.write(Datagram(remoteAddress: request.remoteAddress, data: answer))
+                try await sender.channel.writeAndFlush(Datagram(remoteAddress: request.remoteAddress, data: answer))
             }
         }
+    }
+
+    @Test func `a request travels in a datagram`() async throws {
+        let socket = try await socket(at: SocketAddress(ipAddress: "127.0.0.1", port: 0))
+        let address = "udp:127.0.0.1:\(socket.channel.localAddress?.port ?? 0)"
+        async let release = ManagementClient(address: address).release(within: busyLimit)
+        try await answer(at: socket, from: socket)
         #expect(try await release == Release(4, 0, 1))
     }
+
+    @Test func `a closed UDP port means that the server is down`() async throws {
+        #expect(try await failure(of: "udp:127.0.0.1:\(TestPort.next())") == .down("connection refused"))
+    }
+
+    #if canImport(Glibc)
+        @Test func `an answer may come from another address of the server`() async throws {
+            let port = TestPort.next()
+            let asked = try await socket(at: SocketAddress(ipAddress: "127.0.0.2", port: port))
+            let other = try await socket(at: SocketAddress(ipAddress: "127.0.0.3", port: port))
+            async let release = ManagementClient(address: "udp:127.0.0.2:\(port)").release(within: busyLimit)
+            try await other.executeThenClose { _, _ in try await answer(at: asked, from: other) }
+            #expect(try await release == Release(4, 0, 1))
+        }
+
+        @Test func `an answer on a Unix socket may exceed 64 KB`() async throws {
+            let server = try StandInServer()
+            defer { server.stop() }
+            let path = server.folder + "/socket"
+            let descriptor = Glibc.socket(AF_UNIX, CInt(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+            let status = try SocketAddress(unixDomainSocketPath: path).withSockAddr {
+                bind(descriptor, $0, socklen_t($1))
+            }
+            try #require(status == 0)
+            Thread.detachNewThread {
+                defer { close(descriptor) }
+                let peer = UnsafeMutablePointer<sockaddr>.allocate(capacity: 1)
+                defer { peer.deallocate() }
+                var (request, length) = ([UInt8](repeating: 0, count: 4096), socklen_t(MemoryLayout<sockaddr>.size))
+                let count = recvfrom(descriptor, &request, 4096, 0, peer, &length)
+                let padding = String(repeating: " ", count: 100_000)
+                let answer = padding + server.answer(Array(request.prefix(max(0, count))))
+                sendto(descriptor, answer, answer.utf8.count, 0, peer, length)
+            }
+            #expect(try await ManagementClient(address: "unix:" + path).release(within: busyLimit) == Release(4, 0, 1))
+        }
+    #endif
 }

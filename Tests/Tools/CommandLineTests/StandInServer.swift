@@ -14,12 +14,14 @@ final class StandInServer: Sendable {
     private let id: Int
     private let users: [String]
     private let isSplit: Bool
+    private let release: String
     private let descriptor: CInt
 
     var fifo: String { "\(folder)/fifo" }
 
-    init(_ id: Int = 1, users: [String] = ["alice@x", "bob@x"], isSplit: Bool = false) throws {
-        (self.id, self.users, self.isSplit) = (id, users, isSplit)
+    init(_ id: Int = 1, users: [String] = ["alice@x", "bob@x"], isSplit: Bool = false, release: String = "4.0.1") throws
+    {
+        (self.id, self.users, self.isSplit, self.release) = (id, users, isSplit, release)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try "[default]\nfifo_file: \(folder)/fifo\n".write(
             toFile: "\(folder)/.opensips-cli.cfg", atomically: true, encoding: .utf8)
@@ -77,7 +79,7 @@ final class StandInServer: Sendable {
             return ["AOR": .string(user), "Contacts": [contact]]
         }
         switch method {
-        case "version", "core:version": return ["Server": "OpenSIPS (4.0.1 (x86_64/linux))"]
+        case "version", "core:version": return ["Server": .string("OpenSIPS (\(release) (x86_64/linux))")]
         case "clusterer:list":
             let state: JSONValue = isSplit ? "Down" : "Up"
             return cluster(

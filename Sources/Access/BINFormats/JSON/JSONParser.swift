@@ -12,9 +12,10 @@ package struct JSONError: Error, CustomStringConvertible {
 package enum JSONParser {
     private static let depthLimit = 64
 
-    package static func parse(_ bytes: [UInt8]) throws(JSONError) -> JSONValue {
+    /// - Parameter isStrict: false to keep members with duplicate names.
+    package static func parse(_ bytes: [UInt8], isStrict: Bool = true) throws(JSONError) -> JSONValue {
         var scanner = JSONScanner(bytes.span.bytes)
-        let value = try value(&scanner, depth: 0)
+        let value = try value(&scanner, depth: 0, isStrict)
         skipSpaces(&scanner)
         guard scanner.isAtEnd else { throw error("unexpected text after the value", scanner) }
         return value
@@ -28,11 +29,12 @@ package enum JSONParser {
         scanner.take { $0 == 0x20 || $0 == 0x0A || $0 == 0x0D || $0 == 0x09 }
     }
 
-    private static func value(_ scanner: inout JSONScanner, depth: Int) throws(JSONError) -> JSONValue {
+    private static func value(_ scanner: inout JSONScanner, depth: Int, _ isStrict: Bool) throws(JSONError) -> JSONValue
+    {
         skipSpaces(&scanner)
         guard depth <= depthLimit else { throw error("arrays and objects are nested too deeply", scanner) }
-        if scanner.take(UInt8(ascii: "{")) { return .object(try members(&scanner, depth: depth + 1)) }
-        if scanner.take(UInt8(ascii: "[")) { return .array(try elements(&scanner, depth: depth + 1)) }
+        if scanner.take(UInt8(ascii: "{")) { return .object(try members(&scanner, depth: depth + 1, isStrict)) }
+        if scanner.take(UInt8(ascii: "[")) { return .array(try elements(&scanner, depth: depth + 1, isStrict)) }
         if scanner.next == UInt8(ascii: "\"") { return .string(try string(&scanner)) }
         let start = scanner.position
         let word = scanner.take {
@@ -53,7 +55,7 @@ package enum JSONParser {
     }
 
     private static func members(
-        _ scanner: inout JSONScanner, depth: Int
+        _ scanner: inout JSONScanner, depth: Int, _ isStrict: Bool
     ) throws(JSONError) -> [(name: String, value: JSONValue)] {
         var members: [(name: String, value: JSONValue)] = []
         // Only large objects pay for a set. Without it, their time would grow with the square of their size.
@@ -64,26 +66,29 @@ package enum JSONParser {
             skipSpaces(&scanner)
             guard scanner.next != UInt8(ascii: "}") else { throw error("a comma stands before '}'", scanner) }
             let name = try string(&scanner)
-            guard !members.prefix(32).contains(where: { $0.name.utf8.elementsEqual(name.utf8) }),
-                members.count < 32 || laterNames.insert(Array(name.utf8)).inserted
-            else {
+            if isStrict,
+                members.prefix(32).contains(where: { $0.name.utf8.elementsEqual(name.utf8) })
+                    || (members.count >= 32 && !laterNames.insert(Array(name.utf8)).inserted)
+            {
                 throw error("the object has two members named '\(name)'", scanner)
             }
             skipSpaces(&scanner)
             guard scanner.take(UInt8(ascii: ":")) else { throw error("expected ':'", scanner) }
-            members.append((name, try value(&scanner, depth: depth)))
+            members.append((name, try value(&scanner, depth: depth, isStrict)))
             skipSpaces(&scanner)
         } while scanner.take(UInt8(ascii: ","))
         guard scanner.take(UInt8(ascii: "}")) else { throw error("expected ',' or '}'", scanner) }
         return members
     }
 
-    private static func elements(_ scanner: inout JSONScanner, depth: Int) throws(JSONError) -> [JSONValue] {
+    private static func elements(_ scanner: inout JSONScanner, depth: Int, _ isStrict: Bool) throws(JSONError)
+        -> [JSONValue]
+    {
         var elements: [JSONValue] = []
         skipSpaces(&scanner)
         if scanner.take(UInt8(ascii: "]")) { return elements }
         repeat {
-            elements.append(try value(&scanner, depth: depth))
+            elements.append(try value(&scanner, depth: depth, isStrict))
             skipSpaces(&scanner)
         } while scanner.take(UInt8(ascii: ","))
         guard scanner.take(UInt8(ascii: "]")) else { throw error("expected ',' or ']'", scanner) }

@@ -10,6 +10,8 @@ package struct ServerGroup: Sendable {
     /// The servers that answered, in the order of their interfaces.
     package private(set) var servers: [Server] = []
     package private(set) var failures: [(interface: Interface, error: ManagementError)] = []
+    /// The names of the script flags of dialogs, in the order of their bits. Lists have only the names (MI-12).
+    package var dialogFlags: [String] = []
     private let chosenTimeout: Duration?
 
     /// The timeout for a short answer.

@@ -150,8 +150,7 @@ package final class LiveCopies: SourceObserver {
         do {
             return try await race([
                 {
-                    // The syncs of a member are in its traffic.
-                    try await source.sync(kind, from: node) { if node.isListed { self.take($0, $1, .unspecified) } }
+                    try await self.sync(kind, of: node, from: source)
                     return nil
                 },
                 {
@@ -162,6 +161,21 @@ package final class LiveCopies: SourceObserver {
         } catch {
             return "\(node.phrase): \(error)"
         }
+    }
+
+    private func sync(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async throws {
+        // The syncs of a member are in its traffic.
+        let receive: SyncReceiver = { if node.isListed { self.take($0, $1, .unspecified) } }
+        guard let servers = source as? ServerSource, let known = keeper?.data().nodes.first(where: { $0.id == node.id })
+        else { return try await source.sync(kind, from: node, receive) }
+        func complete(_ record: ClusterRecord) -> ClusterRecord {
+            switch record {
+            case .contact(let contact): .contact(known.contacts.completing(contact))
+            case .dialog(let dialog): .dialog(known.dialogs.completing(dialog, of: node.release))
+            case .profile, .pipe: record
+            }
+        }
+        try await servers.sync(kind, from: node, completing: complete, receive)
     }
 
     private func releaseHeld() {

@@ -87,16 +87,14 @@ extension LiveFollower: SourceObserver {
     private func read(_ kind: ClusterRecord.Kind, from donor: SourceNode, of source: any ClusterSource) async {
         let id = donor.id ?? 0
         var failure: ClusterGap?
-        let hasLoss = SharedValue(false)
+        var hasLoss = false
         do {
-            try await source.sync(kind, from: donor) { bytes, header in
-                if !self.act({ $0.read(bytes, header, of: kind, from: id) }) { hasLoss.act { $0 = true } }
-            }
+            hasLoss = try await !load(kind, from: donor, of: source)
         } catch {
             failure = ClusterGap("cannot read the \(kind)s of node \(id): \(error)", node: id)
         }
         let releases = act { $0.releases.possible(on: id) }
-        let isComplete = failure == nil && !hasLoss.act { $0 }
+        let isComplete = failure == nil && !hasLoss
         reads.act {
             $0[kind, default: ReadHistory()].failures = isComplete ? 0 : ($0[kind]?.failures ?? 0) + 1
             if isComplete { $0[kind]?.origin = (id, releases) }

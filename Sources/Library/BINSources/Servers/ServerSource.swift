@@ -61,6 +61,7 @@ package final class ServerSource: ClusterSource {
     @Sendable package func run() async {
         let observers = observers.act { $0 }
         guard !observers.interests.isEmpty else { return }
+        async let _ = watchContactStorage(for: observers)
         var found = traffic.act { $0 }
         if found == nil { found = await LocalTraffic(of: group) }
         guard let local = found, let id = local.server.id else {
@@ -163,35 +164,49 @@ package final class ServerSource: ClusterSource {
         return kind == .contact ? statistics.contacts : statistics.dialogs
     }
 
+    /// Runs requests for the records of a node, and leaves it alone otherwise.
+    private func list(on node: SourceNode, _ body: (RecordLister) async throws -> Void) async throws {
+        let lister = RecordLister(of: try server(node), in: group)
+        try await poll.whileListing(on: node.id) { try await body(lister) }
+    }
+
+    /// Passes the records that a donor would sync.
+    func list(_ kind: ClusterRecord.Kind, on node: SourceNode, _ body: (ClusterRecord) -> Void) async throws {
+        guard let subject = kind.subject else { return }
+        try await list(on: node) { try await $0.forEachReplicated(subject, body) }
+    }
+
     package func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws
     {
+        try await sync(kind, from: node, completing: { $0 }, receive)
+    }
+
+    /// - Parameter complete: adds to a record what its list does not show.
+    package func sync(
+        _ kind: ClusterRecord.Kind, from node: SourceNode, completing complete: (ClusterRecord) -> ClusterRecord,
+        _ receive: @escaping SyncReceiver
+    ) async throws {
         guard let subject = kind.subject else { return }
-        let leftOut = try await poll.whileListing(on: node.id) {
-            try await server(node).sync(subject, in: node.cluster ?? 1, within: group.listTimeout, receive)
-        }
-        if leftOut > 0 { throw ServerFailure("\(leftOut.counted("record")) cannot be read") }
+        try await list(on: node) { try await $0.sync(subject, in: node.cluster ?? 1, completing: complete, receive) }
     }
 
     package func read(_ question: RecordQuestion, on node: SourceNode, _ body: (Snapshot) -> Bool) async throws {
         let (short, long) = (group.timeout, group.listTimeout)
         func pass(_ records: [ClusterRecord]) -> Bool { records.allSatisfy { body(.record($0)) } }
-        try await poll.whileListing(on: node.id) {
-            try await server(node).ask { client in
+        try await list(on: node) { lister in
+            try await lister.server.ask { client in
                 switch (question.kind, question.part) {
                 case (.contact, .user(let user)):
-                    _ = pass(try await client.contacts(of: user, within: long).map(ClusterRecord.contact))
+                    _ = pass(try await lister.contacts(of: user).map(ClusterRecord.contact))
                 case (.contact, .addresses(let aors)):
                     for aor in aors {
                         let contacts = try await client.contacts(of: aor, within: short) ?? []
                         guard pass(contacts.map(ClusterRecord.contact)) else { return }
                     }
-                case (.contact, _): try await client.forEachContact(within: long) { body(.record(.contact($0))) }
+                case (.contact, _): try await lister.forEachContact { body(.record(.contact($0))) }
                 case (.dialog, .names(let callIDs)):
-                    for callID in callIDs {
-                        guard let dialog = try await client.dialog(callID: callID, within: short) else { continue }
-                        guard pass([.dialog(dialog)]) else { return }
-                    }
-                case (.dialog, _): try await client.forEachDialog(within: long) { body(.record(.dialog($0))) }
+                    _ = pass(try await lister.dialogs(callIDs: callIDs).map(ClusterRecord.dialog))
+                case (.dialog, _): try await lister.forEachDialog { body(.record(.dialog($0))) }
                 case (.profile, let part):
                     _ = pass(try await client.profiles(named: part.onlyName, within: short).map(ClusterRecord.profile))
                 case (.pipe, let part):
@@ -199,6 +214,11 @@ package final class ServerSource: ClusterSource {
                 }
             }
         }
+    }
+
+    private func watchContactStorage(for observers: SourceObservers) async {
+        guard observers.interests.contains(.gaps) else { return }
+        await ContactStorageWatch(of: group).run(for: observers)
     }
 }
 

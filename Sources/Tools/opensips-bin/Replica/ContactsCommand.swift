@@ -75,7 +75,7 @@ struct DialogsCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object per line: the fields of a dialog as inspect --json names them, and its id.")
     var json = false
 
-    @Option(help: "Print only the dialog with this Call-ID.")
+    @Option(help: "Print only the dialogs with this Call-ID.")
     var callID: String?
 
     func run() async throws {

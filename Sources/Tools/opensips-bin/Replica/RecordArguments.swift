@@ -123,7 +123,7 @@ extension ListedRecord {
             if found.isListed { unknown = contact.unlistedFields }
         case .dialog(let dialog):
             self.init(dialog, node: found.sender)
-            if found.isListed { unknown = Dialog.unlistedFields }
+            if found.isListed { unknown = dialog.unlistedFields }
         case .profile, .pipe: self.init()
         }
         holders = found.holders

@@ -146,8 +146,8 @@ struct SourceChoice: Sendable {
         guard origin == .member else {
             let source = try await serverSource()
             Terminal.complain(
-                "a mirror that does not join reads no variables and profiles of calls, and no branch flags up to 3.5; "
-                    + "stored records lose them, too, until their next change. A mirror that joins has all of them")
+                "a mirror that does not join gets some fields of a record only with its next change, such as the pings of "
+                    + "a call; stored records lack them until then, too. A mirror that joins has all fields")
             return (source, .source(source))
         }
         var options = MemberSource.Options()
@@ -161,7 +161,9 @@ struct SourceChoice: Sendable {
     }
 
     private func serverSource() async throws -> ServerSource {
-        let group = try await servers.connect(membership, timeout: timeout)
+        var group = try await servers.connect(membership, timeout: timeout)
+        // With --mi, the file is optional. Without the names, the flags count as unknown.
+        group.dialogFlags = (try? membership.provisioning().dialogFlags) ?? []
         switch purpose {
         case .stream, .mirror: return try await ServerSource(following: group)
         case .records, .comparison:

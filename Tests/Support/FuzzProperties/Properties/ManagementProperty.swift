@@ -18,12 +18,23 @@ extension FuzzProperty {
                 try require((-1...1000).contains(contact.q), "q is \(contact.q)")
             }
             _ = (
-                Dialog(listed: value), PipeRecord(listed: value, at: ReplicaTime(milliseconds: 0)),
+                Dialog(listed: value, names: DialogNames(flags: ["A"]))?.unlistedFields, StorageSigns(value),
+                PipeRecord(listed: value, at: ReplicaTime(milliseconds: 0)),
                 Release(version: value),
                 ServerStatistics(value).contacts
             )
             _ = ClusterListing.clusters(nodes: value, topology: value, capabilities: value, tags: value)
         }
+        var search = CallSearch(callID: "c", pageSize: 4)
+        for value in whole ?? [] {
+            guard case .read(let page) = search.take(Array(repeating: value, count: 4), total: bytes.count) else {
+                break
+            }
+            try require(page.lowerBound >= 0, "a page begins before the list")
+        }
+        let listed = ListedValue.text(of: bytes)
+        try require(ListedValue.text(of: ListedValue.value(of: listed)) == listed, "a variable reads as another text")
+        _ = ListedValue.value(of: bytes)
         let text = String(decoding: bytes, as: UTF8.self)
         _ = (try? CLISettings(bytes).addresses(), try? ManagementAddress(parsing: text), SocketTable(bytes))
         let address = try? ManagementAddress(parsing: "http://user:\(text)@host:1/mi")
@@ -40,6 +51,9 @@ extension FuzzProperty {
         #"{"name":"t","AORs":[{"AOR":"a\"]","Contacts":[{"ContactID":"1","Expires":9,"Q":"0.5","Cflags":"A B","Cseq":1}]}]}"#,
         #"{"Clusters":[{"cluster_id":1,"Nodes":[{"node_id":2,"url":"bin:h:1","link_state":"Up","Neighbours":[1]}]}]}"#,
         #"{"db_id":"9274471829641","state":4,"callid":"c","CALLEES":[{"callee_contact":"sip:b"}],"id":"p","limit":5}"#,
+        #"{"state":4,"user_flags":"A B","context":{"values":[{"a":"\\x00\\n"},{"n":1}],"profiles":[{"p":"v"}]}}"#,
+        #"{"state":3,"caller_sent_sdp":"o=a 1","CALLEES":[{"callee_tag":"a","callee_sdp":"o=a 1"},{"callee_sdp":"o="}]}"#,
+        #"{"Contacts":[{"KV-Store":"{\"_st\":\"vip\"}"}],"registrar:accepted_regs":1,"sql:sql_total_queries":9}"#,
         #"{"Server":"OpenSIPS (3.6.8 (x86_64/linux))","usrloc:location-contacts":2147483647}"#,
         #"[{"Tag":"vip","Cluster":1,"State":"active"}]"#,
         "[default]\ncommunication_type: datagram\ndatagram_port = 80\n",
