@@ -153,7 +153,7 @@ let checks = [
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
     tests("Access/BINStoreTests", ["BINStore", "StoreVictim"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
-    tests("Library/BINSourcesTests", ["BINSources", "BINWeb"], data: ["Scenarios"]),
+    tests("Library/BINSourcesTests", ["OpenSIPSBIN", "BINWeb"], data: ["Scenarios"]),
     tests("Library/OpenSIPSBINTests", ["OpenSIPSBIN"]),
     tests("Library/BINNodeTests", ["BINNode"]),
     tests("Library/BINEtcdTests", ["BINEtcd"]),

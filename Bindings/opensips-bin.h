@@ -102,8 +102,8 @@ osbin_task *osbin_read_changes(const char *const *paths, size_t count, unsigned 
 /* Clusters. Opening one returns at once, and its tasks wait until it is open. */
 
 /* Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as a node that listens on an address. Options: cluster, release,
- * timeout in seconds, skips_down_servers, tables, matches_call_id, bind_address, queue_limit in bytes; for bins:, the PEM
- * files certificate, key and trust. */
+ * timeout in seconds, skips_down_servers, tables, matches_call_id, sip_address, bind_address, queue_limit in bytes; for
+ * bins:, the PEM files certificate, key and trust. */
 osbin_cluster *osbin_join(const char *servers, int32_t id, const char *address, const char *options);
 
 /* Follows the server of this machine without joining. `management` is its interface, or NULL to find it. */

@@ -73,7 +73,7 @@ extension Cluster.Options {
             json,
             known: [
                 "cluster", "release", "timeout", "skips_down_servers", "tables", "matches_call_id", "bind_address",
-                "queue_limit", "certificate", "key", "trust",
+                "sip_address", "queue_limit", "certificate", "key", "trust",
             ])
         self.init(cluster: try settings.number("cluster") ?? 1, release: try settings.release)
         timeout =
@@ -84,6 +84,7 @@ extension Cluster.Options {
             try settings.flag("skips_down_servers"), try settings.flag("matches_call_id")
         )
         tables = try settings.texts("tables") ?? tables
+        sipAddress = try settings.text("sip_address")
         bindAddress = try settings.text("bind_address")
         queueLimit = try (settings.number("queue_limit") as UInt32?).map { Int($0) } ?? queueLimit
         let files = [try settings.text("certificate"), try settings.text("key"), try settings.text("trust")]

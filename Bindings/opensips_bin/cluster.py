@@ -183,6 +183,7 @@ def join(
     skips_down_servers: bool = False,
     tables: Sequence[str] = ("location",),
     matches_call_id: bool = False,
+    sip_address: str | None = None,
     bind_address: str | None = None,
     queue_limit: int | None = None,
     certificate: Path | None = None,

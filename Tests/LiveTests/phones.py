@@ -57,16 +57,16 @@ class Phones:
                 self.answered.notify_all()
         elif first.startswith("OPTIONS"):
             self.pinged[first.split(":")[1].split("@")[0]] = time.monotonic()
-        elif first.startswith(("INVITE", "BYE")):
+        elif first.startswith(("INVITE", "BYE", "REGISTER")):
             copied = [line for line in lines if not line.startswith(("To:", "Content-Length:"))]
             self.send(["SIP/2.0 200 OK", *copied, f"To: {fields['To'].split(';')[0]};tag=b"], server)
 
-    def request(self, node, method, name, *extra, number=None):
-        """Returns the header fields of the answer 200. The name is both user and Call-ID."""
+    def request(self, node, method, name, *extra, number=None, call_id=None):
+        """Returns the header fields of the answer 200. The name is the user, and by default the Call-ID."""
         sequence, uri = f"{number or next(self.numbers)} {method}", f"sip:{name}@{HOST}"
         tag = ";tag=b" if method in ("ACK", "BYE") else ""
         lines = [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {HOST};branch=z9hG4bK{next(self.numbers)}"]
-        lines += [f"From: <{uri}>;tag=a", f"To: <{uri}>{tag}", f"Contact: <{uri}>", f"Call-ID: {name}"]
+        lines += [f"From: <{uri}>;tag=a", f"To: <{uri}>{tag}", f"Contact: <{uri}>", f"Call-ID: {call_id or name}"]
         self.send([*lines, f"CSeq: {sequence}", *extra], (address(node), 5060))
         with self.answered:
             is_answered = method == "ACK" or self.answered.wait_for(lambda: sequence in self.answers, 5)

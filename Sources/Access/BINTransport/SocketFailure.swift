@@ -9,6 +9,9 @@ public struct SocketFailure: Hashable, Sendable, CustomStringConvertible {
     /// Whether the host answered that nothing listens on the port.
     public let isRefused: Bool
 
+    /// The description of a refused connection.
+    package static let refusal = SocketFailure(IOError(errnoCode: ECONNREFUSED, reason: "connect")).description
+
     /// Extracts the system's error from an error of SwiftNIO.
     public init(_ error: any Error) {
         var cause = error

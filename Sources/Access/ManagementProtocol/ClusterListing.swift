@@ -74,6 +74,8 @@ package struct ServerStatistics: Hashable, Sendable {
     /// The number of contacts in each table; empty without the module `usrloc`.
     package var tables: [String: Int] = [:]
     package var dialogs = 0
+    /// The number of accepted REGISTER requests; nil without the module `registrar`.
+    package var registrations: Int?
 
     package var contacts: Int { tables.values.reduce(0, +) }
 
@@ -82,6 +84,7 @@ package struct ServerStatistics: Hashable, Sendable {
         for (name, value) in members {
             let count = Int(value.int32 ?? 0)
             if name == "dialog:active_dialogs" { dialogs = count }
+            if name == "registrar:accepted_regs" { registrations = value.integer.map { Int(clamping: $0) } }
             if name.hasPrefix("usrloc:"), name.hasSuffix("-contacts") {
                 tables[String(name.dropFirst("usrloc:".count).dropLast("-contacts".count))] = count
             }

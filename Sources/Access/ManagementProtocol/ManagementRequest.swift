@@ -36,7 +36,8 @@ package struct ManagementRequest: Sendable {
     package static let topology = Self("clusterer_list_topology", "clusterer:list_topology")
     package static let capabilities = Self("clusterer_list_cap", "clusterer:list_cap")
     package static let tags = Self("clusterer_list_shtags", "clusterer:list_shtags")
-    package static let statistics = Self("get_statistics", "statistics:get", ["statistics": ["usrloc:", "dialog:"]])
+    package static let statistics = Self(
+        "get_statistics", "statistics:get", ["statistics": ["usrloc:", "dialog:", "registrar:"]])
     package static let storageStatistics = Self(
         "get_statistics", "statistics:get",
         ["statistics": ["usrloc:", "accepted_regs", "sql_total_queries", "cdb_total_queries"]])

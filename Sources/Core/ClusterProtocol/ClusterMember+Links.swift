@@ -161,7 +161,10 @@ extension ClusterMember {
             return
         }
         table[index].acceptsConnections = true
+        table[index].life.refuses = false
+        noteSignOfLife(index)
         pingFailedNode(index)
+        settle()
     }
 
     /// Call this when a connection to a node was closed. The member then checks with a PING whether the node is alive.
@@ -217,7 +220,10 @@ extension ClusterMember {
     private func pong(for index: Int, withNodes: Bool) -> Pong {
         var pong = Pong()
         pong.origin = origin
-        if withNodes { pong.nodes = table.nodes.map(\.id).filter { $0 != table[index].id } }
+        guard withNodes else { return pong }
+        // The receiver describes the nodes that are missing here (CL-7).
+        let known = table.nodes.filter { !configuration.followsRecords || !$0.isConfigured || !$0.sipAddress.isEmpty }
+        pong.nodes = known.map(\.id).filter { $0 != table[index].id }
         return pong
     }
 
@@ -233,7 +239,7 @@ extension ClusterMember {
         guard table[index].linksBack != isUp else { return }
         table[index].linksBack = isUp
         if isUp {
-            table[index].ignoresMember = false
+            (table[index].ignoresMember, table[index].hasLeft) = (false, false)
             actions.append(.event(.linkedBack(table[index].id)))
         } else {
             table[index].oneWaySince = now.nanoseconds
@@ -254,6 +260,7 @@ extension ClusterMember {
     mutating func takePong(_ pong: Pong, _ index: Int) {
         let number = changeLink(index, listed: pong.nodes) { $0.pong(at: $1) }
         guard let number else { return }
+        if table[index].linksBack { table[index].life = SignsOfLife(hadLink: true) }
         let patience = configuration.timing.pingInterval.wholeNanoseconds.multiplied(by: 3)
         if configuration.comesUp, !table[index].linksBack, table[index].oneWaySince.adding(patience) <= now.nanoseconds
         {

@@ -54,6 +54,7 @@ extension ClusterMember {
         guard isItself || (!directly && table.contains(source.address)) else { throw Refusal(.wrongAddress, node: id) }
         guard table[index].isEnabled else { throw Refusal(.disabledNode, node: id) }
         if isItself { table[index].link.noteReceived(at: now) }
+        noteSignOfLife(index)
         return index
     }
 
@@ -122,6 +123,9 @@ extension ClusterMember {
             if let stale = staleness(table[index].linkRule, packet, layout) { throw stale }
             let update = try decode(LinkStateUpdate.self, packet, layout)
             try checkPath(update.path.nodes, of: id)
+            if update.neighbour == configuration.node, table.onlyNode(at: source.address) == id {
+                table[index].hasLeft = update.state == 1
+            }
             try takeLinkState(update, index, packet.bytes)
         case .fullTopologyUpdate:
             if let stale = staleness(table[index].topologyRule, packet, layout) { throw stale }
@@ -183,6 +187,7 @@ extension ClusterMember {
     /// - Returns: the index of the source node; nil if the packet was relayed.
     mutating func admitRouted(_ packet: OpenedPacket, _ source: PacketSource) throws(Refusal) -> Int? {
         let index = try admit(packet, source, directly: false)
+        table[index].hasLeft = false
         reviveLink(index)
         // A busy server keeps its link through a cut, and then sends data but no PING (CL-85).
         if table.missesLinkBack(at: index), table[index].resetUntil <= now.nanoseconds,

@@ -80,7 +80,14 @@ extension ClusterMember {
             table[index].linkRule.store(update.sequence, update.timestamp, at: now)
             try linkReported(by: index, isUp: isUp)
         } else {
-            guard let other = table.index(of: update.neighbour) else { throw Refusal(.namesUnknownNode, node: source) }
+            guard let other = table.index(of: update.neighbour) else {
+                if !isUp {
+                    table[index].strangers.remove(update.neighbour)
+                } else if update.neighbour > 0, table[index].strangers.ids.count < Int(ClustererLimits.nodes) {
+                    table[index].strangers.insert(update.neighbour)
+                }
+                throw Refusal(.namesUnknownNode, node: source)
+            }
             table[index].linkRule.store(update.sequence, update.timestamp, at: now)
             setLink(index, to: update.neighbour, isUp)
             if dialect.layout == .a { setLink(other, to: source, isUp) }
@@ -95,6 +102,7 @@ extension ClusterMember {
     /// Processes a neighbour's report on the state of its link to this node.
     private mutating func linkReported(by index: Int, isUp: Bool) throws(Refusal) {
         noteLinkBack(index, isUp: isUp)
+        if !isUp { noteSignOfLife(index) }
         switch table[index].link.state {
         case .down where isUp: reviveLink(index)
         case .up where !isUp:
@@ -116,7 +124,7 @@ extension ClusterMember {
             guard record.node > 0, record.neighbours.allSatisfy({ $0 > 0 }) else { throw Refusal(.badID, node: source) }
         }
         table[index].topologyRule.store(update.sequence, update.timestamp, at: now)
-        if configuration.discoversNodes { addDescribed(update.nodes, packet, source) }
+        addDescribed(update.nodes, packet, source)
         for record in update.nodes where record.node != configuration.node {
             apply(record, of: source, sentAt: update.timestamp)
         }
@@ -125,7 +133,14 @@ extension ClusterMember {
 
     private mutating func addDescribed(_ records: [TopologyNode], _ packet: RawSpan, _ source: Int32) {
         for record in records where record.hasDescription != 0 && record.node != configuration.node {
-            guard table.index(of: record.node) == nil else { continue }
+            if let index = table.index(of: record.node) {
+                guard configuration.followsRecords, table[index].sipAddress.isEmpty,
+                    let site = record.description.sipAddress.string(in: packet),
+                    site.utf8.count <= BINEndpoint.maximumURLLength
+                else { continue }
+                table[index].sipAddress = Array(site.utf8)
+            }
+            guard configuration.discoversNodes, table.index(of: record.node) == nil else { continue }
             do throws(Refusal) {
                 try addNode(record.node, record.description, packet, source)
             } catch {
@@ -146,6 +161,8 @@ extension ClusterMember {
                 && table[index].linkRule.sequence != record.sequence
             guard !isOvertaken else { return }
             table[index].linkRule.store(record.sequence, timestamp, at: now)
+            table[index].strangers = SortedIDs(
+                record.neighbours.filter { $0 != configuration.node && table.index(of: $0) == nil })
         } else {
             guard table[index].linkRule.accepts(record.sequence, record.timestamp, at: now) else { return }
             table[index].linkRule.store(record.sequence, record.timestamp, at: now)

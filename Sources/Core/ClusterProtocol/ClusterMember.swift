@@ -28,6 +28,8 @@ public struct ClusterMember: MemberStateMachine {
     var linkSequence: Int32 = -1
     var topologySequence: Int32 = -1
     var capabilitySequence: Int32 = -1
+    /// The timestamp of the latest probe for a sign of life.
+    var probedAt: Int32?
 
     var capabilities: [OwnCapability]
     /// Whether this node last announced its contacts as synced although it takes no pings, and when, in nanoseconds.
@@ -114,6 +116,7 @@ public struct ClusterMember: MemberStateMachine {
         for index in table.indices where table[index].isEnabled {
             next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt, restartNoticeDueAt(index))
             next = Swift.min(next, table[index].secondPongDueAt, table[index].requestDueAt)
+            next = Swift.min(next, table[index].life.probeDueAt, table[index].life.silentAt)
         }
         for capability in capabilities {
             next = Swift.min(next, syncDueAt(capability))
@@ -133,6 +136,7 @@ public struct ClusterMember: MemberStateMachine {
             sendRestartNoticeIfDue(to: index)
             repeatPongIfDue(to: index)
             askAgainForCapabilitiesIfDue(index)
+            tickDoubt(index)
         }
         for index in capabilities.indices { tickSync(index) }
         repeatTags()
@@ -145,6 +149,7 @@ public struct ClusterMember: MemberStateMachine {
         guard routesAreStale else { return }
         routesAreStale = false
         routes = Routes(table)
+        doubtRoutes()
         var up: [Int] = []
         for index in table.indices {
             let isReachable = routes.hop(at: index) != nil

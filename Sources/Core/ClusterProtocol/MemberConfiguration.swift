@@ -33,6 +33,9 @@ public struct MemberConfiguration: Hashable, Sendable {
     /// Whether servers see this node come up, which makes them sync their dialogs (DL-35). If not, they send it no data,
     /// but accept its packets (GU-4).
     package var comesUp = true
+    /// Whether this node keeps a copy of the records. It then takes no server's word that a node runs, and asks for the
+    /// SIP addresses of the nodes.
+    package var followsRecords = false
     public var capabilities: [CapabilityConfiguration] = []
     /// Whether this node declares itself synced if it finds no donor within ``ClusterTiming/seedFallback`` (CL-51).
     public var isSeed = false

@@ -17,7 +17,12 @@ struct Node: Hashable, Sendable {
     var link = Link()
     /// The nodes to which the node has links, as reported by peers. The local member is not included.
     var neighbours = SortedIDs()
+    /// The nodes to which it reports links, but which the local member does not know.
+    var strangers = SortedIDs()
     var isReachable = false
+    var life = SignsOfLife()
+    /// Whether it has ended the link itself, after all its data.
+    var hasLeft = false
 
     var linkRule = SequenceRule()
     var topologyRule = SequenceRule()

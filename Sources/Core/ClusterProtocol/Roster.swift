@@ -20,8 +20,14 @@ package struct Roster: Sendable {
         var isStandby = false
         /// The capabilities that it announced last. The value is true if it has all data.
         package var capabilities: [String: Bool] = [:]
+        /// Whether it has ended the link itself, after all its data.
+        package var hasLeft = false
+        /// A node that it reports as linked, and that this node does not know.
+        package var stranger: Int32?
         /// The number of updates since its link came up.
         var age = 0
+        /// The number of updates in which it was alive, but not linked.
+        package var unlinkedAge = 0
 
         /// Whether it has been linked long enough to have reported its own links.
         package var isSettled: Bool { age > 5 }
@@ -30,16 +36,25 @@ package struct Roster: Sendable {
     /// The enabled nodes, ordered by id.
     package private(set) var peers: [Peer] = []
 
+    /// The SIP address of this node.
+    private var ownSite = ""
+    /// The servers that have sent a change of contacts to this node.
+    private var sharers = SortedIDs()
+
     package init() {}
 
     package mutating func update(from member: ClusterMember) {
         let data = [CapabilityName.contacts, CapabilityName.dialogs, CapabilityName.profiles, CapabilityName.pipes]
+        ownSite = member.configuration.sipAddress
         peers = member.table.nodes.filter(\.isEnabled).map { node in
             var peer = peers.first { $0.id == node.id } ?? Peer(id: node.id)
             (peer.isNeighbour, peer.isAlive) = (node.isNeighbour, node.isReachable)
             peer.site = String(decoding: node.sipAddress, as: UTF8.self)
             peer.isLinked = node.isNeighbour && node.linksBack && node.hasCurrentCapabilities
             peer.age = peer.isLinked ? peer.age + 1 : 0
+            peer.unlinkedAge = peer.isAlive && !peer.isLinked ? peer.unlinkedAge + 1 : 0
+            peer.hasLeft = node.hasLeft
+            peer.stranger = node.strangers.ids.first { member.table.index(of: $0) == nil }
             if !node.capabilities.isEmpty {
                 peer.capabilities = Dictionary(
                     GuestMark.resolved(node.capabilities).map { ("\($0.name)", $0.isSynced) }
@@ -66,8 +81,33 @@ package struct Roster: Sendable {
     /// Returns the servers that can give all data of a capability. The one with the oldest link comes first, because a
     /// server can come back empty and call itself synced.
     package func donors(of capability: String) -> [Int32] {
-        servers(of: capability).filter { $0.isLinked && $0.capabilities[capability] == true }
+        holders(of: capability).filter { $0.isLinked && $0.capabilities[capability] == true }
             .sorted { ($0.isGuest ? 0 : $0.age, $1.id) > ($1.isGuest ? 0 : $1.age, $0.id) }.map(\.id)
+    }
+
+    // MARK: Sites
+
+    // In a federation, servers send contacts only to the nodes with their own SIP address (UL-23). No packet tells the mode.
+
+    /// Notes that a server has sent a change of contacts, which proves that those of its site arrive.
+    package mutating func noteContacts(from id: Int32) { sharers.insert(id) }
+
+    /// The sites whose changes of contacts are known to arrive. That of a single server is unknown, so the user's word counts.
+    private var followedSites: Set<String> {
+        let servers = servers(of: CapabilityName.contacts).filter { !$0.isGuest }
+        let own = ownSite.isEmpty ? [] : servers.contains { $0.site == ownSite } ? [ownSite] : [""]
+        return Set(servers.filter { sharers.contains($0.id) || own.contains($0.site) }.map(\.site))
+    }
+
+    /// Returns the servers whose records this node follows. Contacts of two sites show that there is no federation.
+    package func holders(of capability: String) -> [Peer] {
+        let sites = capability == CapabilityName.contacts ? followedSites : []
+        return servers(of: capability).filter { sites.count != 1 || $0.isGuest || sites.contains($0.site) }
+    }
+
+    /// A server with a SIP address, while nothing shows that any server sends its contacts to this node.
+    package var possiblyFederated: Peer? {
+        followedSites.isEmpty ? servers(of: CapabilityName.contacts).first { !$0.isGuest && !$0.site.isEmpty } : nil
     }
 }
 

@@ -27,5 +27,7 @@ struct Routes: Hashable, Sendable {
         }
     }
 
+    mutating func remove(at index: Int) { hops[index] = nil }
+
     func hop(at index: Int) -> Int32? { index < hops.count ? hops[index] : nil }
 }

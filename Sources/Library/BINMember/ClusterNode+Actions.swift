@@ -116,10 +116,11 @@ extension ClusterNode {
             case .connected:
                 act { $0.connectionOpened(to: node, at: $1) }
                 routesChanged()
-            case .connectFailed:
+            case .connectFailed(let reason, _):
+                if reason == SocketFailure.refusal { member.connectionRefused(by: node) }
                 act { $0.sendFailed(to: node, at: $1) }
             case .disconnected(let reason, _, _) where reason != .shutdown:
-                configuration.observer?.noteBreak(of: node)
+                configuration.observer?.noteBreak(.outgoing, of: node)
                 act { $0.connectionClosed(to: node, at: $1) }
             default: break
             }
@@ -146,7 +147,11 @@ extension ClusterNode {
                 "refused", metadata: ["reason": "\(refusal.reason.rawValue)", "node": "\(refusal.node)"])
         default: break
         }
-        if let node = event.interruptedNode { configuration.observer?.noteBreak(of: node) }
+        if let node = event.interruptedNode {
+            // A connection from before the break can still deliver old packets, long after newer ones.
+            senderConnections[node] = senderConnections[node]?.suffix(1)
+            configuration.observer?.noteBreak(member.hasLeft(node) ? .leave : .other, of: node)
+        }
         configuration.observer?.note(event)
         metrics.noted(event)
         hub.post(NodeEvent(time: now, event: event))

@@ -175,10 +175,8 @@ public actor ClusterNode: Service, MemberNode {
             {
                 lastConnection = connection.id
                 let known = senderConnections[node] ?? []
-                if !known.contains(connection.id) {
-                    senderConnections[node] = known.suffix(15) + [connection.id]
-                    observer.noteBreak(of: node)
-                }
+                senderConnections[node] = known.filter { $0 != connection.id }.suffix(15) + [connection.id]
+                if !known.contains(connection.id) { observer.noteBreak(.other, of: node) }
             }
             member.receive(bytes, header, from: source, at: now)
         }

@@ -10,12 +10,21 @@ package protocol LinkObserver: Sendable {
     func tick(_ member: inout ClusterMember, at now: Instant)
 
     /// Called when packets of a node may be lost. The node may also have restarted.
-    func noteBreak(of node: Int32)
+    func noteBreak(_ kind: LinkBreak, of node: Int32)
 
     func note(_ event: ClusterEvent)
 
     /// Called after the packets that were read together.
     func batchEnded()
+}
+
+/// The way in which the exchange with a node was interrupted.
+package enum LinkBreak: Sendable {
+    /// The connection to the node has closed. Its own packets use another one.
+    case outgoing
+    /// The node has ended the link itself, after all its data.
+    case leave
+    case other
 }
 
 extension LinkObserver {
@@ -27,6 +36,7 @@ extension ClusterNode.Configuration {
     /// Lets the node report its links, with timers that show a break within seconds.
     package mutating func report(to observer: any LinkObserver) {
         self.observer = observer
+        member.followsRecords = true
         // Only the next packet of a node shows that its connection was reset, so there must always be one soon.
         member.timing.pingInterval = .seconds(1)
         member.timing.pingTimeout = .seconds(2)
@@ -41,20 +51,6 @@ extension ClusterEvent {
         case .linkChanged(let node, .up), .linkedBack(let node), .nodeDown(let node), .nodeRemoved(let node): node
         default: nil
         }
-    }
-}
-
-extension Roster {
-    /// Returns why changes of a kind cannot be complete at present.
-    /// - Parameter sends: tells the nodes that are not servers, but change records of this kind.
-    package func obstacle(to kind: ClusterRecord.Kind, sends: (Int32) -> Bool = { _ in false }) -> ClusterGap? {
-        let servers = servers(of: kind.capability)
-        let producers = peers.filter { !$0.isServer && sends($0.id) }
-        if let peer = (servers + producers).first(where: { $0.isAlive && !$0.isLinked }) {
-            return ClusterGap("node \(peer.id) has no working link with this node", node: peer.id)
-        }
-        let isHeard = (servers.isEmpty ? peers.filter(\.isServer) : servers).contains(where: \.isLinked)
-        return isHeard ? nil : ClusterGap("no server is reachable")
     }
 }
 

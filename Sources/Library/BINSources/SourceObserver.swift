@@ -50,6 +50,9 @@ package enum SourceEvent: Sendable {
     case gap(ClusterGap, [ClusterRecord.Kind])
     /// The servers themselves say that they lack records. This is repeated in the same way.
     case unsynced(ClusterGap, ClusterRecord.Kind)
+    /// Changes may arrive late or never, but a new read would not help; nil once that doubt has ended. This is also
+    /// repeated before each ``tick``.
+    case unproved(ClusterGap?, ClusterRecord.Kind)
     /// A tenth of a second has passed in a live cluster.
     case tick
     /// A source that is not live has reached this time.

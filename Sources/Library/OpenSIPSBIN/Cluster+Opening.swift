@@ -26,6 +26,7 @@ extension Cluster {
             cluster: options.cluster, node: id, url: try endpoint(address), release: options.release ?? .newest)
         member.nodes = try nodes(servers)
         (member.discoversNodes, member.admitsStrangers) = (true, false)
+        member.sipAddress = options.sipAddress ?? ""
         var configuration = ClusterNode.Configuration(member: member)
         configuration.listen = try options.bindAddress.map(endpoint)
         configuration.logger.logLevel = .error

@@ -16,6 +16,8 @@ extension Cluster {
         public var tables = ["location"]
         /// Whether the servers tell contacts apart by their Call-IDs (`matching_mode` 1).
         public var matchesCallID = false
+        /// The SIP address of the site to follow in a federation, as its servers have it in `sip_addr`.
+        public var sipAddress: String?
         /// The address to listen on, if the servers reach this program through another one.
         public var bindAddress: String?
         /// The memory of the changes that may wait for one reader, in bytes.

@@ -47,7 +47,8 @@ extension Cluster {
         guard let outlet else { throw ClusterError(.invalidSetting, "only a member can publish: use Cluster.join") }
         guard !follower.isEnded else { throw .ended }
         if !outlet.known.act({ $0.contains(kind) }) {
-            try await read(kind) { _ in }
+            // Publishing does not depend on later changes.
+            try await read(kind, unless: { $0.hasRead(kind) ? nil : $0.gap(in: [kind]) }) { _ in }
             outlet.known.act { _ = $0.insert(kind) }
         }
         return outlet

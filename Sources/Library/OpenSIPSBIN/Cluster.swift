@@ -63,7 +63,8 @@ public struct Cluster: Sendable {
     ///
     /// Like all questions, it waits until the copy is current, and throws after ``Options/timeout``.
     public func contacts(of aor: String, table: String = "location") async throws(ClusterError) -> [Contact] {
-        try await read(.contact) { replica in
+        let wanted = AddressOfRecord(aor, domain: table)
+        return try await read(.contact, unless: { $0.gap(in: [.contact]) ?? $0.doubt(about: wanted) }) { replica in
             replica.contacts.values(of: replica.contacts.addressOfRecord(aor, domain: table))
                 .filter { $0.isValid(at: replica.time.seconds) }
         }
@@ -86,15 +87,16 @@ public struct Cluster: Sendable {
     }
 
     /// Calls `body` as soon as the records of a kind are current.
+    /// - Parameter obstacle: takes the place of the gap of that kind.
     func read<Answer: Sendable>(
-        _ kind: ClusterRecord.Kind, _ body: (Replica) -> Answer
+        _ kind: ClusterRecord.Kind, unless obstacle: ((Follower) -> ClusterGap?)? = nil, _ body: (Replica) -> Answer
     ) async throws(ClusterError) -> Answer {
         let start = ContinuousClock.now
         while !follower.isEnded {
             var gap: ClusterGap?
             let answer: Answer? = follower.act {
                 $0.follow([kind])
-                gap = $0.gap(in: [kind])
+                if let obstacle { gap = obstacle($0) } else { gap = $0.gap(in: [kind]) }
                 return gap == nil ? .some(body($0.replica)) : .none
             }
             if let answer { return answer }

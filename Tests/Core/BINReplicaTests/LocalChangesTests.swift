@@ -23,7 +23,87 @@ import Testing
         changes.tick(at: .zero)
         changes.captureEnded()
         changes.tick(at: .seconds(1))
-        let reasons = ["no packets of node 1 reach another node", "no traffic shows the changes between two lists"]
-        #expect(changes.gaps.map(\.gap.reason) == reasons)
+        #expect(changes.gaps.map { $0.gap.reason == LocalChanges.withoutTraffic } == [false, true])
+    }
+
+    /// Server 1, with packets in both directions of its links.
+    private struct Traffic {
+        var changes = LocalChanges(of: 1, release: .newest)
+        var second = 0
+
+        mutating func pass(_ from: Int32, _ to: Int32, cluster: Int32 = 1, contact: Bool = false) throws {
+            var producer = try ReplicationProducer(
+                for: .newest, routing: Routing(cluster: cluster, source: from, destination: to))
+            let bytes =
+                contact
+                ? try producer.insert(Contact(AddressOfRecord("u\(second)"), uri: "sip:u", expires: 500))
+                : try producer.profileCounts([ProfileCount(profile: "p", count: 1)])[0]
+            let header = try PacketHeader(datagram: bytes.span.bytes, framing: .v2_3)
+            _ = changes.receive(bytes.span.bytes, header, at: to == 1 ? nil : to)
+        }
+
+        mutating func link(_ peer: Int32, cluster: Int32 = 1) throws {
+            try pass(1, peer, cluster: cluster)
+            try pass(peer, 1, cluster: cluster)
+        }
+
+        /// Returns the kinds with a gap in the next second.
+        mutating func staleKinds() -> Set<ClusterRecord.Kind> {
+            second += 1
+            changes.tick(at: .seconds(second))
+            return Set(exchange(&changes.gaps, with: []).flatMap(\.kinds))
+        }
+    }
+
+    private let all = Set(ClusterRecord.Kind.allCases)
+
+    @Test func `a peer is a witness only if both directions show, and lost frames end that`() throws {
+        var traffic = Traffic()
+        try traffic.pass(1, 2)
+        #expect(traffic.staleKinds() == all)
+        try traffic.pass(2, 1)
+        #expect(traffic.staleKinds().isEmpty)
+        traffic.changes.framesLost()
+        #expect(traffic.staleKinds() == all && traffic.staleKinds() == all)
+    }
+
+    @Test func `a witness counts only for the records of its cluster`() throws {
+        var traffic = Traffic()
+        traffic.changes.clusters = [.contact: 1, .dialog: 2]
+        try traffic.link(2, cluster: 2)
+        #expect(traffic.staleKinds() == [.contact])
+    }
+
+    @Test func `a peer that gets no contacts is no witness for them`() throws {
+        var traffic = Traffic()
+        for peer: Int32 in [2, 3] { try traffic.link(peer) }
+        for _ in 1...5 { #expect(traffic.staleKinds().isEmpty) }
+        try traffic.pass(1, 2, contact: true)
+        #expect(traffic.staleKinds().isEmpty)
+        traffic.changes.connectionEnded(with: 2)
+        #expect(traffic.staleKinds() == [.contact] && traffic.staleKinds() == [.contact])
+    }
+
+    @Test func `a change that the server may not have got is a gap`() throws {
+        var traffic = Traffic()
+        for peer: Int32 in [2, 3] { try traffic.link(peer) }
+        try traffic.pass(2, 1, contact: true)
+        traffic.changes.segmentRepeated(by: 2)
+        #expect(traffic.staleKinds().isEmpty)
+        traffic.changes.segmentRepeated(by: 2)
+        #expect(traffic.staleKinds() == [.contact])
+        traffic.changes.connectionEnded(with: 2)
+        #expect(traffic.staleKinds() == [.contact] && traffic.staleKinds().isEmpty)
+    }
+
+    @Test func `changes are in doubt while TCP holds them back from all peers`() throws {
+        var traffic = Traffic()
+        for peer: Int32 in [2, 3] { try traffic.link(peer) }
+        for peer: Int32 in [2, 2, 3] { traffic.changes.segmentRepeated(to: peer) }
+        #expect(traffic.changes.doubt(about: .contact) == nil)
+        traffic.changes.segmentRepeated(to: 3)
+        #expect(traffic.changes.doubt(about: .contact)?.node == 2)
+        try traffic.pass(1, 3)
+        #expect(traffic.changes.doubt(about: .contact) == nil && traffic.staleKinds().isEmpty)
     }
 }

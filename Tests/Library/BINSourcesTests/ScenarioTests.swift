@@ -6,6 +6,7 @@ import BINReplica
 import BINSources
 import BINWeb
 import Foundation
+import OpenSIPSBIN
 import TestSupport
 import Testing
 
@@ -13,6 +14,7 @@ import Testing
 ///
 /// | line | meaning |
 /// |---|---|
+/// | `given WORD…` | as the first line: see ``Stage/Given`` |
 /// | `register USER on N [except M]`, `unregister …` | a change; server M misses it |
 /// | `look` | the source begins; a capture has no earlier frames |
 /// | `cut N`, `mend N` | server N loses all its links without a word, and gets them back |
@@ -20,6 +22,8 @@ import Testing
 /// | `kill N`, `start N` | it loses its records, and syncs when it starts |
 /// | `sync N from M` | a sync that the server asks for |
 /// | `lose frames`, `keep frames` | the tap drops all frames |
+/// | `publish USER` | a program joins that has a wrong address of the member, publishes a contact, and leaves |
+/// | `wait SECONDS` | time passes |
 /// | `settle` | waits until the running servers are linked and synced |
 /// | `SOURCE…: [gap,] current or stale[: USER…]` | the expected state; `gap` means one since the previous such line |
 @Suite(.timeLimit(.minutes(10))) struct ScenarioTests {
@@ -44,14 +48,16 @@ import Testing
 
     @Test(arguments: scripts, Source.allCases)
     func `a source reports what the script expects`(script: String, source: Source) async throws {
-        let stage = Stage()
+        let lines = try Self.lines(of: script)
+        let given = lines.prefix(1).filter { $0.hasPrefix("given") }.flatMap { $0.split(separator: " ").dropFirst() }
+        let stage = Stage(given: Set(try given.map { try #require(Stage.Given(rawValue: String($0))) }))
         let (listener, client) = try await stage.listen()
         let look = Look(source, stage, client)
         async let _ = listener.run()
         do {
             for id: Int32 in 1...3 { try await stage.start(id, isEmpty: false) }
             try await stage.settle()
-            for line in try Self.lines(of: script) { try await perform(line, stage, look) }
+            for line in lines.dropFirst(given.isEmpty ? 0 : 1) { try await perform(line, stage, look) }
         } catch {
             Issue.record(error)
         }
@@ -74,6 +80,17 @@ import Testing
         case "register", "unregister":
             try await stage.change(
                 words[1], registers: words[0] == "register", on: numbers[0], missing: numbers.dropFirst().first)
+        case "publish":
+            let (servers, contact) = (
+                "1=\(stage.url(1)), 9=bin:127.0.0.9:1",
+                Contact(aor: words[1], uri: "sip:a@192.0.2.1", expiresIn: .seconds(3600))
+            )
+            var options = Cluster.Options(timeout: busyLimit)
+            options.skipsDownServers = true
+            try await Cluster.join(servers, as: 12, listeningOn: "\(stage.url(12))", options: options) {
+                try await $0.publish(contact)
+            }
+        case "wait": try await Task.sleep(for: .seconds(numbers[0]))
         case "look": try await look.begin()
         case "cut", "mend": await stage.setReachable(words[0] == "mend", numbers[0])
         case "stop": await stage.stop(numbers[0])

@@ -21,11 +21,27 @@ actor Stage {
         let task: Task<Void, Never>
     }
 
+    /// The ways in which a cluster differs from the usual one.
+    enum Given: String {
+        /// Each server is a site of its own, and shares contacts only within it.
+        case federation
+        /// The member has the SIP address of server 1.
+        case site
+        /// Server 1 listens on another port than the others.
+        case port
+        /// The member names only server 1.
+        case one
+        /// The member admits no further nodes.
+        case closed
+    }
+
+    nonisolated let given: Set<Given>
     nonisolated let tap = Tap()
     nonisolated let port = TestPort.next()
     private var servers: [Int32: Server] = [:]
     private var replicas: [Int32: LiveReplica] = [:]
     private var cut: Set<Int32> = []
+    private var registrations = 0
     /// The servers that have got the packet of the latest change, which is given without its routing.
     private let arrival = SharedValue<(packet: [UInt8], servers: Set<Int32>)>(([], []))
     private static let release = Release(4, 0, 1)
@@ -33,11 +49,25 @@ actor Stage {
 
     private nonisolated func address(_ id: Int32) -> IPAddress { IPAddress(127, 0, 0, UInt8(id)) }
 
+    init(given: Set<Given>) { self.given = given }
+
+    nonisolated func url(_ id: Int32) -> BINEndpoint {
+        BINEndpoint(host: "\(address(id))", port: id == 1 && given.contains(.port) ? port + 2 : port)
+    }
+
+    private nonisolated func site(_ id: Int32) -> String {
+        id > 3 ? given.contains(.site) ? site(1) : "" : given.contains(.federation) ? "192.0.2.\(id)" : ""
+    }
+
     nonisolated func configuration(_ id: Int32) -> ClusterNode.Configuration {
-        func url(_ id: Int32) -> BINEndpoint { BINEndpoint(host: "\(address(id))", port: port) }
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: Self.release)
-        member.nodes = [1, 2, 3].filter { $0 != id }.map { NodeConfiguration(node: $0, url: url($0)) }
-        member.discoversNodes = true
+        member.nodes = (id > 3 && given.contains(.one) ? [1] : [1, 2, 3]).filter { $0 != id }.map { other in
+            var node = NodeConfiguration(node: other, url: url(other))
+            if id <= 3 { node.sipAddress = site(other) }
+            return node
+        }
+        member.sipAddress = site(id)
+        member.discoversNodes = id <= 3 || !given.contains(.closed)
         member.timing.pingInterval = .seconds(1)
         member.timing.nodeTimeout = .seconds(1)
         var configuration = ClusterNode.Configuration(member: member)
@@ -56,7 +86,7 @@ actor Stage {
         var capability = CapabilityConfiguration(Self.contacts)
         (capability.isAnnounced, capability.servesSync, capability.syncsAtStart) = (true, true, isEmpty)
         configuration.member.capabilities = [capability]
-        let (own, first) = (IPEndpoint(address(id), port: UInt16(port)), address(1))
+        let (own, first) = (IPEndpoint(address(id), port: UInt16(url(id).port)), address(1))
         configuration.observePacket = { [tap, arrival] bytes, _, source in
             if own.address == first || source == first { tap.record(bytes.array, from: source, to: own) }
             let content = bytes.array.dropLast(12)
@@ -109,12 +139,14 @@ actor Stage {
         let contact = Contact(AddressOfRecord(user), uri: "sip:\(user)@192.0.2.1", expires: 0)
         let packet = registers ? try producer.insert(contact) : try producer.delete(contact.key)
         let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
-        for (other, replica) in replicas where other != missing {
+        let isFederated = given.contains(.federation)
+        registrations += id == 1 ? 1 : 0
+        for (other, replica) in replicas where other != missing && (other == id || !isFederated) {
             _ = replica.apply(packet, header, from: id, chunks: nil)
         }
         guard let node = servers[id]?.node else { return }
         arrival.act { $0 = (packet.dropLast(12), []) }
-        for peer in await node.snapshot.nodes.map(\.node) where peer != missing {
+        for peer in await node.snapshot.nodes.map(\.node) where peer != missing && site(peer) == site(id) {
             if servers[peer] == nil || !cut.isDisjoint(with: [id, peer]) {
                 _ = await node.sendDirectly(packet, to: peer)
             } else {
@@ -161,6 +193,11 @@ actor Stage {
         case "clusterer:list_cap":
             let state: JSONValue = snapshot.capabilities.allSatisfy(\.isSynced) ? "Ok" : "not synced"
             return cluster("Capabilities", [["name": .string(CapabilityName.contacts), "state": state]])
+        case "statistics:get": return ["registrar:accepted_regs": .of(registrations)]
+        case "tcp:list":
+            // A server has connections only while it has a peer.
+            let own: JSONValue = ["Type": "bin", "Local": .string("127.0.0.1:\(url(1).port)")]
+            return ["Connections": .array(snapshot.nodes.contains { $0.link == .up } ? [own] : [])]
         case "usrloc:dump":
             let aors = store.registered(at: 0).compactMap { store.copy(of: $0) }.map { contact -> JSONValue in
                 [

@@ -14,7 +14,7 @@ final class Tap: Sendable {
 
     private struct State {
         var streams: [[IPAddress]: Stream] = [:]
-        var frames: [(time: CaptureTime, bytes: [UInt8])] = []
+        var frames: [(time: CaptureTime, bytes: [UInt8], port: UInt16)] = []
         var lastPort: UInt16 = 40_000
         var isLosing = false
         var losses = 0
@@ -27,7 +27,7 @@ final class Tap: Sendable {
                 from: stream.source, to: stream.destination,
                 identification: UInt16(truncatingIfNeeded: frames.count + 1),
                 to: &bytes)
-            frames.append((.now, bytes))
+            frames.append((.now, bytes, stream.destination.port))
         }
     }
 
@@ -69,7 +69,7 @@ final class Tap: Sendable {
         var options = CaptureFileWriter.Options()
         options.linkType = .rawIP
         var writer = CaptureFileWriter(options)
-        for (time, bytes) in state.withLock({ $0.frames }) {
+        for (time, bytes, _) in state.withLock({ $0.frames }) {
             writer.append(frame: bytes.span.bytes, originalLength: bytes.count, at: time)
         }
         return Data(writer.takeBytes())
@@ -77,13 +77,13 @@ final class Tap: Sendable {
 
     /// Passes on new frames, as a network interface does.
     var frames: LocalTraffic.Frames {
-        { [self] _, isDone, receive in
+        { [self] filter, isDone, receive in
             let losses = state.withLock { $0.losses }
             var next = state.withLock { $0.frames.count }
             while !isDone() {
                 let (frames, isComplete) = state.withLock { (Array($0.frames[next...]), $0.losses == losses) }
                 guard isComplete else { return }
-                for (time, bytes) in frames {
+                for (time, bytes, port) in frames where filter.split(separator: " ").contains("\(port)") {
                     let frame = CapturedFrame(
                         time: time, linkType: .rawIP, originalLength: bytes.count, capturedLength: bytes.count,
                         position: 0)

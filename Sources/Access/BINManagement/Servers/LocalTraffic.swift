@@ -12,6 +12,17 @@ package struct LocalTraffic: Sendable {
         @Sendable (_ filter: String, _ isDone: () -> Bool, (RawSpan, CapturedFrame) -> Void) throws(CaptureError) ->
         Void
 
+    /// A fault of a connection with a peer.
+    package enum Fault: Sendable {
+        case ended
+        /// The capture lacks some of its bytes.
+        case incomplete
+        /// The peer has not acknowledged a segment.
+        case repeatedToPeer
+        /// The server has not acknowledged a segment.
+        case repeatedByPeer
+    }
+
     package var frames: Frames = LocalTraffic.capture
     package let server: Server
     /// The addresses at which the server has accepted connections of other nodes.
@@ -34,18 +45,38 @@ package struct LocalTraffic: Sendable {
             }
         }
         guard let server = found else { return nil }
+        await self.init(of: server, knowing: [], within: group.timeout)
+    }
+
+    /// - Parameter known: addresses at which the server was seen to listen.
+    private init(of server: Server, knowing known: [BINEndpoint], within timeout: Duration) async {
         let listed = server.clusters.values.flatMap(\.peers).compactMap { id, peer in peer.url.map { (id, $0) } }
         let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
         let open = Set(sockets.filter(\.isListening).map { Int($0.local.port) })
-        let ends = sockets.count < Self.socketLimit ? try? await server.client.ownEndpoints(within: group.timeout) : nil
+        let ends = sockets.count < Self.socketLimit ? try? await server.client.ownEndpoints(within: timeout) : nil
         self.server = server
         urls = listed.map(\.1)
-        listening = (ends ?? []).filter { open.contains($0.port) }.sorted { $0.description < $1.description }
+        listening = (ends ?? []).union(known).filter { open.contains($0.port) }.sorted {
+            $0.description < $1.description
+        }
         peers = await BlockingWork.run { _ in
             listed.compactMap { id, url in
                 Self.resolve(url.host).map { (id, IPEndpoint($0, port: UInt16(clamping: url.port))) }
             }
         }
+    }
+
+    /// Looks at the server anew. Returns nil unless its ports or peers have changed.
+    package func renewed(for server: Server, within timeout: Duration) async -> LocalTraffic? {
+        var new = await LocalTraffic(of: server, knowing: listening, within: timeout)
+        new.frames = frames
+        func ends(_ traffic: LocalTraffic) -> Set<[AnyHashable]> { Set(traffic.peers.map { [$0.id, $0.endpoint] }) }
+        return Set(new.ports).isSubset(of: ports) && ends(new) == ends(self) ? nil : new
+    }
+
+    /// Returns whether a later report of the server names other addresses of nodes.
+    package func isOutdated(by server: Server) -> Bool {
+        Set(server.clusters.values.flatMap(\.peers.values).compactMap(\.url)) != Set(urls)
     }
 
     package static func resolve(_ host: String) -> IPAddress? {
@@ -83,11 +114,12 @@ package struct LocalTraffic: Sendable {
     /// - Parameters:
     ///   - cluster: the only cluster to watch; nil for all.
     ///   - gap: called after the system has dropped frames.
-    ///   - broke: called with a peer whose connection has ended or lacks bytes, and whether it lacks bytes.
+    ///   - broke: called with a peer whose connection has a fault.
+    ///   - receive: also gets the peer to whose address the packet goes.
     /// - Throws: the reason why the traffic cannot be read.
     package func watch(
-        cluster: Int32?, gap: @escaping @Sendable () -> Void, broke: @escaping @Sendable (Int32, Bool) -> Void,
-        receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin) -> Void
+        cluster: Int32?, gap: @escaping @Sendable () -> Void, broke: @escaping @Sendable (Int32, Fault) -> Void,
+        receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
     ) async throws(ServerFailure) {
         let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
         try await read(in: cluster) { filter, work throws(CaptureError) in
@@ -136,23 +168,33 @@ package struct LocalTraffic: Sendable {
     private struct Sink: PacketSink {
         let clusters: Set<Int32>
         let peers: [(id: Int32, endpoint: IPEndpoint)]
-        let broke: (Int32, Bool) -> Void
-        let body: (RawSpan, PacketHeader, PacketOrigin) -> Void
+        let broke: (Int32, Fault) -> Void
+        let body: (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
 
-        func ended(from origin: PacketOrigin) { noteBreak(origin, lacksBytes: false) }
+        func ended(from origin: PacketOrigin) { note(.ended, origin) }
 
-        func notice(_ notice: CaptureNotice, from origin: PacketOrigin) { noteBreak(origin, lacksBytes: true) }
+        func notice(_ notice: CaptureNotice, from origin: PacketOrigin) { note(.incomplete, origin) }
 
-        private func noteBreak(_ origin: PacketOrigin, lacksBytes: Bool) {
+        func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
+            guard event == .repeated else { return }
+            if let peer = addressee(origin) { return broke(peer, .repeatedToPeer) }
+            for peer in peers where peer.endpoint.address == origin.source.address { broke(peer.id, .repeatedByPeer) }
+        }
+
+        private func addressee(_ origin: PacketOrigin) -> Int32? {
+            peers.first { $0.endpoint == origin.destination }?.id
+        }
+
+        private func note(_ fault: Fault, _ origin: PacketOrigin) {
             for peer in peers where [origin.source.address, origin.destination.address].contains(peer.endpoint.address)
             {
-                broke(peer.id, lacksBytes)
+                broke(peer.id, fault)
             }
         }
 
         func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             guard let cluster = (try? OpenedPacket(bytes, header))?.cluster, clusters.contains(cluster) else { return }
-            body(bytes, header, origin)
+            body(bytes, header, origin, addressee(origin))
         }
     }
 

@@ -32,9 +32,11 @@ extension ContactStore {
         let aor = handle(aor: place)
         if rules.isStrict { return changes.ignore(.addressOfRecord(aor), .carriesNothing) }
         if !isEmpty(place) {
+            // A node deletes the contacts that it knows before their AoR (UL-21).
+            for contact in contacts(of: aor) where mayBeNewer(contact.place, than: message) {
+                return ignoreOvertaken(delete.aor, message, &changes)
+            }
             while case let contact = firstContact(of: place), contact != 0 {
-                // A node deletes the contacts that it knows before their AoR (UL-21).
-                if mayBeNewer(contact, than: nil, message) { changes.mayBeOutOfOrder = true }
                 changes.append(.contact(handle(contact: contact), of: aor), .deleted)
                 removeContact(contact, of: place)
             }
@@ -67,7 +69,8 @@ extension ContactStore {
         let hash = hash(name, number)
         let aor = findAoR(name, number, hash)
         if rules.isStrict { return try merge(record, aor, number, hash, message, &changes) }
-        if wasRemoved(record, message) { changes.mayBeOutOfOrder = true }
+        if wasRemoved(record, message) { return ignoreOvertaken(record.aor, message, &changes) }
+        doubtTwins(record.aor, record.contact, (record.lastModified, record.expires), message, &changes)
         guard let mode = searchMode(message.layout.hasMatch ? record.match : nil, in: message.packet) else {
             return changes.ignore(.contact(nil, of: aor.map { handle(aor: $0) }), .unknownMatchMode)
         }
@@ -97,6 +100,7 @@ extension ContactStore {
         reclaim()
         if rules.isStrict { return try merge(delete, message, &changes) }
         noteRemoval(delete, at: nil, message)
+        doubtTwins(delete.aor, delete.contact, nil, message, &changes)
         let aor = try find(message.bytes(delete.aor), message.bytes(delete.domain))
         guard let mode = searchMode(message.layout.hasMatch ? delete.match : nil, in: message.packet) else {
             return changes.ignore(.contact(nil, of: handle(aor: aor)), .unknownMatchMode)
@@ -110,9 +114,11 @@ extension ContactStore {
         case .old(let place): ignore(place, of: aor, .olderCSeq, &changes)
         case .same(let place): ignore(place, of: aor, .sameCSeq, &changes)
         case .match(let place):
-            noteRemoval(delete, at: place, message)
             let isSameCall = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(message.bytes(delete.callID))
-            if !isSameCall, mayBeNewer(place, than: nil, message) { changes.mayBeOutOfOrder = true }
+            if !isSameCall, mayBeNewer(place, than: message) {
+                return ignoreOvertaken(delete.aor, message, &changes)
+            }
+            noteRemoval(delete, at: place, message)
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .deleted)
             removeContact(place, of: aor)
             if isEmpty(aor) { appendEmpty(aor, message.now) }
@@ -187,7 +193,9 @@ extension ContactStore {
         if record.keyValues.isEmpty { unsafe texts.keep(.keyValues, of: scratch.span.bytes) }
         let callID = message.bytes(record.callID)
         let keepsCallID = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(callID)
-        if !keepsCallID, mayBeNewer(place, than: record.lastModified, message) { changes.mayBeOutOfOrder = true }
+        if !keepsCallID, isOvertaken(record, by: place, message, &changes) {
+            return ignore(place, of: aor, .olderCSeq, &changes)
+        }
         guard keepsCallID || calls.hasRoom(keys.hash(callID)) else {
             return ignore(place, of: aor, .limit(.memory), &changes)
         }

@@ -33,6 +33,7 @@ public struct ContactStore: Sendable {
     var scratch: [UInt8] = []
     /// The latest deletion of a contact by each node; nil unless a follower has this store.
     var removals: RecentValues<[Removal]>?
+    var twins = RecentValues<Twins>()
 
     /// The number of contacts, including expired ones that are not removed yet.
     public internal(set) var count = 0

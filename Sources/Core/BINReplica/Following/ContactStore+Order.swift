@@ -2,7 +2,8 @@ import BINMessages
 import BINWire
 
 // Each node sends on its own connection. After a delay, a change can therefore arrive after a later one of another
-// node. The rules of servers then give a wrong result, so a follower notes the signs, and reads the state again.
+// node. The rules of servers then give a wrong result, so a follower ignores the change that seems older, and later
+// checks the result with a server.
 extension ContactStore {
     struct Removal {
         let sender: Int32
@@ -11,6 +12,15 @@ extension ContactStore {
         let arrival: UInt64
         /// The last change of the removed contact; 0 if it was not stored.
         let lastModified: UInt64
+        /// Whether the stored contact was the one that the node removed.
+        let wasKnown: Bool
+    }
+
+    /// Two registrations of one contact with different Call-IDs, whose order is unknown.
+    struct Twins {
+        let lastModified: UInt64
+        let expires: UInt64
+        let arrival: UInt64
     }
 
     /// The longest delay that leaves a link up, in seconds.
@@ -24,7 +34,8 @@ extension ContactStore {
         guard removals != nil else { return }
         let removal = Removal(
             sender: message.sender, callID: message.bytes(delete.callID).array.hashValue, cseq: delete.cseq,
-            arrival: message.now, lastModified: place.map { arena.load64($0, ContactField.lastModified) } ?? 0)
+            arrival: message.now, lastModified: place.map { arena.load64($0, ContactField.lastModified) } ?? 0,
+            wasKnown: place.map { integer($0, ContactField.cseq) } == delete.cseq)
         let key = Self.key(delete.aor, delete.contact, message)
         let others = (removals?[key] ?? []).filter { $0.sender != removal.sender }.suffix(7)
         removals?.set(others + [removal], for: key)
@@ -36,17 +47,55 @@ extension ContactStore {
         for removal in removals?[Self.key(record.aor, record.contact, message)] ?? []
         where removal.sender != message.sender && message.now <= removal.arrival &+ Self.longestDelay {
             let isSameCall = message.bytes(record.callID).array.hashValue == removal.callID
-            if isSameCall ? record.cseq <= removal.cseq : record.lastModified <= removal.lastModified { return true }
+            let isEarlier = record.lastModified <= removal.lastModified
+            // A phone that has restarted may count from 1 again.
+            if isSameCall ? record.cseq <= removal.cseq && (isEarlier || !removal.wasKnown) : isEarlier { return true }
         }
         return false
     }
 
-    /// Returns whether another node has changed a stored contact at or after the time of a message.
-    /// - Parameter time: the Unix time of the message; nil if it has none.
-    func mayBeNewer(_ place: UInt32, than time: UInt64?, _ message: borrowing ContactMessage) -> Bool {
-        let earliest = time ?? message.now &- Self.longestDelay
-        let sender = message.sender
+    /// Returns whether another node has just changed a stored contact, so that a message may be older.
+    func mayBeNewer(_ place: UInt32, than message: borrowing ContactMessage) -> Bool {
+        guard removals != nil else { return false }
+        let (sender, earliest) = (message.sender, message.now &- Self.longestDelay)
         return integer(place, ContactField.sender) != sender
             && arena.load64(place, ContactField.lastModified) >= earliest
+    }
+
+    /// Returns whether to ignore a registration with another Call-ID than the stored one, and notes the doubt.
+    ///
+    /// A phone with two registrars makes two in one second, with one expiry. Either is right, so there is no doubt.
+    mutating func isOvertaken(
+        _ record: borrowing ContactRecord, by place: UInt32, _ message: borrowing ContactMessage,
+        _ changes: inout ReplicaChanges
+    ) -> Bool {
+        guard mayBeNewer(place, than: message) else { return false }
+        let changed = arena.load64(place, ContactField.lastModified)
+        let hasSameExpiry = arena.load64(place, ContactField.expires) == record.expires
+        let isTwin = changed == record.lastModified && hasSameExpiry
+        if isTwin {
+            let pair = Twins(lastModified: changed, expires: record.expires, arrival: message.now)
+            twins.set(pair, for: Self.key(record.aor, record.contact, message))
+        }
+        if changed >= record.lastModified, !isTwin { changes.doubtedAoR = message.bytes(record.aor).array }
+        return changed > record.lastModified
+    }
+
+    /// Notes a doubt if a change may have come between two registrations that were taken as equal.
+    /// - Parameter state: the times of a registration; nil for a removal.
+    func doubtTwins(
+        _ aor: Text, _ uri: Text, _ state: (lastModified: UInt64, expires: UInt64)?,
+        _ message: borrowing ContactMessage, _ changes: inout ReplicaChanges
+    ) {
+        guard !twins.isEmpty, let pair = twins[Self.key(aor, uri, message)] else { return }
+        guard message.now <= pair.arrival &+ Self.longestDelay else { return }
+        if let state, state.lastModified > pair.lastModified || state.expires == pair.expires { return }
+        changes.doubtedAoR = message.bytes(aor).array
+    }
+
+    /// Ignores a change that a later one seems to have overtaken.
+    func ignoreOvertaken(_ aor: Text, _ message: borrowing ContactMessage, _ changes: inout ReplicaChanges) {
+        changes.doubtedAoR = message.bytes(aor).array
+        changes.ignore(.packet, .olderCSeq)
     }
 }

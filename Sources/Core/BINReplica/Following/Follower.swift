@@ -17,6 +17,10 @@ package import BINWire
 ///
 /// Changes are applied to the copy in all states. Until it is current, a ``Recovery`` also holds them, and applies them
 /// once more to the state that was read. A spoiled read runs to its end, and is discarded. ``keep(_:)`` leads to CURRENT.
+///
+/// Two doubts do not go this way. If changes of one contact may have overtaken each other, the later one wins. Its AoR is in
+/// doubt until a check: a read during which the copy stays current. And with ``setDoubt(_:of:)``, a copy is read as usual, but is not
+/// called current.
 package struct Follower: Sendable {
     package typealias Kind = ClusterRecord.Kind
 
@@ -33,6 +37,8 @@ package struct Follower: Sendable {
     private var recoveries: [Kind: Recovery] = [:]
     /// The earliest times of the next reads, which keep a donor from being busy with this follower.
     private var rests: [Kind: Duration] = [:]
+    private var doubts: [Kind: ClusterGap] = [:]
+    private var doubted = DoubtedRecords()
     private var queues: [Int: ChangeQueue] = [:]
     private var lastReader = 0
     private var uptime = Duration.zero
@@ -68,7 +74,23 @@ package struct Follower: Sendable {
     /// Returns why the copy of followed kinds may be wrong; nil if it is current.
     package func gap(in kinds: [Kind]) -> ClusterGap? {
         for kind in kinds { if let gap = recoveries[kind]?.gap { return gap } }
+        for kind in kinds where followed.contains(kind) { if let doubt = doubts[kind] { return doubt } }
         return nil
+    }
+
+    /// Returns why the contacts of an address of record may be wrong although the copy is current; nil if they are right.
+    package func doubt(about aor: AddressOfRecord) -> ClusterGap? {
+        doubted.contains(aor.name.wireBytes) ? ClusterGap("changes of two nodes may have overtaken each other") : nil
+    }
+
+    /// Returns whether the state of a followed kind was read since the latest gap.
+    package func hasRead(_ kind: Kind) -> Bool { recoveries[kind]?.gap == nil }
+
+    /// Sets the reason why changes of a kind may not arrive although nothing is known to be lost; nil if there is none.
+    package mutating func setDoubt(_ doubt: ClusterGap?, of kind: Kind) {
+        guard doubts[kind] != doubt else { return }
+        doubts[kind] = doubt
+        markQueues()
     }
 
     /// Returns a number that grows with each gap.
@@ -85,6 +107,7 @@ package struct Follower: Sendable {
     /// - Parameter uptime: the time on a clock that is never set.
     package mutating func advance(to now: ReplicaTime, uptime: Duration) {
         self.uptime = uptime
+        if recoveries[.contact] == nil, doubted.needsCheck(at: uptime) { recoveries[.contact] = Recovery(nil) }
         for kind in followed { recoveries[kind]?.tick(at: uptime) }
         var isDone = now.seconds == replica.time.seconds
         while !isDone {
@@ -117,11 +140,17 @@ package struct Follower: Sendable {
         if let loss = changes.loss {
             releases.forget(node)
             note(ClusterGap("a packet of node \(node) is lost: \(loss)", node: node), in: kind.map { [$0] } ?? followed)
-        } else if let kind, changes.mayBeOutOfOrder {
-            note(ClusterGap("a change of node \(node) may have arrived after a later one", node: node), in: [kind])
-        } else if let kind, !recoveries.isEmpty {
-            recoveries[kind]?.hold(
-                Recovery.Packet(bytes: bytes.array, header: header, sender: node, release: release, arrival: uptime))
+            return
+        }
+        if let name = changes.doubtedAoR, !doubted.insert(name, at: uptime) {
+            return note(
+                ClusterGap("changes of node \(node) may have arrived after later ones", node: node), in: [.contact])
+        }
+        guard let kind, !recoveries.isEmpty else { return }
+        let packet = Recovery.Packet(
+            bytes: bytes.array, header: header, sender: node, release: release, arrival: uptime)
+        if recoveries[kind]?.hold(packet) == false {
+            note(ClusterGap("too much changed while the state was read"), in: [kind])
         }
     }
 
@@ -191,12 +220,14 @@ package struct Follower: Sendable {
         fresh.advance(to: replica.time, into: &changes)
         for (reader, queue) in queues where queue.kinds.contains(kind) { queues[reader]?.fallBehind(at: replica) }
         replica.adopt(kind, of: fresh)
+        if kind == .contact { doubted.noteRead(from: start, to: uptime, isCheck: recoveries[kind]?.gap == nil) }
         recoveries[kind] = nil
     }
 
     /// Calls the copy current without a read, because the source knows that no server has a better one.
     package mutating func keep(_ kind: Kind) {
         recoveries[kind] = nil
+        if kind == .contact { doubted = DoubtedRecords() }
         markQueues()
     }
 

@@ -2,24 +2,56 @@ package import BINMessages
 package import BINWire
 
 /// Finds the changes and the gaps in the traffic of one server. It does no I/O and reads no clock.
+///
+/// A server shows its own changes only while it has someone to tell, and can call a link up although nothing passes (CL-85).
+/// So the changes of a kind are complete only while there is a *witness*: a peer in their cluster, of which the traffic shows
+/// both directions.
 package struct LocalChanges: Sendable {
-    private typealias Kind = ClusterRecord.Kind
+    package typealias Kind = ClusterRecord.Kind
+
+    private struct Link: Hashable {
+        let cluster: Int32
+        let peer: Int32
+    }
+
+    /// What the traffic has shown of a link since its latest break.
+    private struct Signs {
+        var heardAt: Duration?
+        var isTold = false
+        /// The number of segments that the server has repeated since its latest new packet.
+        var repeats = 0
+        /// The same for the peer.
+        var repeatsOfPeer = 0
+        /// The latest changes of the peer. A firewall can drop packets that the capture has seen.
+        var changedAt: [Kind: Duration] = [:]
+
+        /// The first tick at which it was a witness.
+        var since: Duration?
+
+        var isWitness: Bool { isTold && heardAt != nil }
+    }
 
     /// The gaps that the caller must pass on, before the change that a packet brings.
-    package var gaps: [(gap: ClusterGap, kinds: [ClusterRecord.Kind])] = []
+    package var gaps: [(gap: ClusterGap, kinds: [Kind])] = []
+    /// The clusters in which the server shares records. For other kinds, each cluster counts.
+    package var clusters: [Kind: Int32] = [:]
     private let id: Int32
     private let messages: ReleaseMessages
     private var copies = BroadcastCopies()
-    /// When each peer last got a packet of the server, unless its connection has ended since. A server shows its
-    /// changes only while it has someone to tell, and can call a link up although nothing passes (CL-85).
-    private var witnesses: [Int32: Duration] = [:]
+    private var links: [Link: Signs] = [:]
+    /// Whether the server sends its changes of contacts to a peer, once that has shown. In a federation, it sends them
+    /// only within its site (UL-23).
+    private var getsContacts: [Int32: Bool] = [:]
     private var isCapturing = true
     /// Whether the server had no witness at the latest tick.
     private var isSilent = false
+    /// Whether the traffic could be read at the latest tick, but showed no witness of some kind.
+    package private(set) var lacksWitness = false
     private var now = Duration.zero
 
     /// The reason of a gap that lasts while the traffic cannot be read.
     package static let withoutTraffic = "no traffic shows the changes between two lists"
+    private static let linkLimit = 4 * Int(ClustererLimits.nodes)
 
     package init(of id: Int32, release: Release?) {
         self.id = id
@@ -27,18 +59,30 @@ package struct LocalChanges: Sendable {
     }
 
     /// Returns the kind and the sender of a change, unless the packet is a further copy or no change.
-    package mutating func receive(_ bytes: RawSpan, _ header: PacketHeader) -> (kind: ClusterRecord.Kind, node: Int32)?
-    {
+    /// - Parameter addressee: the peer at whose address the packet arrives; nil for any other address.
+    package mutating func receive(
+        _ bytes: RawSpan, _ header: PacketHeader, at addressee: Int32? = nil
+    ) -> (kind: Kind, node: Int32)? {
         guard let packet = try? OpenedPacket(bytes, header), let node = packet.node else { return nil }
-        let message = messages.kind(of: packet)
+        let (message, cluster) = (messages.kind(of: packet), packet.cluster ?? 0)
         isCapturing = true
-        if let peer = node == id ? packet.routing?.destination : message == .pong ? node : nil,
-            witnesses.count <= ClustererLimits.nodes
+        if node == id, let peer = addressee ?? packet.routing?.destination {
+            update(Link(cluster: cluster, peer: peer)) { ($0.isTold, $0.repeats) = (true, 0) }
+        } else if node != id, addressee == nil,
+            message == .ping || message == .pong || packet.routing?.destination == id
         {
-            witnesses[peer] = now
+            update(Link(cluster: cluster, peer: node)) { [now] in
+                ($0.heardAt, $0.isTold, $0.repeatsOfPeer) = (now, $0.isTold || message == .pong, 0)
+            }
         }
-        // A server sends its topology when a link comes up, so that link was down.
-        if message == .fullTopologyUpdate, node == id, witnesses.count < 2 { noteInterruption() }
+        if message == .fullTopologyUpdate, node == id {
+            // A server sends its topology when a link comes up, so that link was down.
+            noteInterruption(
+                of: Kind.allCases.filter { kind in
+                    let others = witnesses(of: kind).count { $0.key != Link(cluster: cluster, peer: addressee ?? id) }
+                    return clusters[kind] ?? cluster == cluster && others < (addressee == nil ? 2 : 1)
+                })
+        }
         // While the server is silent, other servers on its machine may still show their changes.
         guard let receiver = packet.routing?.destination, node == id || receiver == id || isSilent else { return nil }
         if message == .syncEnd, receiver == id, let layout = messages.layouts.sync {
@@ -46,32 +90,110 @@ package struct LocalChanges: Sendable {
             note("node \(id) has synced with node \(node)", in: Kind.allCases.filter { $0.capability == name })
             return nil
         }
-        guard let kind = packet.capability.validatedString().flatMap(Kind.init(capability:)),
-            copies.isFirst(bytes.extracting(droppingLast: 4), to: Int(receiver))
-        else { return nil }
-        return (kind, node)
+        guard let kind = packet.capability.validatedString().flatMap(Kind.init(capability:)) else { return nil }
+        if node != id, receiver == id, kind.subject != nil {
+            update(Link(cluster: cluster, peer: node)) { [now] in $0.changedAt[kind] = now }
+        }
+        let isFirst = copies.isFirst(bytes.extracting(droppingLast: 4), to: Int(receiver))
+        if kind == .contact, node == id, getsContacts.count < Self.linkLimit {
+            getsContacts[receiver] = true
+            if isFirst { noteOwnContactChange() }
+        }
+        return isFirst ? (kind, node) : nil
+    }
+
+    /// Whether a witness is known to get the server's changes of contacts.
+    package var showsContacts: Bool { witnesses(of: .contact).keys.contains { getsContacts[$0.peer] == true } }
+
+    /// Notes that the server has changed a contact within the last three seconds, so that each peer should get a packet.
+    package mutating func noteOwnContactChange() {
+        for (link, signs) in witnesses(of: .contact) where now - (signs.since ?? now) > .seconds(3) {
+            if getsContacts.count < Self.linkLimit { getsContacts[link.peer] = getsContacts[link.peer] ?? false }
+        }
+    }
+
+    private mutating func update(_ link: Link, _ change: (inout Signs) -> Void) {
+        if links.count < Self.linkLimit || links[link] != nil { change(&links[link, default: Signs()]) }
+    }
+
+    private func witnesses(of kind: Kind) -> [Link: Signs] {
+        links.filter { link, signs in
+            signs.isWitness && clusters[kind] ?? link.cluster == link.cluster
+                && (kind != .contact || getsContacts[link.peer] != false)
+        }
     }
 
     package mutating func connectionEnded(with peer: Int32) {
-        if witnesses.removeValue(forKey: peer) != nil, witnesses.isEmpty { noteInterruption() }
+        let before = Kind.allCases.filter { !witnesses(of: $0).isEmpty }
+        doubtChanges(of: peer, within: .seconds(2))
+        links = links.filter { $0.key.peer != peer }
+        noteInterruption(of: before.filter { witnesses(of: $0).isEmpty })
     }
 
-    package mutating func framesLost() { note("the capture has lost frames") }
+    /// Notes that the server sends bytes again, because a peer has not acknowledged them.
+    package mutating func segmentRepeated(to peer: Int32) {
+        for link in links.keys where link.peer == peer { links[link]?.repeats += 1 }
+    }
 
-    package mutating func captureEnded() { (witnesses, isCapturing) = ([:], false) }
+    /// Notes that a peer sends bytes again, because the server has not acknowledged them. One repetition is normal.
+    package mutating func segmentRepeated(by peer: Int32) {
+        for link in links.keys where link.peer == peer { links[link]?.repeatsOfPeer += 1 }
+        guard links.contains(where: { $0.peer == peer && $1.repeatsOfPeer > 1 }) else { return }
+        // TCP gives up after about a quarter of an hour.
+        doubtChanges(of: peer, within: .seconds(1000))
+    }
 
-    /// Repeats the gap that lasts while the server has no peer to tell.
+    private mutating func doubtChanges(of peer: Int32, within time: Duration) {
+        let kinds = Kind.allCases.filter { kind in
+            links.contains { $0.peer == peer && $1.changedAt[kind].map { now - $0 <= time } == true }
+        }
+        note("changes of node \(peer) may not have reached node \(id)", in: kinds)
+    }
+
+    /// Notes a loss. The frames may have shown the end of any link.
+    package mutating func framesLost() {
+        links = [:]
+        note("the capture has lost frames")
+    }
+
+    package mutating func captureEnded() { (links, isCapturing) = ([:], false) }
+
+    /// Repeats the gap that lasts while the server has no witness.
     /// - Parameter uptime: the time on a clock that is never set.
     package mutating func tick(at uptime: Duration) {
         now = uptime
-        witnesses = witnesses.filter { now - $0.value < .seconds(10) }
-        isSilent = witnesses.isEmpty
-        if isSilent { note(isCapturing ? "no packets of node \(id) reach another node" : Self.withoutTraffic) }
+        links = links.mapValues { signs in
+            var signs = signs
+            if now - (signs.heardAt ?? now) >= .seconds(10) { signs.heardAt = nil }
+            signs.since = signs.isWitness ? signs.since ?? now : nil
+            return signs
+        }
+        let unseen = Kind.allCases.filter { witnesses(of: $0).isEmpty }
+        isSilent = unseen.count == Kind.allCases.count
+        let reason =
+            "node \(id) exchanges no packets with another node, so its traffic shows no changes; a member would get them"
+        let isFederated = unseen == [.contact] && links.contains { $1.isWitness && getsContacts[$0.peer] == false }
+        let federation =
+            "node \(id) sends its changes of contacts to no peer, as in a federation with one server per site; "
+            + "a member with its SIP address would get them"
+        note(isFederated ? federation : isCapturing ? reason : Self.withoutTraffic, in: unseen)
+        lacksWitness = isCapturing && !isFederated && !unseen.isEmpty
     }
 
-    private mutating func noteInterruption() { note("the links of node \(id) were interrupted") }
+    /// Returns why changes of a kind may not show at present, although none is known to be lost.
+    package func doubt(about kind: Kind) -> ClusterGap? {
+        // TCP holds back new bytes while it repeats others. One repetition is normal.
+        guard case let witnesses = witnesses(of: kind), let peer = witnesses.keys.map(\.peer).min(),
+            witnesses.values.allSatisfy({ $0.repeats > 1 })
+        else { return nil }
+        return ClusterGap("node \(peer) does not acknowledge the packets of node \(id); check the network", node: peer)
+    }
+
+    private mutating func noteInterruption(of kinds: [Kind]) {
+        note("the links of node \(id) were interrupted", in: kinds)
+    }
 
     private mutating func note(_ reason: String, in kinds: [Kind] = Kind.allCases) {
-        gaps.append((ClusterGap(reason, node: id), kinds))
+        if !kinds.isEmpty { gaps.append((ClusterGap(reason, node: id), kinds)) }
     }
 }

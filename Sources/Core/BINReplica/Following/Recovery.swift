@@ -16,7 +16,8 @@ struct Recovery: Sendable {
     static let calm = Duration.seconds(1)
     private static let heldLimit = 64 << 20
 
-    private(set) var gap: ClusterGap
+    /// nil while the copy is current, and the read only checks some records.
+    private(set) var gap: ClusterGap?
     /// The state that is being read; nil if none is, or if a new gap has made it useless.
     var fresh: Replica?
     /// The start of the running read. It runs to its end, because a late answer could be mistaken for the next one.
@@ -28,17 +29,18 @@ struct Recovery: Sendable {
     private(set) var held: [Packet] = []
     private var heldBytes = 0
 
-    init(_ gap: ClusterGap) { self.gap = gap }
+    init(_ gap: ClusterGap?) { self.gap = gap }
 
     /// Begins again. Earlier changes are dropped, because the gap may have had those that undo them.
     mutating func restart(after gap: ClusterGap) {
         (self.gap, fresh, calmSince, held, heldBytes) = (gap, nil, nil, [], 0)
     }
 
-    mutating func hold(_ packet: Packet) {
+    /// Returns false if too much is held.
+    mutating func hold(_ packet: Packet) -> Bool {
         held.append(packet)
         heldBytes += packet.bytes.count + 128
-        if heldBytes > Self.heldLimit { restart(after: ClusterGap("too much changed while the state was read")) }
+        return heldBytes <= Self.heldLimit
     }
 
     mutating func tick(at now: Duration) {

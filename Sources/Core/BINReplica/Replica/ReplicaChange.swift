@@ -125,15 +125,15 @@ public struct ReplicaChanges: Sendable {
     var message = Text()
     /// The former states of contacts that got another Call-ID, by the index of the change; nil if they are not wanted.
     var replaced: [Int: Contact]?
-    /// Whether a message may have undone a later one of another node.
-    var mayBeOutOfOrder = false
+    /// The name of an AoR, if its message may be older than one of another node that arrived before.
+    var doubtedAoR: [UInt8]?
 
     public init() {}
 
     public mutating func removeAll() {
         changes.removeAll(keepingCapacity: true)
         if replaced?.isEmpty == false { replaced = [:] }
-        mayBeOutOfOrder = false
+        doubtedAoR = nil
         message = Text()
     }
 

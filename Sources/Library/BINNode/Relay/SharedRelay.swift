@@ -49,7 +49,7 @@ final class SharedRelay: LinkObserver {
         }
     }
 
-    func noteBreak(of node: Int32) {
+    func noteBreak(_ kind: LinkBreak, of node: Int32) {
         let gap = ClusterGap(interruptedLinkWith: node)
         act { relay, _ in relay.packetsMissed(of: node, gap) }
     }

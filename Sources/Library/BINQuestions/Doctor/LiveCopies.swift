@@ -93,7 +93,7 @@ package final class LiveCopies: SourceObserver {
     package func note(_ event: SourceEvent) {
         // The copy of a server that has not synced is still accurate, so `unsynced` is no gap here.
         switch event {
-        case .gap: schedule.note(event)
+        case .gap, .unproved: schedule.note(event)
         case .tick: schedule.tick()
         default: break
         }

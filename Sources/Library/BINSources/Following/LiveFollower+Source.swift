@@ -42,6 +42,7 @@ extension LiveFollower: SourceObserver {
             // A node that syncs from this copy is not synced meanwhile, which changes no record.
             let isDonor = reads.act { $0[kind]?.offer?.isStanding == true }
             act { if !isDonor || $0.gap(in: [kind]) != nil { $0.note(gap, in: [kind]) } }
+        case .unproved(let doubt, let kind): act { $0.setDoubt(doubt, of: kind) }
         case .tick: ticks.continuation.yield()
         case .time(let time): actQuietly { $0.advance(to: time, uptime: .zero) }
         case .pause: wakeReaders()

@@ -18,8 +18,9 @@ final class MemberFeed: LinkObserver {
     struct State {
         var observers = SourceObservers()
         var roster = Roster()
-        /// The nodes that have sent contacts since they came up. Gaps of a producer matter like those of a server.
-        var senders = SortedIDs()
+        /// The nodes that have sent changes since they came up. Gaps of a producer matter like those of a server.
+        var senders: [Kind: SortedIDs] = [:]
+        var federationDoubt: ClusterGap?
         var guards: [Int32: CrashGuard] = [:]
         var reads: [Kind: Read] = [:]
     }
@@ -35,8 +36,10 @@ final class MemberFeed: LinkObserver {
     func tick(_ member: inout ClusterMember, at now: Instant) {
         var (observers, roster, senders) = state.act { ($0.observers, $0.roster, $0.senders) }
         roster.update(from: member)
+        for id in senders[.contact]?.ids ?? [] { roster.noteContacts(from: id) }
+        let closedList = member.configuration.discoversNodes ? nil : roster.closedListObstacle
         for kind in Kind.allCases {
-            if let gap = roster.obstacle(to: kind, sends: { kind == .contact && senders.contains($0) }) {
+            if let gap = closedList ?? roster.obstacle(to: kind, sends: { senders[kind]?.contains($0) == true }) {
                 observers.note(.gap(gap, [kind]))
             } else if kind.subject != nil, !roster.servers(of: kind.capability).isEmpty,
                 roster.donors(of: kind.capability).isEmpty
@@ -44,6 +47,12 @@ final class MemberFeed: LinkObserver {
                 observers.note(.unsynced(ClusterGap("no server has synced its \(kind)s"), kind))
             }
         }
+        let doubt = roster.federationDoubt
+        if let former = state.act({ exchange(&$0.federationDoubt, with: doubt) }), doubt == nil {
+            // The copy may be that of another site.
+            observers.note(.gap(former, [.contact]))
+        }
+        observers.note(.unproved(doubt, .contact))
         // The gaps come first. Otherwise an observer could take the lack of a donor for a lack of records.
         let reading = state.act { state in
             state.roster = roster
@@ -58,18 +67,24 @@ final class MemberFeed: LinkObserver {
 
     func note(_ event: ClusterEvent) {
         switch event {
-        case .nodeDown(let node), .nodeRemoved(let node): state.act { _ = $0.senders.remove(node) }
+        case .nodeDown(let node), .nodeRemoved(let node):
+            state.act { for kind in Kind.allCases { $0.senders[kind]?.remove(node) } }
         case .sync(let name, let step):
             if let kind = Kind(capability: "\(name)") { state.act { $0.reads[kind] }?.steps.yield(step) }
         default: break
         }
     }
 
-    func noteBreak(of node: Int32) {
+    func noteBreak(_ cause: LinkBreak, of node: Int32) {
         let (observers, kinds): (SourceObservers, [Kind]) = state.act { state in
             state.guards[node] = nil
-            let isServer = state.roster.peers.contains { $0.id == node && $0.isServer }
-            return (state.observers, isServer ? Kind.allCases : state.senders.contains(node) ? [.contact] : [])
+            if state.roster.peers.contains(where: { $0.id == node && $0.isServer }) {
+                return (state.observers, Kind.allCases)
+            }
+            // A producer repeats its counts.
+            return (
+                state.observers, cause == .other && state.senders[.contact]?.contains(node) == true ? [.contact] : []
+            )
         }
         observers.note(.replaced(node))
         if !kinds.isEmpty { observers.note(.gap(ClusterGap(interruptedLinkWith: node), kinds)) }
@@ -83,7 +98,7 @@ final class MemberFeed: LinkObserver {
         func receive(_ delivery: Delivery, on connection: PacketConnection?) {
             let (packet, header, node) = (delivery.packet, delivery.header, delivery.source)
             let observers = feed.state.act { state in
-                if kind == .contact { state.senders.insert(node) }
+                state.senders[kind, default: SortedIDs()].insert(node)
                 if kind == .profile { state.guards[node, default: CrashGuard()].learn(from: packet.span.bytes, header) }
                 return state.observers
             }

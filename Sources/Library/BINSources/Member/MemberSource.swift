@@ -49,6 +49,7 @@ package final class MemberSource: ClusterSource {
         var configuration = configuration
         configuration.member.becomeHarmless(keeping: options.duties)
         configuration.sendsDirectly = true
+        configuration.member.followsRecords = !options.isBrief
         if options.isBrief || options.keepsTimers {
             configuration.observer = feed
         } else {

@@ -71,6 +71,8 @@ package final class ServerPoll: Sendable {
         return try await body()
     }
 
+    func isListing(_ id: Int32) -> Bool { state.act { $0.lists[id] ?? 0 > 0 } }
+
     /// Asks until the task is cancelled. A server that does not answer delays no other.
     /// - Parameter followed: the server whose links decide about gaps. It is asked every second.
     func run(for observers: SourceObservers, following followed: Int32? = nil) async {
@@ -86,8 +88,7 @@ package final class ServerPoll: Sendable {
     }
 
     private func ask(_ client: ManagementClient, _ id: Int32, _ observers: SourceObservers) async {
-        var isListing: Bool { state.act { $0.lists[id] ?? 0 > 0 } }
-        guard !isListing else { return }
+        guard !isListing(id) else { return }
         let isThorough = observers.interests.contains(.health)
         let timeout = isThorough ? .seconds(5) : group.timeout
         do throws(ManagementError) {
@@ -101,7 +102,7 @@ package final class ServerPoll: Sendable {
             observers.note(.server(server, contacts: contacts))
             state.act { ($0.servers[id], $0.errors[id]) = (server, .some(nil)) }
         } catch {
-            guard !Task.isCancelled, !isListing else { return }
+            guard !Task.isCancelled, !isListing(id) else { return }
             observers.note(.silent((id, client), error))
             state.act { $0.errors[id] = error }
         }

@@ -78,23 +78,20 @@ package final class ServerSource: ClusterSource {
             observers.note(.noTraffic(LocalTraffic.encrypted, cluster: cluster))
         }
         hasStarted.act { $0 = true }
-        let (changes, start) = (SharedValue(LocalChanges(of: id, release: local.server.release)), ContinuousClock.now)
-        await withDiscardingTaskGroup { [poll] tasks in
+        let feed = LocalFeed(of: local, id: id, poll: poll, observers: observers)
+        await withDiscardingTaskGroup { [poll, cluster, group] tasks in
             tasks.addTask { await poll.run(for: observers, following: observers.interests.contains(.gaps) ? id : nil) }
-            tasks.addTask { await self.capture(local, changes, observers) }
+            tasks.addTask { await feed.capture(cluster: cluster, within: group.timeout) }
+            if observers.interests.contains(.gaps) {
+                tasks.addTask { await feed.countRegistrations(within: .seconds(1)) }
+            }
             tasks.addTask {
                 while observers.interests.contains(.health), let bytes = await local.blockedBytes() {
                     observers.note(.blocked(bytes))
                     guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
                 }
             }
-            await tick(observers) {
-                let gaps = changes.act {
-                    $0.tick(at: .now - start)
-                    return exchange(&$0.gaps, with: [])
-                }
-                return gaps.map { .gap($0, $1) } + poll.obstacles(of: id)
-            }
+            await tick(observers, after: feed.tick)
         }
     }
 
@@ -102,36 +99,6 @@ package final class ServerSource: ClusterSource {
         repeat {
             for event in events() + [.tick] { observers.note(event) }
         } while (try? await Task.sleep(for: .milliseconds(100))) != nil
-    }
-
-    private func capture(_ traffic: LocalTraffic, _ changes: SharedValue<LocalChanges>, _ observers: SourceObservers)
-        async
-    {
-        @Sendable func act<Result: Sendable>(_ body: (inout LocalChanges) -> Result) -> Result {
-            let (result, gaps) = changes.act { (body(&$0), exchange(&$0.gaps, with: [])) }
-            for (gap, kinds) in gaps { observers.note(.gap(gap, kinds)) }
-            return result
-        }
-        @Sendable func lost() {
-            observers.note(.framesLost)
-            act { $0.framesLost() }
-        }
-        repeat {
-            do throws(ServerFailure) {
-                try await traffic.watch(cluster: cluster, gap: lost) { peer, lacksBytes in
-                    act { lacksBytes ? $0.framesLost() : $0.connectionEnded(with: peer) }
-                } receive: { bytes, header, origin in
-                    observers.receive(bytes, header, from: origin)
-                    guard let (kind, node) = act({ $0.receive(bytes, header) }) else { return }
-                    observers.change(bytes, header, of: kind, by: node, at: origin.source.address)
-                    observers.note(.pause)
-                }
-            } catch {
-                observers.note(.noTraffic(error.description, cluster: nil))
-                observers.note(.framesLost)
-            }
-            act { $0.captureEnded() }
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
     }
 
     // MARK: Records

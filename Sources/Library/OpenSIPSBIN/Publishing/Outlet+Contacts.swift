@@ -21,6 +21,7 @@ extension Outlet {
         let gaps = follower.act { $0.gapCount(of: .contact) }
         async let kept: Void = keep(steps, in: receivers.filter(\.peer.isServer).map(\.release).max() ?? .newest)
         var failure: ClusterError?
+        let reached = SharedValue<[Int32]>([])
         do throws(ClusterError) {
             try await deliver(to: receivers, skipsDown: options.skipsDownServers) { [node] receiver in
                 do {
@@ -29,6 +30,7 @@ extension Outlet {
                         try await node.sendPaced(&rest, to: receiver.peer.id)
                     }
                     try await node.confirmAll(of: receiver.peer.id)
+                    reached.act { $0.append(receiver.peer.id) }
                 } catch {
                     await node.abandonTransfer(to: receiver.peer.id)
                     throw error
@@ -38,6 +40,16 @@ extension Outlet {
             failure = error
         }
         await kept
+        let releases = follower.act { $0.releases }
+        await signalGuests(except: reached.act { $0 }, on: node) { @Sendable routing in
+            guard let action = steps.last?.action, var contact = steps.last?.contact,
+                var publisher = try? ContactPublisher(for: releases.safest(for: routing.destination), routing: routing)
+            else { return nil }
+            var packets: [[UInt8]] = []
+            contact.branchFlags = BranchFlags()
+            try? publisher.append(action, contact, to: &packets)
+            return packets.first
+        }
         // A server that was down all the time is not the one whose state the copy shows.
         let wasExpected =
             failure?.kind != .ended

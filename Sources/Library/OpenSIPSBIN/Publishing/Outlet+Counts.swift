@@ -62,8 +62,12 @@ extension Outlet {
     private func sendRound(on node: isolated ClusterNode) {
         for (kind, counts) in Dictionary(grouping: counts.act { $0.round() }, by: \.kind) {
             keep(counts, of: kind)
-            for receiver in receivers(of: kind) where receiver.peer.isNeighbour {
+            let neighbours = receivers(of: kind).filter(\.peer.isNeighbour)
+            for receiver in neighbours {
                 for packet in packets(of: counts, for: receiver) { try? node.send(packet, to: receiver.peer.id) }
+            }
+            signalGuests(except: neighbours.map(\.peer.id), on: node) {
+                try? OwnCounts.packets(of: Array(counts.prefix(1)), .newest, $0).first
             }
         }
     }

@@ -67,6 +67,18 @@ final class Outlet: Sendable {
         }
     }
 
+    /// Sends one packet through the servers to each guest that has missed a change. The guest then knows that it is stale.
+    /// - Parameter reached: the guests that have got the change directly.
+    func signalGuests(except reached: [Int32], on node: isolated ClusterNode, _ packet: (Routing) -> [UInt8]?) {
+        for peer in source.roster.peers
+        where peer.isGuest && peer.isAlive && !peer.isServer && !reached.contains(peer.id) {
+            guard let packet = packet(Routing(cluster: own.cluster, source: own.source, destination: peer.id)) else {
+                continue
+            }
+            try? node.send(packet, to: peer.id)
+        }
+    }
+
     /// Throws an error unless a server would keep records of a kind.
     func requireServer(of kind: ClusterRecord.Kind, among receivers: [Receiver]) throws(ClusterError) {
         guard !receivers.contains(where: \.peer.isServer) else { return }

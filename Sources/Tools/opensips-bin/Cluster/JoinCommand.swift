@@ -95,6 +95,11 @@ struct JoinCommand: AsyncParsableCommand {
 
     private func member() throws -> MemberConfiguration {
         var member = try membership.member()
+        // A served copy needs the changes of all servers.
+        if !serve.isEmpty {
+            let follower = try membership.follower(of: membership.provisioning())
+            (member.discoversNodes, member.admitsStrangers) = (follower.discoversNodes, follower.admitsStrangers)
+        }
         member.permissions.genericMessages = true
         for name in sync + serve { member.replicate(name, serves: serve.contains(name)) }
         member.isSeed = member.isSeed || seed

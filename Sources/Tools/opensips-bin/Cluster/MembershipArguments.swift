@@ -156,6 +156,13 @@ struct MembershipArguments: ParsableArguments {
         return member
     }
 
+    /// Returns a member that keeps a copy. It must hear all nodes, so it admits those that its nodes describe.
+    func follower(of cluster: Provisioning) throws -> MemberConfiguration {
+        var member = try guest(of: cluster)
+        member.admitsStrangers = cluster.isClosed == false
+        return member
+    }
+
     /// Returns the TLS options. The configuration file provides those that the command line does not.
     func security() throws -> TLSArguments { try security(provisioning()) }
 
@@ -215,7 +222,7 @@ enum Admission: String, EnumerableFlag {
     static func help(for value: Admission) -> ArgumentHelp? {
         switch value {
         case .open: "Accept nodes that introduce themselves, too. They can read what is served here, and add records."
-        case .closed: "Accept only the nodes that are named here: the default of join and mirror."
+        case .closed: "Accept only the nodes that are named here: the default of join without --serve."
         }
     }
 }

@@ -196,10 +196,8 @@ struct SourceChoice: Sendable {
             return try MemberSource(diagnosing: membership.configuration(member), options)
         case .stream, .mirror:
             guard file.nodes.contains(where: \.isEnabled) else { throw ValidationError(MembershipArguments.missing) }
-            var member = try membership.guest(of: file)
-            member.admitsStrangers = file.isClosed == false
             options.timeout = .seconds(30)
-            return try MemberSource(membership.configuration(member), options)
+            return try MemberSource(membership.configuration(membership.follower(of: file)), options)
         case .records(let kind):
             let first = try session.target()
             // Each node broadcasts its own counters.
@@ -212,7 +210,7 @@ struct SourceChoice: Sendable {
     }
 
     private func mirrorMember() throws -> MemberConfiguration {
-        var member = try membership.memberOfAnyRelease(membership.provisioning())
+        var member = try membership.follower(of: membership.provisioning())
         // This refuses a release without syncs.
         for subject in ReplicaChunks.Subject.allCases { member.replicate(subject.capability, serves: false) }
         return member

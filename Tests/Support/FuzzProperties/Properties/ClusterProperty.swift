@@ -20,7 +20,11 @@ extension FuzzProperty {
                 let length = script.number16()
                 try cluster.receive(script.take(length), from: Int32(argument & 7), isFitted: kind & 0x80 == 0)
             case 8, 9: try cluster.wait(argument)
-            case 10: try cluster.act { $0.sendFailed(to: Int32(argument & 7), at: $1) }
+            case 10:
+                try cluster.act { member, now in
+                    if argument & 8 != 0 { member.connectionRefused(by: Int32(argument & 7)) }
+                    member.sendFailed(to: Int32(argument & 7), at: now)
+                }
             case 11: try cluster.act { $0.connectionClosed(to: Int32(argument & 7), at: $1) }
             case 12: try cluster.act { $0.requestSync(FuzzedMember.served, at: $1) }
             case 13:
@@ -65,6 +69,7 @@ private struct FuzzedMember {
         configuration.limits.servedSyncs = 2
         configuration.relays = flags & 1 == 0
         configuration.discoversNodes = flags & 2 == 0
+        configuration.followsRecords = flags & 64 != 0
         configuration.isSeed = flags & 4 != 0
         var served = CapabilityConfiguration(Self.served)
         served.isAnnounced = true

@@ -4,7 +4,8 @@ import BINWire
 
 extension FuzzProperty {
     /// Under any cuts, resets, restarts, delays, failed reads and pauses, a dictionary that only applies the stream equals the
-    /// state of the server whenever the stream says so, and it says so once things are calm.
+    /// state of the server whenever the stream says so, apart from the AoRs that the follower names as in doubt. Once things
+    /// are calm, it says so, and has no doubt.
     static let follower = FuzzProperty("follower", largestInput: 400, inputs: FollowerInputs()) {
         input throws(Violation) in
         var bench = FollowerBench()
@@ -36,6 +37,11 @@ private struct FollowerBench {
     /// The changes of node 2 that are on their way. Later ones of node 1 overtake them.
     private var delayed: [(packet: [UInt8], kind: ClusterRecord.Kind)] = []
     private var isAtNode2 = false
+    /// The contacts that were registered with two Call-IDs in their latest second. Either one is right.
+    private var twins: Set<String> = []
+    private var latest: [Int: (second: UInt64, callID: String)] = [:]
+    /// Whether a check may have run.
+    private var hadDoubt = false
     /// The answers of the server that are still on their way.
     private var answers: [ClusterRecord.Kind: [[UInt8]]] = [:]
 
@@ -85,19 +91,33 @@ private struct FollowerBench {
     mutating func settle() throws(Violation) {
         isCut = false
         deliverDelayed()
-        for _ in 0..<2000 where follower.gap(in: Self.kinds) != nil {
+        for _ in 0..<2000 where follower.gap(in: Self.kinds) != nil || !doubted.isEmpty {
             tick()
             answer(fails: false)
         }
         try read(batches: 100)
         try require(isCurrent, "the stream stays stale")
+        try require(doubted.isEmpty, "a doubt stays")
+    }
+
+    private static func aor(_ slot: Int) -> AddressOfRecord {
+        AddressOfRecord(String(wire: [0x61, 0xE8 + UInt8(slot / 2)]))
+    }
+
+    private var doubted: [[UInt8]] {
+        [0, 2].map(Self.aor).filter { follower.doubt(about: $0) != nil }.map(\.name.wireBytes)
     }
 
     private mutating func register(_ slot: Int, _ choice: Int) {
-        let aor = AddressOfRecord(String(wire: [0x61, 0xE8 + UInt8(slot / 2)]))
-        var contact = Contact(aor, uri: "sip:\(slot)@192.0.2.1", expires: seconds + (choice < 8 ? 3 : 900))
+        var contact = Contact(Self.aor(slot), uri: "sip:\(slot)@192.0.2.1", expires: seconds + (choice < 8 ? 3 : 900))
         contact.callID = choice % 3 == 0 ? "\(number)" : contacts[slot]?.callID ?? "\(number)"
         (contact.cseq, contact.lastModified) = (number, seconds)
+        let former = latest.updateValue((seconds, contact.callID), forKey: slot)
+        if former?.second != seconds {
+            twins.remove(contact.uri)
+        } else if former?.callID != contact.callID {
+            twins.insert(contact.uri)
+        }
         let isNew = contacts.updateValue(contact, forKey: slot) == nil
         send(.contact) { [try isNew ? $0.insert(contact) : $0.update(contact)] }
     }
@@ -135,6 +155,7 @@ private struct FollowerBench {
     private mutating func deliver(_ packet: [UInt8], _ kind: ClusterRecord.Kind, from node: Int32) {
         guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { return }
         follower.receive(packet.span.bytes, header, of: kind, from: node)
+        hadDoubt = hadDoubt || !doubted.isEmpty
     }
 
     private mutating func deliverDelayed() {
@@ -188,7 +209,7 @@ private struct FollowerBench {
             switch follower.take(for: reader) {
             case .changes(let changes): try apply(changes)
             case .difference(var difference):
-                try require(!isCurrent, "a difference came without a warning")
+                try require(!isCurrent || hadDoubt, "a difference came without a warning")
                 while let changes = difference.next() { try apply(changes) }
             case nil:
                 return try require(
@@ -208,19 +229,21 @@ private struct FollowerBench {
         }
     }
 
-    private static func line(_ contact: Contact) -> String {
-        "\(contact.aor.name.wireBytes) \(contact.uri) \(contact.callID) \(contact.cseq) \(contact.expires)"
+    private func line(_ contact: Contact) -> String? {
+        guard !doubted.contains(contact.aor.name.wireBytes) else { return nil }
+        let call = twins.contains(contact.uri) ? "" : "\(contact.callID) \(contact.cseq)"
+        return "\(contact.aor.name.wireBytes) \(contact.uri) \(call) \(contact.expires)"
     }
 
     private var served: [String] {
         let counted: [String] = counts.map { "[\(0xF0 + $0)] \($1)" }
-        return (contacts.values.map(Self.line) + calls.values.map { "call \($0)" } + counted).sorted()
+        return (contacts.values.compactMap(line) + calls.values.map { "call \($0)" } + counted).sorted()
     }
 
     private var copied: [String] {
         copy.values.compactMap { record -> String? in
             switch record {
-            case .contact(let contact): Self.line(contact)
+            case .contact(let contact): line(contact)
             case .dialog(let dialog): "call \(dialog.state.hashID)"
             case .profile(let count): count.total == 0 ? nil : "\(count.value?.wireBytes ?? []) \(count.total)"
             case .pipe: "pipe"

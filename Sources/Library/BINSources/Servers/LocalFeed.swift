@@ -1,0 +1,122 @@
+import BINCapture
+import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import BINTransport
+import BINWire
+import ManagementProtocol
+
+/// The part of a ``ServerSource`` that reads the traffic of the local server: it finds the changes and the gaps.
+final class LocalFeed: Sendable {
+    private typealias Kind = ClusterRecord.Kind
+
+    private let first: LocalTraffic
+    private let id: Int32
+    private let poll: ServerPoll
+    private let observers: SourceObservers
+    private let changes: SharedValue<LocalChanges>
+    private let start = ContinuousClock.now
+
+    init(of traffic: LocalTraffic, id: Int32, poll: ServerPoll, observers: SourceObservers) {
+        (first, self.id, self.poll, self.observers) = (traffic, id, poll, observers)
+        changes = SharedValue(LocalChanges(of: id, release: traffic.server.release))
+    }
+
+    private var server: Server { poll.servers.first { $0.id == id } ?? first.server }
+
+    /// Returns the gaps and doubts that last.
+    @Sendable func tick() -> [SourceEvent] {
+        let server = server
+        let events: [SourceEvent] = changes.act { changes in
+            for kind in Kind.allCases { changes.clusters[kind] = server.cluster(sharing: kind) }
+            changes.tick(at: .now - start)
+            let doubts = Kind.allCases.map { SourceEvent.unproved(changes.doubt(about: $0), $0) }
+            return exchange(&changes.gaps, with: []).map { .gap($0, $1) } + doubts
+        }
+        return events + poll.obstacles(of: id)
+    }
+
+    /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.
+    func capture(cluster: Int32?, within timeout: Duration) async {
+        var traffic = first
+        while !Task.isCancelled {
+            let renewed: LocalTraffic? = try? await race([
+                { [traffic] in try await self.read(traffic, cluster: cluster) },
+                { [traffic] in try await self.renewal(of: traffic, within: timeout) },
+            ])
+            guard let renewed else { return }
+            traffic = renewed
+            observers.note(.framesLost)
+            act { $0.framesLost() }
+        }
+    }
+
+    private func read(_ traffic: LocalTraffic, cluster: Int32?) async throws -> LocalTraffic {
+        while true {
+            do throws(ServerFailure) {
+                try await traffic.watch(cluster: cluster) {
+                    self.observers.note(.framesLost)
+                    self.act { $0.framesLost() }
+                } broke: { peer, fault in
+                    self.act {
+                        switch fault {
+                        case .ended: $0.connectionEnded(with: peer)
+                        case .incomplete: $0.framesLost()
+                        case .repeatedToPeer: $0.segmentRepeated(to: peer)
+                        case .repeatedByPeer: $0.segmentRepeated(by: peer)
+                        }
+                    }
+                } receive: { [observers] bytes, header, origin, addressee in
+                    observers.receive(bytes, header, from: origin)
+                    guard let (kind, node) = self.act({ $0.receive(bytes, header, at: addressee) }) else { return }
+                    observers.change(bytes, header, of: kind, by: node, at: origin.source.address)
+                    observers.note(.pause)
+                }
+            } catch {
+                observers.note(.noTraffic(error.description, cluster: nil))
+                observers.note(.framesLost)
+            }
+            try Task.checkCancellation()
+            act { $0.captureEnded() }
+            try await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// Waits until the traffic needs another filter. A server tells its own port only while a peer is connected (MI-7).
+    private func renewal(of traffic: LocalTraffic, within timeout: Duration) async throws -> LocalTraffic {
+        var (looked, pause) = (ContinuousClock.now, Duration.zero)
+        while true {
+            try await Task.sleep(for: .milliseconds(500))
+            let server = server
+            let hasLink = server.clusters.values.contains { $0.peers.values.contains { $0.link == "Up" } }
+            guard traffic.isOutdated(by: server) || hasLink && changes.act({ $0.lacksWitness }) else {
+                pause = .zero
+                continue
+            }
+            guard .now - looked >= pause else { continue }
+            if let renewed = await traffic.renewed(for: server, within: timeout) { return renewed }
+            (looked, pause) = (.now, min(pause * 2 + .seconds(1), .seconds(traffic.listening.isEmpty ? 4 : 60)))
+        }
+    }
+
+    /// Compares the traffic with the server's count of registrations, until the traffic has shown a change of contacts.
+    func countRegistrations(within timeout: Duration) async {
+        var (last, hasRisen) = (Int?.none, false)
+        repeat {
+            // The packets have had a second to arrive.
+            if hasRisen { act { $0.noteOwnContactChange() } }
+            let isNeeded = changes.act { !$0.showsContacts } && !poll.isListing(id)
+            let count = isNeeded ? try? await server.client.statistics(within: timeout).registrations : nil
+            hasRisen = count.flatMap { count in last.map { count > $0 } } ?? false
+            last = count
+        } while (try? await Task.sleep(for: .seconds(1))) != nil
+    }
+
+    @discardableResult
+    private func act<Result: Sendable>(_ body: (inout LocalChanges) -> Result) -> Result {
+        let (result, gaps) = changes.act { (body(&$0), exchange(&$0.gaps, with: [])) }
+        for (gap, kinds) in gaps { observers.note(.gap(gap, kinds)) }
+        return result
+    }
+}

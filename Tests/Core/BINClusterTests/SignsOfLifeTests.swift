@@ -1,0 +1,80 @@
+import BINMessages
+import BINWire
+import ClusterProtocol
+import Testing
+
+/// A follower, node 9, beside servers that send no PINGs, and so call a dead node up (CL-88).
+@Suite struct SignsOfLifeTests {
+    private var simulation = Simulation(seed: 3)
+
+    init() throws {
+        for id: Int32 in 1...3 {
+            var server = Simulation.configuration(id, knows: [1, 2, 3].filter { $0 != id })
+            server.timing.pingInterval = .seconds(1000)
+            try simulation.add(server)
+        }
+        simulation.run(for: .seconds(2))
+    }
+
+    private mutating func follow(for seconds: Int) throws {
+        var member = Simulation.configuration(9, knows: [1])
+        member.becomeHarmless()
+        (member.followsRecords, member.timing.pingInterval) = (true, .seconds(1))
+        try simulation.add(member)
+        simulation.run(for: .seconds(seconds))
+    }
+
+    private var reachable: [Int32] { [1, 2, 3].filter { simulation.members[9]?.nextHop(to: $0) != nil } }
+
+    private mutating func refuse(_ id: Int32) {
+        simulation.act(9) { member, now in
+            member.connectionRefused(by: id)
+            member.sendFailed(to: id, at: now)
+        }
+    }
+
+    @Test mutating func `a node that answers no probe is down, whatever the others say`() throws {
+        try follow(for: 6)
+        simulation.kill(2)
+        simulation.run(for: .seconds(6))
+        #expect(simulation.members[1]?.link(2) == .up)
+        #expect(reachable == [1, 3])
+        #expect(simulation.events[9]?.contains(.nodeDown(2)) == true)
+    }
+
+    @Test mutating func `nodes that are only cut off from the follower stay reachable`() throws {
+        try follow(for: 6)
+        simulation.connects = { !([$0, $1].contains(9) && ![$0, $1].contains(1)) }
+        simulation.run(for: .seconds(120))
+        #expect(reachable == [1, 2, 3])
+        #expect(simulation.events[9]?.contains { [.nodeDown(2), .nodeDown(3)].contains($0) } == false)
+    }
+
+    @Test mutating func `a node that was never linked is down only if it refuses connections`() throws {
+        simulation.kill(2)
+        simulation.kill(3)
+        try follow(for: 6)
+        refuse(2)
+        simulation.run(for: .seconds(1))
+        #expect(reachable == [1, 3])
+    }
+
+    @Test mutating func `a sign of life outweighs a refusal for half a minute`() throws {
+        try follow(for: 6)
+        simulation.connects = { Set([$0, $1]) != [2, 9] }
+        refuse(2)
+        simulation.run(for: .seconds(20))
+        #expect(reachable == [1, 2, 3])
+        simulation.kill(2)
+        simulation.run(for: .seconds(35))
+        #expect(reachable == [1, 3])
+    }
+
+    @Test mutating func `only a report on its own connection says that a node has left`() throws {
+        try follow(for: 6)
+        simulation.connects = { Set([$0, $1]) != [2, 9] }
+        simulation.act(3) { $0.leave(at: $1) }
+        simulation.run(for: .seconds(10))
+        #expect([2, 3].map { simulation.members[9]?.hasLeft($0) } == [false, true])
+    }
+}

@@ -1,0 +1,258 @@
+#!/usr/bin/env python3
+"""Tests that copies are current only if they are right, in clusters of several kinds.
+
+The arguments are those of busy.py; the servers also need cachedb_redis and mid_registrar. EXAMPLES is that of library.py.
+Run it as root, with nft and redis-server.
+"""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import busy
+import library
+import live
+from copies import health
+from live import MEMBER, address, url, wait
+
+NAMED = ["--from", f"1={url(1)}"]
+
+
+class Server(busy.Server):
+    edit = None
+
+    def configuration(self, seed):
+        text = super().configuration(seed)
+        return Server.edit(text, self.node) if Server.edit else text
+
+
+class Cluster(busy.Cluster):
+    def __init__(self, checkout, directory):
+        super().__init__(checkout, directory)
+        self.servers = [Server(checkout, directory, node) for node in (1, 2)]
+
+    def begin(self, edit=None):
+        """Starts the servers with a changed configuration, and returns the phones."""
+        self.kill()
+        Server.edit = edit
+        return library.prepare(self)
+
+    def watch(self, *options):
+        return self.launch("watch", "--json", *options)
+
+
+def marks(tool):
+    """Returns None for each 'current', and the reason of each 'stale'."""
+    changes = map(json.loads, tool.text(tool.output).split("\n")[:-1])
+    return [change.get("reason") for change in changes if "kind" not in change]
+
+
+def users(tool):
+    """Returns the users in the copy of 'watch', or the reason why it is not current."""
+    copy = library.copy_of(tool)
+    return copy if isinstance(copy, str) else {record[0] for record in copy if isinstance(record, tuple)}
+
+
+def expect(tool, wanted, seconds=30):
+    """Waits for a set of users, or for a reason that contains a text."""
+    def holds():
+        found = users(tool)
+        return isinstance(found, str) and wanted in found if isinstance(wanted, str) else found == wanted
+
+    try:
+        wait(f"{tool.name} has {wanted}", holds, seconds)
+    except AssertionError as error:
+        raise AssertionError(f"{error}, but {users(tool)} {tool.text(tool.errors)[-300:]}") from None
+
+
+def syncs(cluster):
+    logs = (Path(server.log.name).read_text(errors="replace") for server in cluster.servers)
+    return sum(log.count(f"'{live.CAPABILITY}' from node {MEMBER}") for log in logs)
+
+
+def with_sites(text, node):
+    """Gives each server a SIP address of its own."""
+    return re.sub(r"url=bin:([\d.]+\.[12]):5555", r"\g<0>, sip_addr=\1", text)
+
+
+def a_federation_is_followed_by_site(cluster):
+    if cluster.release < "4":
+        return print("  skipped: only from 4.0 on can Redis hold a federation")
+
+    def federate(text, node):
+        text = with_sites(text, node).replace("full-sharing-cluster", "federation-cachedb-cluster")
+        text = text.replace('"use_domain", 0', '"use_domain", 1')
+        text = text.replace('loadmodule "usrloc.so"', 'loadmodule "cachedb_redis.so"\nloadmodule "usrloc.so"')
+        text = re.sub(r'("my_node_info", "[^"]*?)(, flags=seed)?"', r'\1, flags=seed"', text)
+        return text.replace("route {", 'modparam("usrloc", "cachedb_url", "redis://127.0.0.1:7001/")\nroute {', 1)
+
+    redis = subprocess.Popen(["redis-server", "--port", "7001", "--save", ""], stdout=subprocess.DEVNULL)
+    try:
+        time.sleep(1)
+        phones = cluster.begin(federate)
+        local, member = cluster.watch(), cluster.watch(*NAMED)
+        site = cluster.watch(*NAMED, "--id", "12", "--listen", url(12), "--sip-address", address(1))
+        expect(local, set())
+        expect(site, set())
+        expect(member, "federation")
+        time.sleep(4)
+        for node in (1, 2):
+            phones.register(node, f"at{node}")
+        expect(site, {f"at1@{address(100)}"})
+        expect(member, "federation")
+        # The member of its site gives the server someone to tell.
+        expect(local, {f"at1@{address(100)}"})
+        site.stop()
+        phones.register(1, "later")
+        expect(local, "federation")
+    finally:
+        cluster.kill()
+        redis.kill()
+
+
+def one_change_shows_that_sites_share_all(cluster):
+    phones = cluster.begin(with_sites)
+    member = cluster.watch(*NAMED)
+    expect(member, "federation")
+    phones.register(2, "first")
+    expect(member, {"first"})
+    phones.register(1, "second")
+    expect(member, {"first", "second"})
+
+
+def a_peer_with_another_port_starts_later(cluster):
+    phones = cluster.begin(lambda text, node: re.sub(rf".*node_id={MEMBER}.*\n", "", text).replace(
+        url(2), f"bin:{address(2)}:5566"))
+    first, second = cluster.servers
+    for server in cluster.servers:
+        server.kill()
+    first.start()
+    local = cluster.watch()
+    expect(local, "node 1")
+    second.start()
+    library.free_links(cluster)
+    expect(local, set())
+    phones.register(2, "late")
+    expect(local, {"late"}, 5)
+
+
+def a_mirror_admits_a_server_that_was_not_named(cluster):
+    phones, file = cluster.begin(), f"{cluster.directory}/{cluster.user()}.db"
+    cluster.launch("mirror", *NAMED, "--to", f"sqlite:{file}", "--http", str(8000 + MEMBER))
+    wait("the mirror is healthy", lambda: not health(), 40)
+    phones.register(2, "other")
+    wait("the file has the phone", lambda: "other" in cluster.look("contacts", "--store", file))
+
+
+def produce(cluster, name):
+    file = Path(cluster.directory, "contacts.csv")
+    file.write_text(f"user;contact;seconds\n{name};sip:{name}@{address(101)};600\n")
+    assert library.Example(cluster, "csv-producer", 12, file).finish() == 0
+
+
+def a_producer_costs_a_sync_only_without_a_link(cluster):
+    cluster.begin()
+    member = cluster.watch(*NAMED)
+    expect(member, set())
+    before = syncs(cluster)
+    produce(cluster, "seen")
+    time.sleep(5)
+    assert users(member) == {"seen"} and syncs(cluster) == before, marks(member)
+    with library.firewall(address(12), "drop"):
+        produce(cluster, "unseen")
+        expect(member, {"seen", "unseen"})
+
+
+def frames_are_lost_while_the_only_peer_dies(cluster):
+    phones, local = cluster.begin(), cluster.watch()
+    expect(local, set())
+    local.process.send_signal(signal.SIGSTOP)
+    for _ in range(400):
+        phones.register(1, "filler")
+    cluster.servers[1].kill()
+    time.sleep(0.3)
+    local.process.send_signal(signal.SIGCONT)
+    time.sleep(4)
+    phones.register(1, "missed")
+    assert isinstance(users(local), str), marks(local)
+    cluster.servers[1].start()
+    expect(local, {"filler", "missed"}, 60)
+
+
+def a_dead_server_stops_nothing(cluster):
+    phones = cluster.begin()
+    phones.call(1)
+    member = cluster.watch(*NAMED)
+    expect(member, set())
+    cluster.servers[1].kill()
+    phones.register(1, "after")
+    expect(member, {"after"}, 10)
+    expect(cluster.watch(*NAMED, "--id", "12", "--listen", url(12)), {"after"}, 20)
+    for words in (["doctor", "--seconds", "10"], ["doctor", "--seconds", "10", *NAMED, "--id", "13", "--listen", url(13)]):
+        tool = cluster.launch(*words)
+        assert tool.finish() != 0 and re.search(r"node 2\b", tool.text(tool.output)), tool.text(tool.output)
+
+
+def phones_with_two_registrars_cost_no_sync(cluster):
+    phones, member = cluster.begin(), cluster.watch(*NAMED)
+    expect(member, set())
+    before, seen = syncs(cluster), len(marks(member))
+    for number in range(30):
+        for node in (1, 2):
+            phones.request(node, "REGISTER", f"desk{number}", "Expires: 3600", call_id=f"desk{number}-{node}")
+        time.sleep(0.5)
+    assert (syncs(cluster), marks(member)[seen:]) == (before, []), marks(member)
+    assert len(users(member)) == 30
+
+
+def contacts_are_matched_as_the_servers_do(cluster):
+    phones = cluster.begin(lambda text, node: text.replace("route {", 'modparam("usrloc", "matching_mode", 1)\nroute {', 1))
+    phones.request(1, "REGISTER", "desk", "Expires: 3600", call_id="before")
+    tools = [cluster.watch(*NAMED, "--match-call-id"), cluster.watch("--match-call-id")]
+    for tool in tools:
+        expect(tool, {"desk"})
+    for node in (1, 2):
+        phones.request(node, "REGISTER", "desk", "Expires: 3600", call_id=f"at{node}")
+    phones.request(2, "REGISTER", "desk", "Expires: 0", call_id="at1")
+    wait("the server has two contacts", lambda: len(cluster.servers[0].contacts()) == 2)
+    for tool in tools:
+        library.expect_equal(tool, cluster.servers, tool.name)
+
+
+def a_mid_registrar_is_followed(cluster):
+    """Server 1 passes registrations on to the phones' socket, which confirms them."""
+    def edit(text, node):
+        text = text.replace('"registrar.so"', '"mid_registrar.so"')
+        relay = f'mid_registrar_save("location"); if ($retcode == 1) {{ $du = "sip:{address(100)}:5060"; t_relay(); }}'
+        return text.replace('save("location");', relay).replace("route {", 'modparam("mid_registrar", "mode", 1)\nroute {', 1)
+
+    phones = cluster.begin(edit)
+    phones.register(1, "before")
+    tools = [cluster.watch(*NAMED), cluster.watch()]
+    for tool in tools:
+        expect(tool, {"before"})
+    for name in ("before", "after", "gone"):
+        phones.register(1, name)
+    phones.request(1, "REGISTER", "gone", "Expires: 0")
+    for tool in tools:
+        expect(tool, {"before", "after"})
+        library.expect_equal(tool, cluster.servers[:1], tool.name)
+
+
+SCENARIOS = [
+    a_federation_is_followed_by_site, one_change_shows_that_sites_share_all, a_peer_with_another_port_starts_later,
+    a_mirror_admits_a_server_that_was_not_named, a_producer_costs_a_sync_only_without_a_link,
+    frames_are_lost_while_the_only_peer_dies, a_dead_server_stops_nothing, phones_with_two_registrars_cost_no_sync,
+    contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed,
+]
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("tests of currency skipped: cutting links needs root")
+    else:
+        sys.exit(live.main(Cluster, SCENARIOS))
