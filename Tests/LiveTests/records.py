@@ -52,7 +52,8 @@ class Server(busy.Server):
             text = text.replace("full-sharing-cluster", "sql-only")
             more += ['loadmodule "db_sqlite.so"', f'modparam("usrloc", "db_url", "sqlite:///{self.database}")']
         is_new = "append_msg_branch" in Path(self.checkout, "core_cmds.c").read_text()
-        return "\n".join([text, *more, SCRIPT % (self.node, "append_msg_branch" if is_new else "append_branch", HOST)])
+        script = SCRIPT % (self.node, "append_msg_branch" if is_new else "append_branch", HOST)
+        return "\n".join([text, *more, script.replace(', , , "vip"', "") if self.database else script])
 
 
 class Cluster(copies.Cluster):
@@ -239,7 +240,8 @@ def contacts_in_a_database_are_not_called_none(cluster):
         assert cause in cluster.look("contacts", *FIRST, status=1)
         tool = cluster.launch("diff", *busy.BOTH)
         assert tool.finish() != 0 and cause in tool.text(tool.errors), tool.text(tool.errors)
-        assert [record["aor"] for record in cluster.records("contacts", "--aor", "alice", *FIRST)] == ["alice"]
+        # With mi_dump_kv_store, an answer would crash the server.
+        assert cause in cluster.look("contacts", "--aor", "alice", *FIRST, status=1)
         wait("watch names the cause", lambda: cause in watch.text(watch.output), 60)
         wait("the mirror names the cause", lambda: cause in (copies.health(0) or ""), 60)
 

@@ -45,10 +45,10 @@ extension ManagementClient {
         }
     }
 
-    /// Returns the contacts of a user in all tables. Lists the names of all users only if the domain is missing.
-    /// - Returns: nil if that list was needed, and is empty.
-    func contacts(of user: EnteredUser, within timeout: Duration) async throws(ManagementError) -> [Contact]? {
-        let tables = try await statistics(within: timeout).tables.keys.sorted()
+    /// Returns the contacts of a user in some tables. Lists the names of all users only if the domain is missing.
+    func contacts(
+        of user: EnteredUser, in tables: [String], within timeout: Duration
+    ) async throws(ManagementError) -> [Contact] {
         var found: [Contact] = []
         for table in tables.isEmpty ? ["location"] : tables {
             for name in user.spellings {
@@ -64,17 +64,16 @@ extension ManagementClient {
 
     private func contacts(
         inAnyDomainOf user: EnteredUser, within timeout: Duration
-    ) async throws(ManagementError) -> [Contact]? {
-        var (aors, isEmpty) = ([AddressOfRecord](), true)
+    ) async throws(ManagementError) -> [Contact] {
+        var aors: [AddressOfRecord] = []
         try await result(of: .addressesOfRecord, within: timeout) { record in
             let name = record.value.text(of: "AOR")
-            isEmpty = false
             if user.has(name) { aors.append(AddressOfRecord(name, domain: record.group)) }
             return true
         }
         var found: [Contact] = []
         for aor in aors { found += try await contacts(of: aor, within: timeout) ?? [] }
-        return isEmpty ? nil : found
+        return found
     }
 
     // MARK: Counters

@@ -46,9 +46,10 @@ package struct RecordLister: Sendable {
     }
 
     package func contacts(of user: EnteredUser) async throws(ManagementError) -> [Contact] {
-        if let contacts = try await client.contacts(of: user, within: group.listTimeout) { return contacts }
-        try await requireMemory()
-        return []
+        let statistics = try await client.statistics(within: group.listTimeout)
+        // A look-up that finds a contact in a database can crash the server (MI-15).
+        if statistics.contacts == 0 { try await requireMemory() }
+        return try await client.contacts(of: user, in: statistics.tables.keys.sorted(), within: group.listTimeout)
     }
 
     private func requireMemory() async throws(ManagementError) {

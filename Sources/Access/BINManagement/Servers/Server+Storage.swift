@@ -14,7 +14,7 @@ extension Server {
         let signs = try await storageSigns(within: timeout)
         guard let table = signs.table else { return nil }
         let modes = "sql-only or full-sharing-cachedb"
-        let remedy = "read that database, or ask for one user with the domain"
+        let remedy = "read that database instead"
         if !signs.hasUsedMemory {
             if try await queriesForContacts(of: table, within: timeout) {
                 return "it keeps its contacts only in a database (\(modes)), and lists none; \(remedy)"
