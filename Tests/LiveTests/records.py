@@ -139,7 +139,8 @@ def a_new_list_erases_nothing(cluster):
     assert known() == before, f"{known()[len(before):]} follow {before}"
 
     def has_read():
-        with urllib.request.urlopen("http://127.0.0.1:8081/v1/contacts/unseen") as answer:
+        # An unknown user is the status 404.
+        with contextlib.suppress(OSError), urllib.request.urlopen("http://127.0.0.1:8081/v1/contacts/unseen") as answer:
             return json.load(answer)["contacts"]
 
     wait("the console has read the lists", has_read, 100)
