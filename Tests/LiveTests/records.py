@@ -45,7 +45,8 @@ class Server(busy.Server):
 
     def configuration(self, seed):
         text = super().configuration(seed).split("route {")[0]
-        text = text.replace(f'"udp:{address(1)}:8080"', '"udp:0.0.0.0:8080"').replace('"natping_interval", 2', '"natping_interval", 0')
+        text = text.replace(f'"udp:{address(1)}:8080"', '"udp:0.0.0.0:8080"')
+        text = text.replace('"natping_interval", 2', '"natping_interval", 0')
         more = ['loadmodule "topology_hiding.so"', 'modparam("usrloc", "mi_dump_kv_store", 1)']
         more += ['modparam("usrloc", "pinging_mode", "ownership")', 'modparam("ratelimit", "timer_interval", 1)']
         if self.database:
@@ -96,11 +97,13 @@ def lists_have_tags_flags_variables_and_profiles(cluster):
     assert dialog["profiles"] == [{"name": "tenant", "suffix": "/b", "value": "acme"}], dialog
     cluster.mirror(f"sqlite:{path}", node=0)
     copies.wait_for_health(0)
-    stored = wait("the contact is stored", lambda: rows(path, "SELECT cflags, kv_store FROM location WHERE username = 'listed'"))
+    query = "SELECT cflags, kv_store FROM location WHERE username = 'listed'"
+    stored = wait("the contact is stored", lambda: rows(path, query))
     assert stored == [("NAT", '{"_st":"vip"}')], stored
     query = "SELECT script_flags, CAST(vars AS TEXT), CAST(profiles AS TEXT) FROM dialog WHERE callid = 'listed'"
     ((flags, variables, profiles),) = wait("the call is stored", lambda: rows(path, query))
-    assert flags in ("BILLED", 1, "1") and "number#2#7|" in variables and profiles == "tenant/b#1#acme|", (flags, variables, profiles)
+    assert flags in ("BILLED", 1, "1"), flags
+    assert "number#2#7|" in variables and profiles == "tenant/b#1#acme|", (variables, profiles)
 
 
 def a_new_list_erases_nothing(cluster):
@@ -115,10 +118,11 @@ def a_new_list_erases_nothing(cluster):
         return [change["change"] for change in changes() if "kind" not in change][-1:] == ["current"]
 
     def known():
-        return [change for change in changes() if change.get("kind") in ("contact", "dialog") and "known" in change["id"]]
+        return [one for one in changes() if one.get("kind") in ("contact", "dialog") and "known" in one["id"]]
 
     def shown(kind):
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:8081/v1/{kind}?limit=1000") as answer:
+        url = f"http://127.0.0.1:8081/v1/{kind}?limit=1000"
+        with contextlib.suppress(OSError), urllib.request.urlopen(url) as answer:
             return [record for record in json.load(answer)[kind] if record["callid"] == "known"]
 
     def console():
@@ -139,7 +143,8 @@ def a_new_list_erases_nothing(cluster):
     # A sync of the other server repeats each call, so further updates are right if they have the same fields.
     fields = {change["kind"]: change[change["kind"]] for change in before}
     for change in known()[len(before):]:
-        assert change["change"] == "updated" and change[change["kind"]] == fields[change["kind"]], f"{change} follows {fields}"
+        kind = change["kind"]
+        assert change["change"] == "updated" and change[kind] == fields[kind], f"{change} follows {fields}"
 
     def has_read():
         # An unknown user is the status 404.
@@ -193,7 +198,8 @@ def each_dialog_of_a_call_id_is_found(cluster):
     phones.request(1, "BYE", "twice", f"Route: {answer['Record-Route']}")
     for _ in range(2):
         call(phones, "twice")
-    expected = sorted(int(one["db_id"]) for one in server.ask("dlg_list")["Dialogs"] if one["callid"] == "twice" and one["state"] < 5)
+    listed = server.ask("dlg_list")["Dialogs"]
+    expected = sorted(int(one["db_id"]) for one in listed if one["callid"] == "twice" and one["state"] < 5)
     assert len(expected) == 2, expected
     # A whole list does not fit into a datagram. The server answers from another of its addresses.
     for interface in (FIRST[1], f"udp:{address(1)}:8080"):
@@ -262,9 +268,9 @@ def contacts_in_a_database_are_not_called_none(cluster):
 
 
 SCENARIOS = [
-    lists_have_tags_flags_variables_and_profiles, a_forked_call_has_the_branch_that_answered, a_pipe_has_its_present_limit,
-    a_new_list_erases_nothing, each_dialog_of_a_call_id_is_found, a_server_whose_phones_have_left_has_no_contacts,
-    contacts_in_a_database_are_not_called_none,
+    lists_have_tags_flags_variables_and_profiles, a_forked_call_has_the_branch_that_answered,
+    a_pipe_has_its_present_limit, a_new_list_erases_nothing, each_dialog_of_a_call_id_is_found,
+    a_server_whose_phones_have_left_has_no_contacts, contacts_in_a_database_are_not_called_none,
 ]
 
 if __name__ == "__main__":
