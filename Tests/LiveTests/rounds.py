@@ -87,9 +87,9 @@ class Copy:
         own = set(self.records.values())
         return (own - set.union(*states)) | (set.intersection(*states) - own)
 
-    def check(self, servers, context):
+    def check(self, servers, context, delay=DELAY):
         """Fails if the copy stays both current and wrong. Returns whether it is current."""
-        end = time.monotonic() + DELAY
+        end = time.monotonic() + delay
         while (fault := self.fault(servers)) and not self.reason:
             assert time.monotonic() < end, f"{context}: current after {list(self.marks)}, but wrong in {fault}"
             time.sleep(0.1)
@@ -103,6 +103,19 @@ def paused(tool):
         yield
     finally:
         tool.process.send_signal(signal.SIGCONT)
+
+
+def replicates(cluster, phones):
+    """Returns whether the first server and each other one get each other's registrations."""
+    first, *others = cluster.running()
+    for server in (first, *others):
+        phones.request(server.node, "REGISTER", f"probe{server.node}", "Expires: 3600")
+    time.sleep(0.25)
+
+    def probe(server, of):
+        return {contact for contact in server.contacts() if contact[0] == f"probe{of.node}"}
+
+    return all(probe(one, first) == probe(first, first) and probe(first, one) == probe(one, one) for one in others)
 
 
 def rounds(cluster, is_member):
@@ -153,12 +166,21 @@ def rounds(cluster, is_member):
                     traffic(min(seconds, 2) if fault == "flap" else seconds)
                     if seconds > NOTICE and fault != "flap" and is_member:
                         copy.check(reference(), f"{context}, during the fault")
+        # A cut that is too short to notice loses nothing, but TCP needs time to deliver.
+        delay = NOTICE if fault in ("cut", "flap") else DELAY
+
+        def is_current(context=context, delay=delay):
+            return copy.check(reference(), context, delay)
+
+        # An observer has no links of its own. It waits for those of the servers.
+        for _ in range(0 if is_member else 400):
+            is_current()
+            if replicates(cluster, phones):
+                break
         start = time.monotonic()
         if fault in ("kill", "return"):
             traffic(0.5)
-        # A cut that was too short to notice loses nothing, but TCP needs time to deliver.
-        wait(f"{context}: the copy is right", lambda: not copy.fault(reference()) and not copy.reason
-             or fault in ("kill", "return", "pause", "reset") and copy.check(reference(), context), 90)
+        wait(f"{context}: the copy is current", is_current, 90)
         times[fault].append(time.monotonic() - start)
         if times[fault][-1] > WITHIN:
             marks = [f"{at - start:.1f} s: {mark[:70]}" for at, mark in copy.marks if at > start - 1]

@@ -151,6 +151,14 @@ public final class TCPClient: Service {
         channel.eventLoop.scheduleTask(in: TimeAmount(configuration.drainTimeout)) { channel.close(promise: nil) }
     }
 
+    /// Returns the state of the connection, and replaces one that is stalled.
+    package func renewIfStalled() async -> TCPPath {
+        guard let channel = current.withLock({ $0 }) else { return .unknown }
+        let path = await TCPPath(of: channel)
+        if path == .stalled { await channel.abort() }
+        return path
+    }
+
     private func keepConnected() async {
         var backoff = configuration.backoff
         var random = configuration.random

@@ -35,7 +35,7 @@ extension ClusterMember {
         actions.append(.event(.ignored(by: table[index].id)))
     }
 
-    private mutating func sendPing(to index: Int, _ requestsNodeList: Bool) {
+    mutating func sendPing(to index: Int, _ requestsNodeList: Bool) {
         var ping = Ping()
         ping.origin = origin
         ping.requestsNodeList = requestsNodeList ? 1 : 0

@@ -1,4 +1,5 @@
-import BINMessages
+package import BINMessages
+package import BINWire
 
 /// The evidence on a node that others report as linked, while the direct link to it is not up. Their word is no proof,
 /// because a server of 4.0 calls a dead node up (CL-88). Times are in nanoseconds.
@@ -74,6 +75,26 @@ extension ClusterMember {
         for other in neighbours { table[other].hasLinkNumber = !isFirst }
         linkSequence = max(linkSequence, 0)
         announceLink(index, isUp: false, to: neighbours, path: ownPath)
+    }
+
+    /// Returns the nodes that have sent directly before, but have now missed more than one PING.
+    package func silentNodes(at now: Instant) -> [(node: Int32, url: BINEndpoint)] {
+        let limit = max(configuration.timing.pingInterval * 2.5, .seconds(2.5)).wholeNanoseconds
+        return table.nodes.compactMap { node in
+            guard dialect.layout != nil, configuration.comesUp, let last = node.link.lastReceived,
+                last.adding(limit) <= now.nanoseconds
+            else { return nil }
+            return url(of: node.id).map { (node.id, $0) }
+        }
+    }
+
+    /// Sends a PING at once, because the answers to earlier ones may be lost.
+    package mutating func pingSilentNode(_ id: Int32, at now: Instant) {
+        self.now = now
+        guard let index = table.index(of: id), table[index].isEnabled else { return }
+        table[index].link.forgetPings()
+        table[index].link.notePing(at: now)
+        sendPing(to: index, table[index].link.state != .up)
     }
 
     /// Returns whether a node has said on its own connection that it leaves, and has sent no data since.

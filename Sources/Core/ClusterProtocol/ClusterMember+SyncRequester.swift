@@ -109,6 +109,21 @@ extension ClusterMember {
         }
     }
 
+    /// Lets a follower's syncs from a node end after a second without packets, because the request or the rest may be lost.
+    package mutating func doubtSyncs(from id: Int32, at now: Instant) {
+        guard configuration.followsRecords else { return }
+        let start = now.nanoseconds.adding(1_000_000_000).adding(-configuration.timing.syncTimeout.wholeNanoseconds)
+        for index in capabilities.indices {
+            switch capabilities[index].phase {
+            case .requested(id, let at): capabilities[index].phase = .requested(id, at: Swift.min(at, start))
+            case .receiving(var reception) where reception.donor == id:
+                reception.lastAt = Swift.min(reception.lastAt, start)
+                capabilities[index].phase = .receiving(reception)
+            default: break
+            }
+        }
+    }
+
     mutating func takeSync(
         _ sync: SyncPacket, _ index: Int, _ layout: ClustererLayout, _ packet: OpenedPacket
     ) throws(Refusal) {

@@ -120,7 +120,7 @@ extension ClusterNode {
                 if reason == SocketFailure.refusal { member.connectionRefused(by: node) }
                 act { $0.sendFailed(to: node, at: $1) }
             case .disconnected(let reason, _, _) where reason != .shutdown:
-                configuration.observer?.noteBreak(.outgoing, of: node)
+                noteBreak(.outgoing, of: node)
                 act { $0.connectionClosed(to: node, at: $1) }
             default: break
             }
@@ -150,7 +150,7 @@ extension ClusterNode {
         if let node = event.interruptedNode {
             // A connection from before the break can still deliver old packets, long after newer ones.
             senderConnections[node] = senderConnections[node]?.suffix(1)
-            configuration.observer?.noteBreak(member.hasLeft(node) ? .leave : .other, of: node)
+            noteBreak(member.hasLeft(node) ? .leave : .other, of: node)
         }
         configuration.observer?.note(event)
         metrics.noted(event)

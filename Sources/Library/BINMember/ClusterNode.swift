@@ -66,7 +66,7 @@ public actor ClusterNode: Service, MemberNode {
     package let inbox = PacketInbox()
     package var member: ClusterMember
     /// The latest connections on which each node has sent, if there is an observer.
-    var senderConnections: [Int32: [UInt64]] = [:]
+    var senderConnections: [Int32: [PacketConnection]] = [:]
     /// The connection of the previous packet, if it is among ``senderConnections``.
     var lastConnection: UInt64?
     var isPerforming = false
@@ -98,6 +98,11 @@ public actor ClusterNode: Service, MemberNode {
         client.queuedBytes = configuration.queuedBytes
         client.backoff = Backoff(initial: .milliseconds(100), maximum: configuration.longestReconnect)
         client.drainTimeout = .milliseconds(200)
+        // A slower link would not come up, and the first segment of a longer attempt is repeated at growing intervals.
+        if configuration.member.followsRecords {
+            client.connectTimeout = min(
+                client.connectTimeout, max(configuration.member.timing.pingTimeout, .seconds(2)))
+        }
         client.limits = configuration.limits
         client.logger = configuration.logger
         #if TLS
@@ -129,6 +134,7 @@ public actor ClusterNode: Service, MemberNode {
         tasks.start { try? await server.run() }
         tasks.start { await self.keepTime() }
         tasks.start { await self.takePackets() }
+        if configuration.member.followsRecords { tasks.start { await self.renewConnections() } }
         await tasks.run { await self.leave() }
     }
 
@@ -170,14 +176,7 @@ public actor ClusterNode: Service, MemberNode {
     ) {
         if member.checkCertificate(naming: connection.certifiedNodes ?? [], of: source, at: now) {
             configuration.observePacket?(bytes, header, source.address)
-            if connection.id != lastConnection, let observer = configuration.observer,
-                let node = (try? OpenedPacket(bytes, header))?.node, member.isAddress(source.address, of: node)
-            {
-                lastConnection = connection.id
-                let known = senderConnections[node] ?? []
-                senderConnections[node] = known.filter { $0 != connection.id }.suffix(15) + [connection.id]
-                if !known.contains(connection.id) { observer.noteBreak(.other, of: node) }
-            }
+            noteSender(of: bytes, header, on: connection, at: source.address)
             member.receive(bytes, header, from: source, at: now)
         }
         perform(at: now, answering: connection)

@@ -132,6 +132,8 @@ package final class PeerConnections: Sendable {
         }
     }
 
+    func client(to url: BINEndpoint) -> TCPClient? { state.withLock { $0.peers[url]?.client } }
+
     /// Returns the number of connections to a peer that ended or could not be opened.
     func failures(of url: BINEndpoint) -> Int {
         // The client drops its queue before it counts a failure. If the number is unchanged, no packet was dropped.
