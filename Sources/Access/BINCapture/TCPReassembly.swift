@@ -97,8 +97,9 @@ struct TCPReassembly {
             isEnd = segment.isFIN || isReset
         } else if opposite != TCPReassembly.none {
             // The receiver of all data on this connection closes it.
-            isEnd = segment.isFIN
-            if !isEnd, isReset, slots[opposite].stream.isUnused { report(.refused, carriesBIN: false, context, &sink) }
+            let isUnused = slots[opposite].stream.isUnused
+            isEnd = segment.isFIN || isReset && !isUnused && !slots[opposite].stream.isClosed
+            if !isEnd, isReset, isUnused { report(.refused, carriesBIN: false, context, &sink) }
         }
         if isEnd, !isCopy, carriesBIN || context.services?.admits(context.origin) ?? true {
             sink.ended(from: context.origin)

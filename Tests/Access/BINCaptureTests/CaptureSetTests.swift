@@ -150,6 +150,14 @@ import Testing
             ])
     }
 
+    @Test func `a reset by the receiver ends a connection that began before the capture, once`() throws {
+        var traffic = Traffic()
+        traffic.add(Sample.packet(1), at: 0)
+        traffic.add(at: 1, sequence: 7, flags: 0x04, from: Sample.bob, to: Sample.alice)
+        traffic.add(at: 2000, sequence: 7, flags: 0x04, from: Sample.bob, to: Sample.alice)
+        #expect(try journal([traffic.file]) == ["0 packet 1", "1 ended"])
+    }
+
     @Test(arguments: [false, true])
     func `the filter of a recording keeps attempts to connect to other ports`(isIPv6: Bool) throws {
         let (client, server) = isIPv6 ? (Sample.alice6, Sample.bob6) : (Sample.alice, Sample.bob)

@@ -14,6 +14,7 @@ package struct LocalTraffic: Sendable {
 
     /// A fault of a connection with a peer.
     package enum Fault: Sendable {
+        /// It has ended, or the peer has refused a new one.
         case ended
         /// The capture lacks some of its bytes.
         case incomplete
@@ -176,6 +177,9 @@ package struct LocalTraffic: Sendable {
         func notice(_ notice: CaptureNotice, from origin: PacketOrigin) { note(.incomplete, origin) }
 
         func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
+            if event == .refused, let peer = peers.first(where: { $0.endpoint == origin.source }) {
+                broke(peer.id, .ended)
+            }
             guard event == .repeated else { return }
             if let peer = addressee(origin) { return broke(peer, .repeatedToPeer) }
             for peer in peers where peer.endpoint.address == origin.source.address { broke(peer.id, .repeatedByPeer) }
