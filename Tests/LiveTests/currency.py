@@ -193,9 +193,9 @@ def a_dead_server_stops_nothing(cluster):
     phones.register(1, "after")
     expect(member, {"after"}, 10)
     expect(cluster.watch(*NAMED, "--id", "12", "--listen", url(12)), {"after"}, 20)
-    for words in (["doctor", "--seconds", "10"], ["doctor", "--seconds", "10", *NAMED, "--id", "13", "--listen", url(13)]):
-        tool = cluster.launch(*words)
-        assert tool.finish() != 0 and re.search(r"node 2\b", tool.text(tool.output)), tool.text(tool.output)
+    for words in ([], busy.BOTH, [*NAMED, "--id", "13", "--listen", url(13)]):
+        tool = cluster.launch("doctor", "--seconds", "16", *words)
+        assert tool.finish() != 0 and re.search(r"Node 2\b.* does not run", tool.text(tool.output)), tool.text(tool.output)
 
 
 def phones_with_two_registrars_cost_no_sync(cluster):

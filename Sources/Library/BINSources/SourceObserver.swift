@@ -82,7 +82,7 @@ package enum SourceEvent: Sendable {
     case framesLost
     /// The number of bytes that TCP cannot deliver, by peer of the local server.
     case blocked([Int32: Int])
-    /// A test of a node to which no other node has a link: nil if it accepts connections, otherwise whether it refuses.
+    /// A test of a node that gives no sign of life: nil if it accepts connections, otherwise whether it refuses.
     case probed(Int32, BINEndpoint, isRefused: Bool?)
     case notice(CaptureNotice, PacketOrigin)
     case ended(PacketOrigin)

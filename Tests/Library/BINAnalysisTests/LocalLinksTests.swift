@@ -25,7 +25,9 @@ import Testing
     }
 
     /// Returns the findings after half a minute on node 1, whose links are up.
-    private func findings(senders: [Int32], _ step: (inout LocalLinks, CaptureTime) -> Void = { _, _ in }) throws
+    private func findings(
+        senders: [Int32], refusing: Int32? = nil, _ step: (inout LocalLinks, CaptureTime) -> Void = { _, _ in }
+    ) throws
         -> [String]
     {
         var observer = LiveClusterObserver(cluster: 1, node: 0, address: IPEndpoint(.unspecified, port: 0), at: time(0))
@@ -33,6 +35,7 @@ import Testing
         for now in (0..<30).map(time) {
             var report = ServerReport(at: now)
             (report.links, report.neighbours) = ([2: "Up", 3: "Up"], [1: [2, 3], 2: [1, 3], 3: [1, 2]])
+            if let refusing { observer.noteRefusal(by: refusing, at: now) }
             observer.note(report, of: 1)
             for sender in senders {
                 let (bytes, header) = try packet(sender, sender == 1 ? 2 : 1)
@@ -50,6 +53,10 @@ import Testing
         #expect(try findings(senders: [1, 2]) == ["stalled-link [1, 3]"])
         #expect(try findings(senders: []) == [])
         #expect(try findings(senders: [1, 2]) { $0.noteGap(at: $1) } == [])
+    }
+
+    @Test func `a peer that refuses connections is down, although the server calls it up`() throws {
+        #expect(try findings(senders: [1, 2], refusing: 3) == ["node-down [3]"])
     }
 
     @Test func `blocked bytes are a stalled link without any capture`() throws {

@@ -102,6 +102,11 @@ package struct LocalChanges: Sendable {
         return isFirst ? (kind, node) : nil
     }
 
+    /// Returns whether the traffic can be read, but has had no packet of a peer for longer than between two PINGs.
+    package func isUnheard(_ peer: Int32) -> Bool {
+        isCapturing && now > .seconds(5) && !links.contains { $0.peer == peer && $1.heardAt != nil }
+    }
+
     /// Whether a witness is known to get the server's changes of contacts.
     package var showsContacts: Bool { witnesses(of: .contact).keys.contains { getsContacts[$0.peer] == true } }
 

@@ -84,6 +84,8 @@ final class Evidence: SourceObserver {
                 state.hasLostFrames = true
                 state.observer.local?.noteGap(at: .now)
             case .blocked(let bytes): state.observer.local?.noteBlocked(bytes, at: .now)
+            case .probed(let id, _, let isRefused) where isPassive:
+                if isRefused == true { state.observer.noteRefusal(by: id, at: .now) }
             case .probed(let id, let url, let isRefused):
                 let result: LiveObservations.ConnectionResult =
                     isRefused.map { $0 ? .refused : .unanswered } ?? .accepted

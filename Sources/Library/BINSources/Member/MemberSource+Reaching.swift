@@ -3,8 +3,6 @@ import BINMember
 import BINTransport
 import BINWire
 import ClusterProtocol
-import NIOCore
-import NIOPosix
 
 extension MemberSource {
     package func reach(unless down: (@Sendable () -> Set<Int32>)?) async throws -> Bool {
@@ -78,16 +76,8 @@ extension MemberSource {
     func probeLostNodes(for observers: SourceObservers) async {
         while (try? await Task.sleep(for: .seconds(2))) != nil {
             for peer in await node.snapshot.nodes where peer.nextHop == nil && peer.isEnabled {
-                var isRefused: Bool?
-                do {
-                    let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                        .connectTimeout(.seconds(2)).connect(host: peer.url.host, port: peer.url.port).get()
-                    try? await channel.close()
-                } catch {
-                    isRefused = SocketFailure(error).isRefused
-                }
-                guard !Task.isCancelled else { return }
-                observers.note(.probed(peer.node, peer.url, isRefused: isRefused))
+                let result = await SourceEvent.probe(peer.node, at: peer.url)
+                if !Task.isCancelled { observers.note(result) }
             }
         }
     }

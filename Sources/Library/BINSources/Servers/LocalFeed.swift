@@ -37,6 +37,8 @@ final class LocalFeed: Sendable {
         return events + poll.obstacles(of: id)
     }
 
+    func isUnheard(_ peer: Int32) -> Bool { changes.act { $0.isUnheard(peer) } }
+
     /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.
     func capture(cluster: Int32?, within timeout: Duration) async {
         var traffic = first

@@ -2,6 +2,7 @@ package import BINManagement
 import BINMember
 import BINMessages
 import BINReplica
+import BINWire
 import ManagementProtocol
 
 /// Asks servers again and again for their nodes, links and capabilities.
@@ -83,6 +84,24 @@ package final class ServerPoll: Sendable {
                         await self.ask(client, id, observers)
                     } while (try? await Task.sleep(for: .seconds(id == followed ? 1 : 2))) != nil
                 }
+            }
+        }
+    }
+
+    /// Tries to connect to the silent nodes whose link a server calls up (CL-88), until the task is cancelled.
+    /// - Parameter isUnheard: tells whether the traffic lacks the packets of a node.
+    func probeSilentNodes(for observers: SourceObservers, isUnheard: (Int32) -> Bool = { _ in false }) async {
+        while observers.interests.contains(.health), (try? await Task.sleep(for: .seconds(2))) != nil {
+            let (servers, errors) = state.act { ($0.servers, $0.errors) }
+            var urls: [Int32: BINEndpoint] = [:]
+            for (id, server) in servers where errors[id] == .some(nil) {
+                for (id, peer) in server.clusters.values.flatMap(\.peers) where peer.link == "Up" {
+                    urls[id] = peer.url
+                }
+            }
+            for (id, url) in urls where errors[id].map({ $0 != nil }) ?? isUnheard(id) {
+                let result = await SourceEvent.probe(id, at: url)
+                if !Task.isCancelled { observers.note(result) }
             }
         }
     }

@@ -68,6 +68,7 @@ package final class ServerSource: ClusterSource {
             observers.note(.noTraffic(LocalTraffic.elsewhere, cluster: nil))
             hasStarted.act { $0 = true }
             async let _ = poll.run(for: observers)
+            async let _ = poll.probeSilentNodes(for: observers)
             return await tick(observers) {
                 [.gap(ClusterGap(LocalChanges.withoutTraffic), ClusterRecord.Kind.allCases)]
             }
@@ -81,6 +82,7 @@ package final class ServerSource: ClusterSource {
         let feed = LocalFeed(of: local, id: id, poll: poll, observers: observers)
         await withDiscardingTaskGroup { [poll, cluster, group] tasks in
             tasks.addTask { await poll.run(for: observers, following: observers.interests.contains(.gaps) ? id : nil) }
+            tasks.addTask { await poll.probeSilentNodes(for: observers, isUnheard: feed.isUnheard) }
             tasks.addTask { await feed.capture(cluster: cluster, within: group.timeout) }
             if observers.interests.contains(.gaps) {
                 tasks.addTask { await feed.countRegistrations(within: .seconds(1)) }

@@ -29,6 +29,7 @@ public struct LiveClusterObserver: Sendable {
     private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
+    private var refusals: [Int32: CaptureTime] = [:]
     /// The sockets of all dialogs that each node had in the latest comparison.
     private var dialogSockets: [Int32: [String: ObservedCluster.SocketUse]] = [:]
 
@@ -123,6 +124,11 @@ public struct LiveClusterObserver: Sendable {
         var report = report
         // The member itself is not a part of the cluster.
         report.links[node] = nil
+        refusals = refusals.filter { live.servers[$0.key] == nil && now.seconds(since: $0.value) < 6 }
+        for dead in refusals.keys where report.links[dead] != nil {
+            if report.links[dead] == "Up" { report.links[dead] = "Up, but the node refuses connections" }
+            report.neighbours[dead] = nil
+        }
         live.servers[id] = report
         live.silences[id] = nil
         var server = nodes[id] ?? ObservedCluster.Node(id: id)
@@ -193,6 +199,9 @@ public struct LiveClusterObserver: Sendable {
         // Forgets the nodes that only this server knew. Their state is unknown now, not down.
         noteLinks(noteListedNodes())
     }
+
+    /// Records that a node refuses connections. For some seconds, the word of servers that call it up does not count (CL-88).
+    package mutating func noteRefusal(by id: Int32, at time: CaptureTime) { refusals[id] = time }
 
     /// Records an attempt to connect to a node to which no other node has a link.
     public mutating func noteConnection(
