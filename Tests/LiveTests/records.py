@@ -156,6 +156,26 @@ def a_new_list_erases_nothing(cluster):
     assert console() == first_shown, f"{console()} was {first_shown}"
 
 
+def a_restarted_mirror_erases_nothing(cluster):
+    phones, path = cluster.begin(), cluster.file()
+    queries = ["SELECT * FROM location WHERE username = 'kept'", "SELECT * FROM dialog WHERE callid = 'kept'"]
+    tool = cluster.mirror(f"sqlite:{path}", node=0)
+    copies.wait_for_health(0)
+    phones.register(1, "kept")
+    call(phones, "kept")
+    time.sleep(2)
+    before = [rows(path, query) for query in queries]
+    assert all(before), before
+    tool.process.terminate()
+    tool.process.wait()
+    phones.register(1, "later")
+    cluster.mirror(f"sqlite:{path}", node=0)
+    copies.wait_for_health(0)
+    assert rows(path, "SELECT 1 FROM location WHERE username = 'later'"), "the mirror has not read the lists"
+    after = [rows(path, query) for query in queries]
+    assert after == before, f"{after} was {before}"
+
+
 def fork(phones, name, sdp):
     """Lets two phones ring, and the first one answer."""
     with contextlib.ExitStack() as stack:
@@ -269,8 +289,9 @@ def contacts_in_a_database_are_not_called_none(cluster):
 
 SCENARIOS = [
     lists_have_tags_flags_variables_and_profiles, a_forked_call_has_the_branch_that_answered,
-    a_pipe_has_its_present_limit, a_new_list_erases_nothing, each_dialog_of_a_call_id_is_found,
-    a_server_whose_phones_have_left_has_no_contacts, contacts_in_a_database_are_not_called_none,
+    a_pipe_has_its_present_limit, a_new_list_erases_nothing, a_restarted_mirror_erases_nothing,
+    each_dialog_of_a_call_id_is_found, a_server_whose_phones_have_left_has_no_contacts,
+    contacts_in_a_database_are_not_called_none,
 ]
 
 if __name__ == "__main__":

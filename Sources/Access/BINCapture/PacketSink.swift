@@ -12,6 +12,8 @@ public struct CaptureTime: Hashable, Comparable, Sendable, BitwiseCopyable {
         self.nanosecondsSinceEpoch = nanosecondsSinceEpoch
     }
 
+    package var secondsSinceEpoch: UInt64 { UInt64(clamping: nanosecondsSinceEpoch / 1_000_000_000) }
+
     package static var now: CaptureTime {
         var time = timespec()
         // Safe: `clock_gettime` only fills the given structure.

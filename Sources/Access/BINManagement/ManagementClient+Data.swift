@@ -5,7 +5,7 @@ package import BINReplica
 package import ManagementProtocol
 
 extension ManagementClient {
-    private static var now: UInt64 { UInt64(clamping: CaptureTime.now.nanosecondsSinceEpoch / 1_000_000_000) }
+    private static var now: UInt64 { CaptureTime.now.secondsSinceEpoch }
 
     package func statistics(within timeout: Duration) async throws(ManagementError) -> ServerStatistics {
         ServerStatistics(try await resultIfAny(of: .statistics, within: timeout))

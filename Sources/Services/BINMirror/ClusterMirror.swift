@@ -1,3 +1,4 @@
+import BINCapture
 import BINMember
 import BINMessages
 package import BINReplica
@@ -26,6 +27,8 @@ public final class ClusterMirror: Sendable {
         var losses = ContactLosses()
         var warnings: Set<String> = []
         var storeProblem: String?
+        /// The records of earlier runs, until the first list is read. They have fields that lists lack.
+        var stored: [Kind: [ClusterRecord]] = [:]
         /// The latest note for the readers of the store.
         var note: (time: ContinuousClock.Instant, isCurrent: Bool)?
     }
@@ -108,6 +111,7 @@ public final class ClusterMirror: Sendable {
             try await store.claim(cluster: source.clusters.first ?? 1)
             state.act { $0.isRunning = true }
             if await writer.insist(on: store.beginResync) != nil {
+                if source.member == nil, source.isLive { await recall() }
                 repeat {
                     await copy()
                 } while (try? await Task.sleep(for: .milliseconds(20))) != nil && !follower.isEnded
@@ -119,15 +123,29 @@ public final class ClusterMirror: Sendable {
         }
     }
 
+    private func recall() async {
+        let now = CaptureTime.now.secondsSinceEpoch
+        for kind in RecordKind.allCases {
+            let found = await writer.insist { () throws(StoreFailure) in try await store.recoverable(kind, at: now) }
+            state.act { $0.stored[kind.followed] = found?.records }
+        }
+    }
+
     /// Brings the store up to the present state of the follower.
     private func copy() async {
         await restoreIfDue()
         await maintain()
         var complete: [(kind: Kind, gaps: Int)] = []
         for (kind, reader) in readers where restoration?.isPending(kind) != true {
-            let (batches, isCurrent, gaps) = follower.act {
-                ($0.takeAll(for: reader), $0.gap(in: [kind]) == nil, $0.gapCount(of: kind))
+            let stored = state.act { $0.stored[kind] }
+            let (batches, hasRead, isCurrent, gaps) = follower.act { follower in
+                if let stored, follower.hasRead(kind) { follower.complete(kind, by: stored) }
+                return (
+                    follower.takeAll(for: reader), follower.hasRead(kind), follower.gap(in: [kind]) == nil,
+                    follower.gapCount(of: kind)
+                )
             }
+            if hasRead { state.act { $0.stored[kind] = nil } }
             for batch in batches {
                 switch batch {
                 case .changes(let changes): pending.append(changes.compactMap(RecordChange.init))

@@ -185,6 +185,15 @@
             }
         }
 
+        @Test func `the key of a listed contact expires an hour after the contact`() async throws {
+            let servers = try await RedisServers(1, cluster: false)
+            var listed = Self.contact(1, modified: 0)
+            listed.expires = UInt64(Date().timeIntervalSince1970) + 600
+            try await RedisStore(servers.location, name: "one").write([.contact(serial: 1, listed)])
+            let left = try RedisServers.ask(servers.addresses[0], "TTL contacts:{location/user1}").integer ?? 0
+            #expect((3600...4200).contains(left))
+        }
+
         @Test func `the newest counters remain, and those not refreshed for a minute are skipped`() async throws {
             let servers = try await RedisServers(1, cluster: false)
             let store = try RedisStore(servers.location, name: "one")

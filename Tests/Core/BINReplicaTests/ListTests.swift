@@ -62,6 +62,30 @@ import Testing
         #expect(changes == [])
     }
 
+    @Test mutating func `a listed contact gets the fields that an earlier run has stored`() throws {
+        let listed = try register()
+        let contacts = follower.replica.contacts
+        let stored = contacts.registered(at: 0).compactMap(contacts.exactCopy).map(ClusterRecord.contact)
+        self = ListTests()
+        let first = read(.contact(listed))
+        follower.complete(.contact, by: stored)
+        let second = changes()
+        #expect(first == [.added(.contact(listed))])
+        #expect(second.compactMap(\.record) == stored)
+        #expect(follower.gap(in: [.contact]) == nil)
+    }
+
+    @Test mutating func `a stored contact that the list lacks stays away`() throws {
+        var listed = try register()
+        let stored = listed
+        self = ListTests()
+        listed.uri = "sip:alice@192.0.2.2"
+        _ = read(.contact(listed))
+        follower.complete(.contact, by: [.contact(stored)])
+        let later = changes()
+        #expect(later == [])
+    }
+
     @Test mutating func `a contact that was refreshed unseen keeps its tag, but not its former time`() throws {
         var listed = try register()
         listed.cseq = 2

@@ -1,6 +1,7 @@
 #if Redis
     public import BINMessages
     public import BINReplica
+    import BINCapture
     import BINFormats
     import BINWire
 
@@ -144,7 +145,10 @@
 
         /// - Parameter callID: the previous Call-ID of the contact, if it has changed. Its old record is deleted.
         private func put(_ contact: Contact, insteadOf callID: String?, _ manner: Manner) -> RedisCommand {
-            let seconds = RedisStore.lifetime(contact.expires, since: contact.lastModified)
+            // A list does not tell when a contact was changed.
+            let now = CaptureTime.now.secondsSinceEpoch
+            let seconds = RedisStore.lifetime(
+                contact.expires, since: contact.lastModified > 0 ? contact.lastModified : now)
             return command(
                 .put, "contacts", RedisStore.name(of: contact.aor),
                 [

@@ -218,10 +218,21 @@ package struct Follower: Sendable {
             if let loss = changes.loss { return note(ClusterGap("\(kind)s are lost: \(loss)"), in: [kind]) }
         }
         fresh.advance(to: replica.time, into: &changes)
-        for (reader, queue) in queues where queue.kinds.contains(kind) { queues[reader]?.fallBehind(at: replica) }
-        replica.adopt(kind, of: fresh)
+        adopt(kind, of: fresh)
         if kind == .contact { doubted.noteRead(from: start, to: uptime, isCheck: recoveries[kind]?.gap == nil) }
         recoveries[kind] = nil
+    }
+
+    /// Gives the records that came from a list the fields that an earlier run has known, such as those in a store.
+    package mutating func complete(_ kind: Kind, by known: [ClusterRecord]) {
+        if !known.isEmpty, let richer = replica.completed(kind, by: known, releases: releases) {
+            adopt(kind, of: richer)
+        }
+    }
+
+    private mutating func adopt(_ kind: Kind, of other: Replica) {
+        for (reader, queue) in queues where queue.kinds.contains(kind) { queues[reader]?.fallBehind(at: replica) }
+        replica.adopt(kind, of: other)
     }
 
     /// Calls the copy current without a read, because the source knows that no server has a better one.

@@ -11,6 +11,35 @@ extension Replica {
         }
     }
 
+    /// Returns a copy whose listed records of a kind have the fields that only `known` shows; nil if it adds nothing.
+    func completed(_ kind: ClusterRecord.Kind, by known: [ClusterRecord], releases: SenderReleases) -> Replica? {
+        var (memory, result) = (Replica(following: configuration), Replica(following: configuration))
+        var (changes, isRicher) = (ReplicaChanges(), false)
+        for record in known {
+            changes.removeAll()
+            memory.insert(listed: record, from: 0, keepsBucket: false, into: &changes)
+        }
+        func add(_ record: ClusterRecord, isListed: Bool, from node: Int32) -> Bool {
+            let full = isListed ? memory.completing(record, of: releases.possible(on: node).newest) : record
+            isRicher = isRicher || full != record
+            changes.removeAll()
+            result.insert(listed: full, from: node, keepsBucket: true, into: &changes)
+            return changes.loss == nil
+        }
+        for handle in kind == .contact ? contacts.registered(at: 0) : [] {
+            guard let contact = contacts.exactCopy(of: handle), let node = contacts.contact(handle)?.sender,
+                add(.contact(contact), isListed: contact.lastModified == 0, from: node)
+            else { return nil }
+        }
+        for dialog in kind == .dialog ? dialogs.handles.compactMap(dialogs.dialog) : [] where !dialog.hasEnded {
+            guard add(.dialog(dialog), isListed: dialog.listing != nil, from: dialog.sender) else { return nil }
+        }
+        (result.contacts.removals, result.contacts.twins) = (contacts.removals, contacts.twins)
+        result.dialogs.ended = dialogs.ended
+        result.advance(to: time, into: &changes)
+        return isRicher ? result : nil
+    }
+
     /// Adds a contact or dialog of a list, as a sync of `node` would.
     /// - Parameter keepsBucket: whether a dialog keeps the bucket of its server. Packets may not find it then.
     mutating func insert(
