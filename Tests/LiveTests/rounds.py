@@ -80,6 +80,9 @@ class Copy:
                 record = (*change["id"][1:], change["contact"]["cseq"]) if "contact" in change else change["id"][0]
                 self.records[tuple(change["id"])] = record
 
+    def history(self, start):
+        return [f"{at - start:.1f} s: {mark[:70]}" for at, mark in self.marks]
+
     def fault(self, servers):
         """Returns the records that no server has, or that all have and the copy lacks. Servers may differ."""
         states = [{*server.contacts(), *server.calls()} for server in servers]
@@ -91,7 +94,9 @@ class Copy:
         """Fails if the copy stays both current and wrong. Returns whether it is current."""
         end = time.monotonic() + delay
         while (fault := self.fault(servers)) and not self.reason:
-            assert time.monotonic() < end, f"{context}: current after {list(self.marks)}, but wrong in {fault}"
+            surplus = fault & set(self.records.values())
+            assert time.monotonic() < end, (
+                f"{context}: current after {self.history(end - delay)}, but has {surplus} and lacks {fault - surplus}")
             time.sleep(0.1)
         return not self.reason
 
@@ -183,8 +188,7 @@ def rounds(cluster, is_member):
         wait(f"{context}: the copy is current", is_current, 90)
         times[fault].append(time.monotonic() - start)
         if times[fault][-1] > WITHIN:
-            marks = [f"{at - start:.1f} s: {mark[:70]}" for at, mark in copy.marks if at > start - 1]
-            print(f"    {context}: {times[fault][-1]:.1f} s; {marks}", flush=True)
+            print(f"    {context}: {times[fault][-1]:.1f} s; {copy.history(start)}", flush=True)
         traffic(0.3)
         copy.check(reference(), f"{context}, afterwards")
     cluster.kill()

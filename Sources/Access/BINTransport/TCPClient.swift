@@ -182,7 +182,9 @@ public final class TCPClient: Service {
                 await stop.sleep(for: backoff.next(using: &random), clock: configuration.clock)
             } catch {
                 outbox.detached()
-                let wait = backoff.next(using: &random)
+                var wait = backoff.next(using: &random)
+                // An attempt that has timed out was a pause itself.
+                if case ChannelError.connectTimeout = error { wait = max(.zero, wait - configuration.connectTimeout) }
                 let reason = SocketFailure(error).description
                 if counters.add(.connectsFailed).isWorthALine {
                     logger.notice("cannot connect", metadata: ["reason": "\(reason)"])

@@ -10,7 +10,7 @@ import NIOCore
 package enum TCPPath: Sendable {
     /// The other host has just acknowledged all bytes, and its program has had time to answer them.
     case working
-    /// A segment was repeated four times, which takes three seconds or more. Each further pause is twice as long.
+    /// A segment was repeated twice. Each further pause is twice as long.
     case stalled
     case unknown
 
@@ -19,7 +19,7 @@ package enum TCPPath: Sendable {
         #if os(Linux)
             guard channel.isActive, let info = try? await (channel as? any SocketOptionProvider)?.getTCPInfo().get()
             else { return }
-            if info.tcpi_retransmits >= 4 { self = .stalled }
+            if info.tcpi_retransmits >= 2 { self = .stalled }
             if info.tcpi_unacked == 0, (200..<1000).contains(info.tcpi_last_ack_recv) { self = .working }
         #endif
     }

@@ -50,7 +50,9 @@ extension ClusterMember {
             let isReported = routes.hop(at: index) != nil
             var life = table[index].life
             if !isReported || table[index].isNeighbour {
-                (life.doubtedSince, life.probeDueAt, life.isSilent) = (nil, .max, false)
+                (life.doubtedSince, life.probeDueAt) = (nil, .max)
+                // A cut of this member revives no one.
+                life.isSilent = life.isSilent && !table[index].isNeighbour
                 life.hadLink = life.hadLink && isReported
             } else if life.doubtedSince == nil {
                 life.doubtedSince = now.nanoseconds
@@ -58,7 +60,7 @@ extension ClusterMember {
                 if life.hadLink, life.lastSign == nil, !reportsLinks { life.probeDueAt = now.nanoseconds }
             }
             table[index].life = life
-            if life.isSilent { routes.remove(at: index) }
+            if life.isSilent, isReported { routes.remove(at: index) }
         }
     }
 

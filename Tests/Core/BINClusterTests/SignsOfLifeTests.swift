@@ -70,6 +70,25 @@ import Testing
         #expect(reachable == [1, 3])
     }
 
+    @Test mutating func `a node is silent after it has missed two PINGs, until it answers one`() throws {
+        func silent(in simulation: inout Simulation) -> [Int32] {
+            var nodes: [Int32] = []
+            simulation.act(9) { nodes = $0.silentNodes(at: $1).map(\.node) }
+            return nodes
+        }
+        try follow(for: 6)
+        simulation.connects = { Set([$0, $1]) != [2, 9] }
+        simulation.run(for: .seconds(1))
+        let early = silent(in: &simulation)
+        simulation.run(for: .seconds(2))
+        let late = silent(in: &simulation)
+        simulation.connects = { _, _ in true }
+        simulation.act(9) { $0.pingSilentNode(2, at: $1) }
+        simulation.run(for: .milliseconds(100))
+        let afterwards = silent(in: &simulation)
+        #expect([early, late, afterwards] == [[], [2], []])
+    }
+
     @Test mutating func `only a report on its own connection says that a node has left`() throws {
         try follow(for: 6)
         simulation.connects = { Set([$0, $1]) != [2, 9] }
