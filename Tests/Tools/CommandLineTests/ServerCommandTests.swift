@@ -150,8 +150,9 @@ import Testing
         try await doctor.run {
             try #require(await happens { doctor.silent[3] != nil })
             try await doctor.compareData()
+            // On a busy machine, another server can be late for a moment.
+            #expect(await happens { doctor.donors(of: .contact).map(\.id) == [1, 2] })
         }
-        #expect(doctor.donors(of: .contact).map(\.id) == [1, 2])
         #expect(!doctor.blindSpots(of: doctor.cluster, beside: []).contains { $0.contains("one by one") })
     }
 

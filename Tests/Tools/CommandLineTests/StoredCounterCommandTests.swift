@@ -23,15 +23,12 @@
                 ["mirror", "--open", "--to", "sqlite:\(file)", "--json", "--log", "info"] + cluster.visitor(3))
             try await mirror.addressesLogged()
             let profile = ["profile", "--profile", "trunk", "--value", "a", "--count", "17"]
-            try await cluster.send(profile, from: 2, to: 3)
             let pipe = ["pipe", "--name", "gw", "--limit", "100", "--algorithm", "tailDrop", "--count", "7"]
-            try await cluster.send(pipe, from: 2, to: 3)
             func says(_ profiles: Int, _ pipes: Int) -> Bool {
                 mirror.lines.contains {
                     $0.contains("\"waiting\":0,") && $0.contains("\"profiles\":\(profiles),\"pipes\":\(pipes),")
                 }
             }
-            #expect(await happens { says(1, 1) }, "\(mirror.output) \(mirror.errors)")
             // Counters expire after ten seconds, and commands can take longer on a busy machine. So they are sent again.
             func reading<Value>(_ read: () async throws -> Value, until isExpected: (Value) -> Bool) async throws
                 -> Value
@@ -44,6 +41,12 @@
                 }
                 return value
             }
+            let isWritten = try await reading {
+                await happens(within: .seconds(3)) { says(1, 1) }
+            } until: {
+                $0
+            }
+            #expect(isWritten, "\(mirror.output) \(mirror.errors)")
             let profiles: [NSDictionary] = [
                 ["profile": "trunk", "value": "a", "dialogs": 0, "count": 17, "nodes": ["2": 17]]
             ]

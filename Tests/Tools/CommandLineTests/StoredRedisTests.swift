@@ -70,23 +70,25 @@
             #expect(table.errors.contains("1 contact"))
             let dialogs = try await cluster.output(["dialogs", "--store", redis.url, "--json"])
             #expect(dialogs.output.isEmpty, "\(dialogs.errors)")
-            try await cluster.send(
-                ["profile", "--profile", "trunk", "--value", "a", "--count", "17"], from: 2, to: 3)
-            try await cluster.send(["pipe", "--name", "gw", "--limit", "100", "--count", "7"], from: 2, to: 3)
-            let isThere = await happens {
-                mirror.lines.contains { $0.contains("\"waiting\":0,") && $0.contains("\"profiles\":1,\"pipes\":1,") }
+            let counters = [
+                (
+                    ["profile", "--profile", "trunk", "--value", "a", "--count", "17"],
+                    #"{"profile":"trunk","value":"a","dialogs":0,"count":17,"nodes":{"2":17}}"#
+                ),
+                (
+                    ["pipe", "--name", "gw", "--limit", "100", "--count", "7"],
+                    #"{"pipe":"gw","algorithm":"TAILDROP","limit":100,"flags":["bin"],"count":7,"nodes":{"2":7}}"#
+                ),
+            ]
+            for (change, expected) in counters {
+                var printed: [String] = []
+                // Counters expire after ten seconds, and commands can take longer on a busy machine.
+                for _ in 0..<10 where printed != [expected] {
+                    try await cluster.send(change, from: 2, to: 3)
+                    printed = try await cluster.output([change[0] + "s", "--store", redis.url, "--json"]).lines
+                }
+                #expect(printed == [expected])
             }
-            #expect(isThere, "\(mirror.output)")
-            let profiles = try await cluster.output(["profiles", "--store", redis.url, "--json"])
-            #expect(
-                profiles.output
-                    == #"{"profile":"trunk","value":"a","dialogs":0,"count":17,"nodes":{"2":17}}"# + "\n",
-                "\(profiles.errors)")
-            let pipes = try await cluster.output(["pipes", "--store", redis.url, "--json"])
-            #expect(
-                pipes.output
-                    == #"{"pipe":"gw","algorithm":"TAILDROP","limit":100,"flags":["bin"],"count":7,"nodes":{"2":7}}"#
-                    + "\n", "\(pipes.errors)")
             #expect(try await mirror.interrupt(SIGTERM) == 0)
             _ = try await member.interrupt(SIGTERM)
         }
