@@ -4,10 +4,11 @@ public let busyLimit = Duration.seconds(90)
 
 /// Waits until `condition` holds, at most for `limit`. Returns whether it holds.
 public func happens(within limit: Duration = busyLimit, _ condition: () async -> Bool) async -> Bool {
-    let end = ContinuousClock.now + limit
-    while ContinuousClock.now < end {
+    let start = ContinuousClock.now
+    while ContinuousClock.now < start + limit, !Task.isCancelled {
         if await condition() { return true }
-        try? await Task.sleep(for: .milliseconds(10))
+        // A condition can cost milliseconds, which many waiting tests would take from those that work.
+        try? await Task.sleep(for: min(.milliseconds(10) + (.now - start) / 50, .milliseconds(100)))
     }
     return await condition()
 }
