@@ -81,13 +81,13 @@
                 ),
             ]
             for (change, expected) in counters {
-                var printed: [String] = []
+                var printed: [Substring] = []
                 // Counters expire after ten seconds, and commands can take longer on a busy machine.
-                for _ in 0..<10 where printed != [expected] {
+                for _ in 0..<10 where printed != [expected[...]] {
                     try await cluster.send(change, from: 2, to: 3)
                     printed = try await cluster.output([change[0] + "s", "--store", redis.url, "--json"]).lines
                 }
-                #expect(printed == [expected])
+                #expect(printed == [expected[...]])
             }
             #expect(try await mirror.interrupt(SIGTERM) == 0)
             _ = try await member.interrupt(SIGTERM)
