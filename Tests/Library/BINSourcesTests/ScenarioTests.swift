@@ -16,6 +16,7 @@ import Testing
 /// |---|---|
 /// | `given WORD…` | as the first line: see ``Stage/Given`` |
 /// | `register USER on N [except M]`, `unregister …` | a change; server M misses it |
+/// | `repeat USER on N M` | the phone registers at both servers, again and again |
 /// | `look` | the source begins; a capture has no earlier frames |
 /// | `cut N`, `mend N` | server N loses all its links without a word, and gets them back |
 /// | `stop N`, `resume N` | its connections are reset; it keeps its records |
@@ -62,6 +63,7 @@ import Testing
             Issue.record(error)
         }
         await look.end()
+        await stage.switchOffPhone()
         for id: Int32 in 1...3 { await stage.stop(id) }
     }
 
@@ -90,6 +92,7 @@ import Testing
             try await Cluster.join(servers, as: 12, listeningOn: "\(stage.url(12))", options: options) {
                 try await $0.publish(contact)
             }
+        case "repeat": await stage.keepRegistering(words[1], on: numbers)
         case "wait": try await Task.sleep(for: .seconds(numbers[0]))
         case "look": try await look.begin()
         case "cut", "mend": await stage.setReachable(words[0] == "mend", numbers[0])

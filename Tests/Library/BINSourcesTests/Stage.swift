@@ -1,3 +1,4 @@
+import BINCapture
 import BINFormats
 import BINMember
 import BINMessages
@@ -33,6 +34,8 @@ actor Stage {
         case one
         /// The member admits no further nodes.
         case closed
+        /// The servers keep their contacts only in a database.
+        case database
     }
 
     nonisolated let given: Set<Given>
@@ -42,6 +45,8 @@ actor Stage {
     private var replicas: [Int32: LiveReplica] = [:]
     private var cut: Set<Int32> = []
     private var registrations = 0
+    private var queries = 0
+    private var phone: (task: Task<Void, any Error>, isOn: Bool)?
     /// The servers that have got the packet of the latest change, which is given without its routing.
     private let arrival = SharedValue<(packet: [UInt8], servers: Set<Int32>)>(([], []))
     private static let release = Release(4, 0, 1)
@@ -132,15 +137,33 @@ actor Stage {
 
     // MARK: Phones
 
+    /// Lets a phone register at several servers, each time with the Call-ID of that server, until ``switchOffPhone()``.
+    func keepRegistering(_ user: String, on ids: [Int32]) {
+        let task = Task {
+            repeat {
+                for id in ids { try await change(user, registers: true, on: id, missing: nil, callID: "at \(id)") }
+                try await Task.sleep(for: .milliseconds(300))
+            } while phone?.isOn == true
+        }
+        phone = (task, true)
+    }
+
+    func switchOffPhone() async {
+        phone?.isOn = false
+        if case .failure(let error) = await phone?.task.result { Issue.record(error) }
+    }
+
     /// - Parameter missing: a server that gets neither the change nor its packet.
-    func change(_ user: String, registers: Bool, on id: Int32, missing: Int32?) async throws {
+    func change(_ user: String, registers: Bool, on id: Int32, missing: Int32?, callID: String? = nil) async throws {
+        registrations += id == 1 ? 1 : 0
+        guard !given.contains(.database) else { return }
         var producer = try ReplicationProducer(
             for: Self.release, routing: Routing(cluster: 1, source: id, destination: id))
-        let contact = Contact(AddressOfRecord(user), uri: "sip:\(user)@192.0.2.1", expires: 0)
+        var contact = Contact(AddressOfRecord(user), uri: "sip:\(user)@192.0.2.1", expires: 0)
+        if let callID { (contact.callID, contact.lastModified) = (callID, CaptureTime.now.secondsSinceEpoch) }
         let packet = registers ? try producer.insert(contact) : try producer.delete(contact.key)
         let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
         let isFederated = given.contains(.federation)
-        registrations += id == 1 ? 1 : 0
         for (other, replica) in replicas where other != missing && (other == id || !isFederated) {
             _ = replica.apply(packet, header, from: id, chunks: nil)
         }
@@ -193,7 +216,12 @@ actor Stage {
         case "clusterer:list_cap":
             let state: JSONValue = snapshot.capabilities.allSatisfy(\.isSynced) ? "Ok" : "not synced"
             return cluster("Capabilities", [["name": .string(CapabilityName.contacts), "state": state]])
+        case "statistics:get" where given.contains(.database):
+            return ["usrloc:location-contacts": 0, "sql:sql_total_queries": .of(queries)]
         case "statistics:get": return ["registrar:accepted_regs": .of(registrations)]
+        case "usrloc:show_contact":
+            queries += 1
+            return .null
         case "tcp:list":
             // A server has connections only while it has a peer.
             let own: JSONValue = ["Type": "bin", "Local": .string("127.0.0.1:\(url(1).port)")]
