@@ -18,6 +18,29 @@ import Testing
         #expect(try sender(2, 3, "d") == 2, "the server is silent")
     }
 
+    @Test(arguments: [(Release(3, 4, 18), nil), (Release(4, 0, 1), 2), (nil, 2)] as [(Release?, Int32?)])
+    func `a change counts only if the server accepts its version`(release: Release?, sender: Int32?) throws {
+        var changes = LocalChanges(of: 1, release: release)
+        var producer = try ReplicationProducer(
+            for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 2, destination: 1))
+        let bytes = try producer.insert(Contact(AddressOfRecord("a"), uri: "sip:a", expires: 500))
+        let header = try PacketHeader(datagram: bytes.span.bytes, framing: .v2_3)
+        let found = changes.receive(bytes.span.bytes, header)?.node
+        #expect(found == sender)
+    }
+
+    @Test func `changes that a dead peer delivers late are a gap, but its refusals are none`() throws {
+        var traffic = Traffic()
+        try traffic.pass(2, 1, contact: true)
+        for _ in 0..<2 { traffic.changes.segmentRepeated(by: 2) }
+        traffic.changes.connectionEnded(with: 2)
+        traffic.changes.gaps = []
+        traffic.changes.connectionRefused(by: 2)
+        #expect(traffic.changes.gaps.isEmpty)
+        traffic.changes.connectionEnded(with: 2)
+        #expect(traffic.changes.gaps.map(\.kinds) == [[.contact]])
+    }
+
     @Test func `a capture that has ended is not blamed on the network`() {
         var changes = LocalChanges(of: 1, release: nil)
         changes.tick(at: .zero)

@@ -14,8 +14,8 @@ package struct LocalTraffic: Sendable {
 
     /// A fault of a connection with a peer.
     package enum Fault: Sendable {
-        /// It has ended, or the peer has refused a new one.
         case ended
+        case refused
         /// The capture lacks some of its bytes.
         case incomplete
         /// The peer has not acknowledged a segment.
@@ -178,7 +178,7 @@ package struct LocalTraffic: Sendable {
 
         func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
             if event == .refused, let peer = peers.first(where: { $0.endpoint == origin.source }) {
-                broke(peer.id, .ended)
+                broke(peer.id, .refused)
             }
             guard event == .repeated else { return }
             if let peer = addressee(origin) { return broke(peer, .repeatedToPeer) }

@@ -42,6 +42,10 @@ package struct LocalChanges: Sendable {
     /// Whether the server sends its changes of contacts to a peer, once that has shown. In a federation, it sends them
     /// only within its site (UL-23).
     private var getsContacts: [Int32: Bool] = [:]
+    /// The kinds of which a peer has sent changes that the server has not acknowledged. They may arrive even after its death.
+    private var undelivered: [Int32: [Kind]] = [:]
+    /// Whether the server accepts the latest version of each message; nil if its release is unknown.
+    private var acceptance: [MessageKind: (version: Int16?, isAccepted: Bool)]?
     private var isCapturing = true
     /// Whether the server had no witness at the latest tick.
     private var isSilent = false
@@ -56,6 +60,7 @@ package struct LocalChanges: Sendable {
     package init(of id: Int32, release: Release?) {
         self.id = id
         messages = ReleaseMessages(release ?? .newest)
+        acceptance = release?.isKnown == true ? [:] : nil
     }
 
     /// Returns the kind and the sender of a change, unless the packet is a further copy or no change.
@@ -71,6 +76,7 @@ package struct LocalChanges: Sendable {
         } else if node != id, addressee == nil,
             message == .ping || message == .pong || packet.routing?.destination == id
         {
+            undelivered[node] = nil
             update(Link(cluster: cluster, peer: node)) { [now] in
                 ($0.heardAt, $0.isTold, $0.repeatsOfPeer) = (now, $0.isTold || message == .pong, 0)
             }
@@ -92,6 +98,7 @@ package struct LocalChanges: Sendable {
         }
         guard let kind = packet.capability.validatedString().flatMap(Kind.init(capability:)) else { return nil }
         if node != id, receiver == id, kind.subject != nil {
+            if let message, !accepts(packet, as: message) { return nil }
             update(Link(cluster: cluster, peer: node)) { [now] in $0.changedAt[kind] = now }
         }
         let isFirst = copies.isFirst(bytes.extracting(droppingLast: 4), to: Int(receiver))
@@ -100,6 +107,15 @@ package struct LocalChanges: Sendable {
             if isFirst { noteOwnContactChange() }
         }
         return isFirst ? (kind, node) : nil
+    }
+
+    /// Returns whether the server applies a packet. It drops some versions of other releases.
+    private mutating func accepts(_ packet: borrowing OpenedPacket, as message: MessageKind) -> Bool {
+        guard acceptance != nil else { return true }
+        if let known = acceptance?[message], known.version == packet.version { return known.isAccepted }
+        let isAccepted = messages.messageType(of: packet)?.isAccepted(packet.version, by: messages.release) ?? true
+        acceptance?[message] = (packet.version, isAccepted)
+        return isAccepted
     }
 
     /// Returns whether the traffic can be read, but has had no packet of a peer for longer than between two PINGs.
@@ -129,6 +145,11 @@ package struct LocalChanges: Sendable {
     }
 
     package mutating func connectionEnded(with peer: Int32) {
+        note("changes of node \(peer) may have reached node \(id) late", in: undelivered[peer] ?? [])
+        connectionRefused(by: peer)
+    }
+
+    package mutating func connectionRefused(by peer: Int32) {
         let before = Kind.allCases.filter { !witnesses(of: $0).isEmpty }
         doubtChanges(of: peer, within: .seconds(2))
         links = links.filter { $0.key.peer != peer }
@@ -145,14 +166,16 @@ package struct LocalChanges: Sendable {
         for link in links.keys where link.peer == peer { links[link]?.repeatsOfPeer += 1 }
         guard links.contains(where: { $0.peer == peer && $1.repeatsOfPeer > 1 }) else { return }
         // TCP gives up after about a quarter of an hour.
-        doubtChanges(of: peer, within: .seconds(1000))
+        undelivered[peer] = doubtChanges(of: peer, within: .seconds(1000))
     }
 
-    private mutating func doubtChanges(of peer: Int32, within time: Duration) {
+    @discardableResult
+    private mutating func doubtChanges(of peer: Int32, within time: Duration) -> [Kind] {
         let kinds = Kind.allCases.filter { kind in
             links.contains { $0.peer == peer && $1.changedAt[kind].map { now - $0 <= time } == true }
         }
         note("changes of node \(peer) may not have reached node \(id)", in: kinds)
+        return kinds
     }
 
     /// Notes a loss. The frames may have shown the end of any link.
@@ -200,5 +223,12 @@ package struct LocalChanges: Sendable {
 
     private mutating func note(_ reason: String, in kinds: [Kind] = Kind.allCases) {
         if !kinds.isEmpty { gaps.append((ClusterGap(reason, node: id), kinds)) }
+    }
+}
+
+extension Message {
+    fileprivate static func isAccepted(_ version: Int16?, by release: Release) -> Bool {
+        Layout.allCases.first { releases(in: $0).contains(release) }.map { reading(version: version, in: $0) != nil }
+            ?? true
     }
 }

@@ -64,6 +64,7 @@ final class LocalFeed: Sendable {
                     self.act {
                         switch fault {
                         case .ended: $0.connectionEnded(with: peer)
+                        case .refused: $0.connectionRefused(by: peer)
                         case .incomplete: $0.framesLost()
                         case .repeatedToPeer: $0.segmentRepeated(to: peer)
                         case .repeatedByPeer: $0.segmentRepeated(by: peer)
