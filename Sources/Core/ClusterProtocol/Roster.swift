@@ -11,6 +11,8 @@ package struct Roster: Sendable {
         package var isNeighbour = false
         /// Whether the direct link works in both directions.
         package var isLinked = false
+        /// Whether only its list of capabilities is missing for that.
+        package var lacksCapabilities = false
         /// Whether any reachable node has a link to it.
         package var isAlive = false
         package var isServer = false
@@ -51,6 +53,7 @@ package struct Roster: Sendable {
             (peer.isNeighbour, peer.isAlive) = (node.isNeighbour, node.isReachable)
             peer.site = String(decoding: node.sipAddress, as: UTF8.self)
             peer.isLinked = node.isNeighbour && node.linksBack && node.hasCurrentCapabilities
+            peer.lacksCapabilities = node.isNeighbour && node.linksBack && !peer.isLinked
             peer.age = peer.isLinked ? peer.age + 1 : 0
             peer.unlinkedAge = peer.isAlive && !peer.isLinked ? peer.unlinkedAge + 1 : 0
             peer.hasLeft = node.hasLeft
@@ -78,6 +81,12 @@ package struct Roster: Sendable {
         peers.filter { $0.isServer && ($0.capabilities[capability] != nil || $0.capabilities.isEmpty) }
     }
 
+    /// Like ``servers(of:)``, but without those that were dead all the time while another server is linked.
+    package func expectedServers(of capability: String) -> [Peer] {
+        let hasServer = peers.contains { $0.isServer && $0.isLinked }
+        return servers(of: capability).filter { !hasServer || $0.isAlive || !$0.capabilities.isEmpty }
+    }
+
     /// Returns the servers that can give all data of a capability. The one with the oldest link comes first, because a
     /// server can come back empty and call itself synced.
     package func donors(of capability: String) -> [Int32] {
@@ -102,7 +111,7 @@ package struct Roster: Sendable {
     /// Returns the servers whose records this node follows. Contacts of two sites show that there is no federation.
     package func holders(of capability: String) -> [Peer] {
         let sites = capability == CapabilityName.contacts ? followedSites : []
-        return servers(of: capability).filter { sites.count != 1 || $0.isGuest || sites.contains($0.site) }
+        return expectedServers(of: capability).filter { sites.count != 1 || $0.isGuest || sites.contains($0.site) }
     }
 
     /// A server with a SIP address, while nothing shows that any server sends its contacts to this node.

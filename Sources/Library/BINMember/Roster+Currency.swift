@@ -13,7 +13,7 @@ extension Roster {
     /// Returns why changes of a kind cannot be complete at present.
     /// - Parameter sends: tells whether a node that is no server has sent such changes; nil if only servers count.
     package func obstacle(to kind: ClusterRecord.Kind, sends: ((Int32) -> Bool)? = nil) -> ClusterGap? {
-        let servers = servers(of: kind.capability)
+        let servers = expectedServers(of: kind.capability)
         let others = peers.filter { peer in
             guard let sends, !peer.isServer, !peer.hasLeft else { return false }
             if sends(peer.id) { return peer.unlinkedAge > Self.graceOfSenders }
@@ -21,9 +21,11 @@ extension Roster {
             return !peer.isGuest && mayHaveRecords && peer.unlinkedAge > Self.graceOfUnknown
         }
         if let peer = (servers + others).first(where: { $0.isAlive && !$0.isLinked }) {
-            return ClusterGap(
-                "node \(peer.id) has no working link with this node; each must know the other, and reach its BIN port",
-                node: peer.id)
+            let cause =
+                peer.lacksCapabilities
+                ? "has not said that it shares any data; check its mode, and the id of the cluster"
+                : "has no working link with this node; each must know the other, and reach its BIN port"
+            return ClusterGap("node \(peer.id) \(cause)", node: peer.id)
         }
         guard (servers.isEmpty ? peers.filter(\.isServer) : servers).contains(where: \.isLinked) else {
             return ClusterGap("no server is reachable")

@@ -35,13 +35,18 @@ final class MemberFeed: LinkObserver {
 
     func tick(_ member: inout ClusterMember, at now: Instant) {
         var (observers, roster, senders) = state.act { ($0.observers, $0.roster, $0.senders) }
+        let known = roster.peers.filter(\.isServer).map(\.id)
         roster.update(from: member)
+        for peer in roster.peers where peer.isServer && !known.isEmpty && !known.contains(peer.id) {
+            // Its link came up before it had said what it is, so that was no gap.
+            observers.note(.gap(ClusterGap("node \(peer.id) is a new server", node: peer.id), Kind.allCases))
+        }
         for id in senders[.contact]?.ids ?? [] { roster.noteContacts(from: id) }
         let closedList = member.configuration.discoversNodes ? nil : roster.closedListObstacle
         for kind in Kind.allCases {
             if let gap = closedList ?? roster.obstacle(to: kind, sends: { senders[kind]?.contains($0) == true }) {
                 observers.note(.gap(gap, [kind]))
-            } else if kind.subject != nil, !roster.servers(of: kind.capability).isEmpty,
+            } else if kind.subject != nil, !roster.expectedServers(of: kind.capability).isEmpty,
                 roster.donors(of: kind.capability).isEmpty
             {
                 observers.note(.unsynced(ClusterGap("no server has synced its \(kind)s"), kind))
