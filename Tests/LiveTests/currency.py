@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Tests that copies are current only if they are right, in clusters of several kinds.
 
-The arguments are those of busy.py; the servers also need cachedb_redis and mid_registrar. EXAMPLES is that of library.py.
-Run it as root, with nft and redis-server.
+The arguments are those of busy.py; the servers also need cachedb_redis and mid_registrar.
+EXAMPLES is that of library.py. Run it as root, with nft and redis-server.
 """
 
 import json
@@ -195,7 +195,8 @@ def a_dead_server_stops_nothing(cluster):
     expect(cluster.watch(*NAMED, "--id", "12", "--listen", url(12)), {"after"}, 20)
     for words in ([], busy.BOTH, [*NAMED, "--id", "13", "--listen", url(13)]):
         tool = cluster.launch("doctor", "--seconds", "16", *words)
-        assert tool.finish() != 0 and re.search(r"Node 2\b.* does not run", tool.text(tool.output)), tool.text(tool.output)
+        status, output = tool.finish(), tool.text(tool.output)
+        assert status != 0 and re.search(r"Node 2\b.* does not run", output), output
 
 
 def phones_with_two_registrars_cost_no_sync(cluster):
@@ -211,7 +212,8 @@ def phones_with_two_registrars_cost_no_sync(cluster):
 
 
 def contacts_are_matched_as_the_servers_do(cluster):
-    phones = cluster.begin(lambda text, node: text.replace("route {", 'modparam("usrloc", "matching_mode", 1)\nroute {', 1))
+    mode = 'modparam("usrloc", "matching_mode", 1)\nroute {'
+    phones = cluster.begin(lambda text, node: text.replace("route {", mode, 1))
     phones.request(1, "REGISTER", "desk", "Expires: 3600", call_id="before")
     tools = [cluster.watch(*NAMED, "--match-call-id"), cluster.watch("--match-call-id")]
     for tool in tools:
@@ -229,7 +231,8 @@ def a_mid_registrar_is_followed(cluster):
     def edit(text, node):
         text = text.replace('"registrar.so"', '"mid_registrar.so"')
         relay = f'mid_registrar_save("location"); if ($retcode == 1) {{ $du = "sip:{address(100)}:5060"; t_relay(); }}'
-        return text.replace('save("location");', relay).replace("route {", 'modparam("mid_registrar", "mode", 1)\nroute {', 1)
+        text = text.replace('save("location");', relay)
+        return text.replace("route {", 'modparam("mid_registrar", "mode", 1)\nroute {', 1)
 
     phones = cluster.begin(edit)
     phones.register(1, "before")

@@ -2,7 +2,8 @@
 """Puts a member and an observer through random faults of three servers with default timers. Servers may stay dead.
 
 A copy must never be current while it is wrong, and must be current soon after a fault. ROUNDS is the number of faults
-(100), and WITHIN the time for the recovery in seconds (5). The arguments are those of busy.py. Run it as root, with nft.
+(100), and WITHIN the time for the recovery in seconds (5). The arguments are those of busy.py.
+Run it as root, with nft.
 """
 
 import collections
