@@ -37,8 +37,9 @@ import Testing
         traffic.changes.gaps = []
         traffic.changes.connectionRefused(by: 2)
         #expect(traffic.changes.gaps.isEmpty)
+        traffic.changes.segmentRepeated(by: 2)
         traffic.changes.connectionEnded(with: 2)
-        #expect(traffic.changes.gaps.map(\.kinds) == [[.contact]])
+        #expect(traffic.changes.gaps.map(\.kinds) == [[.contact], [.contact]])
     }
 
     @Test func `a capture that has ended is not blamed on the network`() {

@@ -76,7 +76,8 @@ package struct LocalChanges: Sendable {
         } else if node != id, addressee == nil,
             message == .ping || message == .pong || packet.routing?.destination == id
         {
-            undelivered[node] = nil
+            // Other packets may have come through a third node.
+            if message == .ping || message == .pong { undelivered[node] = nil }
             update(Link(cluster: cluster, peer: node)) { [now] in
                 ($0.heardAt, $0.isTold, $0.repeatsOfPeer) = (now, $0.isTold || message == .pong, 0)
             }
@@ -145,7 +146,7 @@ package struct LocalChanges: Sendable {
     }
 
     package mutating func connectionEnded(with peer: Int32) {
-        note("changes of node \(peer) may have reached node \(id) late", in: undelivered[peer] ?? [])
+        noteLateness(of: peer)
         connectionRefused(by: peer)
     }
 
@@ -164,9 +165,13 @@ package struct LocalChanges: Sendable {
     /// Notes that a peer sends bytes again, because the server has not acknowledged them. One repetition is normal.
     package mutating func segmentRepeated(by peer: Int32) {
         for link in links.keys where link.peer == peer { links[link]?.repeatsOfPeer += 1 }
-        guard links.contains(where: { $0.peer == peer && $1.repeatsOfPeer > 1 }) else { return }
+        guard links.contains(where: { $0.peer == peer && $1.repeatsOfPeer > 1 }) else { return noteLateness(of: peer) }
         // TCP gives up after about a quarter of an hour.
         undelivered[peer] = doubtChanges(of: peer, within: .seconds(1000))
+    }
+
+    private mutating func noteLateness(of peer: Int32) {
+        note("changes of node \(peer) may have reached node \(id) late", in: undelivered[peer] ?? [])
     }
 
     @discardableResult
