@@ -36,6 +36,16 @@ import Testing
         follower.receive(packet.span.bytes, header, of: .contact, from: node)
     }
 
+    @Test(arguments: [(false, "call1"), (true, "call2")])
+    mutating func `an older change counts only for a follower that trusts the order`(trusts: Bool, callID: String)
+        throws
+    {
+        if trusts { follower.trustOrder() }
+        try register("alice", on: 1)
+        try register("alice", on: 2, secondsAgo: 1)
+        #expect(callIDs("alice") == [callID])
+    }
+
     private func callIDs(_ user: String) -> [String] {
         let store = follower.replica.contacts
         return store.values(of: store.addressOfRecord(user, domain: "location")).map(\.callID)

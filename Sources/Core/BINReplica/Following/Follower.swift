@@ -93,6 +93,9 @@ package struct Follower: Sendable {
         markQueues()
     }
 
+    /// Applies changes of contacts in the order of their arrival, as servers do. This is for sources that cannot check a doubt.
+    package mutating func trustOrder() { replica.contacts.removals = nil }
+
     /// Returns a number that grows with each gap.
     package func gapCount(of kind: Kind) -> Int { gapCounts[kind] ?? 0 }
 
