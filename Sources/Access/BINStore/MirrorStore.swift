@@ -17,7 +17,7 @@ package protocol MirrorStore: RecordSink {
     /// - Parameter problem: why the store may differ from the servers; nil if it is current.
     func report(problem: String?) async throws(StoreFailure)
 
-    /// Why the store does not keep what is written to it, as of the last ``RecordSink/maintain(_:)``; nil if it does.
+    /// The reason why the store loses records, as of the last ``RecordSink/maintain(_:)``; nil if it keeps them.
     var problem: String? { get async }
 
     /// Stores the state of the servers, also in place of versions that look newer. Removed records are swept.

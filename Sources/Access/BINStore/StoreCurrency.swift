@@ -24,7 +24,7 @@ package enum StoreCurrency: Hashable, Sendable {
     /// The age at which a note no longer counts, in seconds.
     static let noteLifetime: Int64 = 10
 
-    /// Judges the notes of all mirrors of a store; nil if there are none.
+    /// Derives the state of a store from the notes of its mirrors. Returns nil without any note.
     /// - Parameter sharing: the mirrors that have a share of the records. One of them can make the store stale.
     init?(_ notes: [String: MirrorNote], sharing: Set<String> = [], at now: Int64) {
         let notes = notes.sorted { ($0.value.time, $0.key) > ($1.value.time, $1.key) }
@@ -44,7 +44,7 @@ package enum StoreCurrency: Hashable, Sendable {
         }
     }
 
-    /// Why the records may differ from those of the servers; nil if there is no such doubt.
+    /// The reason why the records may differ from those of the servers; nil for a current store.
     package var doubt: String? {
         switch self {
         case .current, .ofServer: nil

@@ -1,8 +1,9 @@
 package import BINMessages
 package import BINWire
 
-/// The evidence on a node that others report as linked, while the direct link to it is not up. Their word is no proof,
-/// because a server of 4.0 calls a dead node up (CL-88). Times are in nanoseconds.
+/// The evidence on whether a node runs while the direct link to it is down.
+///
+/// Reports of other nodes are not enough, because a server of 4.0 calls a dead node up (CL-88). Times are in nanoseconds.
 struct SignsOfLife: Hashable, Sendable {
     /// Whether the link worked in both directions until the doubt began. Only then does the node answer a probe (CL-91).
     var hadLink = false

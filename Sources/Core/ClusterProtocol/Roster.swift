@@ -108,7 +108,8 @@ package struct Roster: Sendable {
         return Set(servers.filter { sharers.contains($0.id) || own.contains($0.site) }.map(\.site))
     }
 
-    /// Returns the servers whose records this node follows. Contacts of two sites show that there is no federation.
+    /// Returns the servers whose records this node follows. In a federation, these are the servers of one site.
+    /// If contacts arrive from two sites, the cluster shares them fully, and all servers count.
     package func holders(of capability: String) -> [Peer] {
         let sites = capability == CapabilityName.contacts ? followedSites : []
         return expectedServers(of: capability).filter { sites.count != 1 || $0.isGuest || sites.contains($0.site) }

@@ -98,7 +98,7 @@ public actor ClusterNode: Service, MemberNode {
         client.queuedBytes = configuration.queuedBytes
         client.backoff = Backoff(initial: .milliseconds(100), maximum: configuration.longestReconnect)
         client.drainTimeout = .milliseconds(200)
-        // A slower link would not come up, and the first segment of a longer attempt is repeated at growing intervals.
+        // TCP repeats a SYN at growing intervals, so short attempts connect sooner after a cut.
         if configuration.member.followsRecords {
             client.connectTimeout = min(
                 client.connectTimeout, max(configuration.member.timing.pingTimeout, .seconds(2)))

@@ -6,12 +6,13 @@ package import ClusterProtocol
 // The copy of a member is current only while each node that can change it has a working link, or is shown to be dead.
 
 extension Roster {
-    /// The updates for which a node that is no server may lack its link: it may be about to leave, or to say what it is.
+    /// The number of roster updates for which a producer may be unlinked. It may be about to leave.
     private static let graceOfSenders = 5
+    /// The same for a node of unknown role, which may be about to announce that it is a guest.
     private static let graceOfUnknown = 10
 
     /// Returns why changes of a kind cannot be complete at present.
-    /// - Parameter sends: tells whether a node that is no server has sent such changes; nil if only servers count.
+    /// - Parameter sends: tells whether a node has sent such changes as a producer; nil to check only servers.
     package func obstacle(to kind: ClusterRecord.Kind, sends: ((Int32) -> Bool)? = nil) -> ClusterGap? {
         let servers = expectedServers(of: kind.capability)
         let others = peers.filter { peer in

@@ -31,7 +31,7 @@
             let servers = try await RedisServers(1, cluster: false, login: login)
             let sentinel = try await servers.startSentinel("sentinel auth-pass main d4ta\n\(settings)")
             try await store("redis://d4ta@\(sentinel)/2?\(options)").write([.contact(serial: 1, Self.phone(1))])
-            // The password of Sentinels does no harm where there are none.
+            // A URL with a Sentinel password also works for a plain server.
             #expect(
                 try await store("redis://d4ta@\(servers.addresses[0])/2?\(options)").count(of: .contacts, at: 0) == 1)
             for url in ["\(sentinel)", "d4ta@\(sentinel)", "d4ta@\(sentinel)?sentinel-password=wr0ng"] {

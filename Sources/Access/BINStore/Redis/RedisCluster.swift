@@ -287,7 +287,8 @@
                     let last = parts[1].integer, let node = parts[2].array, node.count >= 2, first >= 0, first <= last,
                     last < RedisCluster.slotCount
                 else { continue }
-                // Since Redis 7, a node behind a proxy names no host, and one without its host name has its address last.
+                // Since Redis 7, the host is empty for a node behind a proxy. It is `?` for a node without a host name.
+                // The last element then has the IP address.
                 var host = node[0].string ?? ""
                 if host == "?" { host = node.last?["ip"]?.string ?? host }
                 guard let address = RedisCluster.address(host, node[1].integer, beside: server) else {

@@ -64,7 +64,7 @@ extension ContactStore {
 
     /// Returns whether to ignore a registration with another Call-ID than the stored one, and notes the doubt.
     ///
-    /// A phone with two registrars makes two in one second, with one expiry. Either is right, so there is no doubt.
+    /// A phone with two registrars registers twice in one second, with the same expiry. Both results count as right.
     mutating func isOvertaken(
         _ record: borrowing ContactRecord, by place: UInt32, _ message: borrowing ContactMessage,
         _ changes: inout ReplicaChanges

@@ -86,7 +86,7 @@ package struct Follower: Sendable {
     /// Returns whether the state of a followed kind was read since the latest gap.
     package func hasRead(_ kind: Kind) -> Bool { recoveries[kind]?.gap == nil }
 
-    /// Sets the reason why changes of a kind may not arrive although nothing is known to be lost; nil if there is none.
+    /// Marks a kind as stale without a new read, because its changes may not arrive. Passing nil removes the mark.
     package mutating func setDoubt(_ doubt: ClusterGap?, of kind: Kind) {
         guard doubts[kind] != doubt else { return }
         doubts[kind] = doubt

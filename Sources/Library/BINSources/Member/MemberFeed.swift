@@ -38,7 +38,7 @@ final class MemberFeed: LinkObserver {
         let known = roster.peers.filter(\.isServer).map(\.id)
         roster.update(from: member)
         for peer in roster.peers where peer.isServer && !known.isEmpty && !known.contains(peer.id) {
-            // Its link came up before it had said what it is, so that was no gap.
+            // The link came up before the node was known as a server, so `noteBreak` reported no gap.
             observers.note(.gap(ClusterGap("node \(peer.id) is a new server", node: peer.id), Kind.allCases))
         }
         for id in senders[.contact]?.ids ?? [] { roster.noteContacts(from: id) }
