@@ -58,6 +58,16 @@ public enum SessionError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The session's node stopped before the task was done.
     case ended
 
+    /// The node that does not answer; nil if the fault may be elsewhere.
+    package var absentNode: Int32? {
+        switch self {
+        case .blocked(.notConnected(let node, _, _)), .blocked(.silent(let node, _, _)),
+            .notReached(.notReached(let node)):
+            node
+        default: nil
+        }
+    }
+
     public var description: String {
         switch self {
         case .cannotJoin(let url, let failure): "cannot join from \(url): \(failure)"

@@ -271,6 +271,15 @@ import Testing
         #expect(json.lines.contains { $0.contains("\"restarted\":\"2\",\"changes\":[]") })
     }
 
+    @Test func `a question goes to the next named node if the first is down`() async throws {
+        let cluster = LoopbackCluster()
+        let running = try await cluster.joined()
+        let dead = ["--from", "2=bin:\(cluster.address(2))"]
+        let tool = try await cluster.output(["pipes", "--for", "1"] + dead + cluster.visitor(3))
+        #expect(tool.errors.contains("node 2 is left out: cannot connect"), "\(tool.errors)")
+        withExtendedLifetime(running) {}
+    }
+
     // MARK: Wrong use
 
     @Test(arguments: [

@@ -31,6 +31,8 @@ struct BriefSession {
     var membership: MembershipArguments
     /// The maximum time in seconds to reach a node, and also the maximum time to wait for its answer.
     let timeout: Int
+    /// The named nodes that are not asked, because they are down.
+    var skipped: Set<Int32> = []
     private let waitsForSilentNodes: Bool
 
     /// - Parameter timeout: the value of `--timeout`.
@@ -42,7 +44,7 @@ struct BriefSession {
     func target() throws -> Int32 {
         try membership.check()
         let cluster = try membership.provisioning()
-        guard let node = cluster.nodes.first(where: \.isEnabled) else {
+        guard let node = cluster.nodes.first(where: { $0.isEnabled && !skipped.contains($0.node) }) else {
             throw ValidationError(
                 membership.path.map { "\($0): the list 'nodes' is missing. It names the nodes to ask" }
                     ?? MembershipArguments.missing)
@@ -53,6 +55,7 @@ struct BriefSession {
     /// Returns the configuration of a harmless member, which connects only to `target`, or to all nodes if `target` is nil.
     func configuration(knowing target: Int32? = nil) throws -> ClusterNode.Configuration {
         var member = try membership.guest(of: membership.provisioning())
+        member.nodes.removeAll { skipped.contains($0.node) }
         if let target {
             member.discoversNodes = false
             member.nodes.removeAll { $0.node != target }

@@ -15,7 +15,7 @@ import ClusterProtocol
 /// The one place that turns a command line into a source.
 struct SourceChoice: Sendable {
     enum Purpose: Sendable {
-        /// The records of one kind. A member asks only the first named node for them.
+        /// The records of one kind. A member asks only the first named node that runs.
         case records(ClusterRecord.Kind)
         /// The contacts of all named nodes.
         case comparison
@@ -37,6 +37,8 @@ struct SourceChoice: Sendable {
     private let membership: MembershipArguments
     /// The timeout for answers, in seconds; nil for the default of the source.
     private let timeout: Int?
+    /// The named nodes that a member could not reach, with the reasons.
+    private var skipped: [(node: Int32, reason: String)] = []
     /// The options that say which nodes of a capture to rebuild, and how.
     var capture: (arguments: CaptureArguments, counterExpiry: UInt64?)?
 
@@ -130,11 +132,23 @@ struct SourceChoice: Sendable {
         return try await body(source)
     }
 
-    /// Answers a question with the nodes that can be asked, and then fails if any cannot.
+    /// Answers a question with the nodes that can be asked, and then fails if the answer needs another one.
     func ask(_ body: @escaping @Sendable (any ClusterSource) async throws -> Void) async throws {
-        try await using { source in
-            try await body(source)
-            if !source.failures.isEmpty { throw CommandFailure(source.failures.joined(separator: "; ")) }
+        let needsAll = if case .comparison = purpose { true } else { false }
+        do {
+            try await using { source in
+                try await body(source)
+                let failures = source.failures + (needsAll ? skipped.map(\.reason) : [])
+                if !failures.isEmpty { throw CommandFailure(failures.joined(separator: "; ")) }
+            }
+        } catch let error as SessionError {
+            guard let node = error.absentNode, !skipped.contains(where: { $0.node == node }),
+                try namedNodes - skipped.count > (needsAll ? 2 : 1)
+            else { throw error }
+            Terminal.complain("node \(node) is left out: \(error)")
+            var others = self
+            others.skipped.append((node, "\(error)"))
+            try await others.ask(body)
         }
     }
 
@@ -177,7 +191,11 @@ struct SourceChoice: Sendable {
         return ServerSource(group, cluster: membership.cluster)
     }
 
-    private var session: BriefSession { BriefSession(membership, timeout: timeout) }
+    private var session: BriefSession {
+        var session = BriefSession(membership, timeout: timeout)
+        session.skipped = Set(skipped.map(\.node))
+        return session
+    }
 
     private func memberSource() async throws -> MemberSource {
         var options = MemberSource.Options()
