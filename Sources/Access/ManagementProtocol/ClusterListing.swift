@@ -20,6 +20,7 @@ package struct ClusterListing: Hashable, Sendable {
     package var neighbours: [Int32: Set<Int32>] = [:]
     /// The enabled capabilities. The value is true if the server has all data.
     package var capabilities: [String: Bool] = [:]
+    package var disabledCapabilities: Set<String> = []
     /// The sharing tags. The value is true if the tag is active on the server.
     package var tags: [String: Bool] = [:]
 
@@ -40,7 +41,8 @@ package struct ClusterListing: Hashable, Sendable {
         read(topology, "Nodes") { $0.addLinks($1) }
         read(capabilities, "Capabilities") { listing, item in
             // A capability that an operator has disabled never gets data.
-            guard let name = item["name"]?.string, item["enabled"]?.string != "no" else { return }
+            guard let name = item["name"]?.string else { return }
+            guard item["enabled"]?.string != "no" else { return _ = listing.disabledCapabilities.insert(name) }
             listing.capabilities[name] = item["state"]?.string == "Ok"
         }
         for tag in tags?.array ?? [] {

@@ -184,9 +184,15 @@ package struct LocalChanges: Sendable {
     }
 
     /// Notes a loss. The frames may have shown the end of any link.
-    package mutating func framesLost() {
+    package mutating func framesLost() { forgetLinks("the capture has lost frames") }
+
+    package mutating func captureRenewed() {
+        forgetLinks("the capture began anew, because node \(id) has other peers or ports")
+    }
+
+    private mutating func forgetLinks(_ reason: String) {
         links = [:]
-        note("the capture has lost frames")
+        note(reason)
     }
 
     package mutating func captureEnded() { (links, isCapturing) = ([:], false) }

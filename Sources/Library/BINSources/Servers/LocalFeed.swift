@@ -50,7 +50,7 @@ final class LocalFeed: Sendable {
             guard let renewed else { return }
             traffic = renewed
             observers.note(.framesLost)
-            act { $0.framesLost() }
+            act { $0.captureRenewed() }
         }
     }
 

@@ -40,6 +40,9 @@ package final class ServerPoll: Sendable {
         let (server, error) = state.act { ($0.servers[id], $0.errors[id] ?? nil) }
         if let error { return [.gap(gap("cannot be asked: \(error)"), ClusterRecord.Kind.allCases)] }
         return ClusterRecord.Kind.allCases.compactMap { kind in
+            if server?.clusters.values.contains(where: { $0.disabledCapabilities.contains(kind.capability) }) == true {
+                return .gap(gap("has disabled \(kind.capability); clusterer_set_cap_status enables it"), [kind])
+            }
             guard let cluster = server?.cluster(sharing: kind).flatMap({ server?.clusters[$0] }) else { return nil }
             guard cluster.peers.values.contains(where: { $0.link == "Up" }) else {
                 return .gap(gap("has no link to another node, so it sends no changes"), [kind])
