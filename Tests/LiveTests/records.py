@@ -17,6 +17,7 @@ from pathlib import Path
 
 import busy
 import copies
+import library
 import live
 from live import address, wait
 from phones import HOST, Phones
@@ -156,8 +157,28 @@ def a_new_list_erases_nothing(cluster):
     assert console() == first_shown, f"{console()} was {first_shown}"
 
 
+def a_sync_erases_no_socket(cluster):
+    phones, path = cluster.begin(), cluster.file()
+    query = "SELECT username, socket FROM location WHERE username LIKE 'socket%' ORDER BY 1"
+    tool = cluster.mirror(f"sqlite:{path}")
+    copies.wait_for_health()
+    for node in (1, 2):
+        phones.register(node, f"socket{node}")
+    wait("both sockets are stored", lambda: sum(bool(socket) for _, socket in rows(path, query)) == 2)
+    before = rows(path, query)
+    with library.firewall(f"{address(0)}/30", "reject with tcp reset"):
+        wait("the mirror is stale", copies.health)
+    copies.wait_for_health()
+    assert rows(path, query) == before, f"{rows(path, query)} was {before}"
+    tool.stop()
+    cluster.mirror(f"sqlite:{path}")
+    copies.wait_for_health()
+    assert rows(path, query) == before, f"after a restart, {rows(path, query)} was {before}"
+
+
 def a_restarted_mirror_erases_nothing(cluster):
     phones, path = cluster.begin(), cluster.file()
+    library.free_links(cluster)
     queries = ["SELECT * FROM location WHERE username = 'kept'", "SELECT * FROM dialog WHERE callid = 'kept'"]
     tool = cluster.mirror(f"sqlite:{path}", node=0)
     copies.wait_for_health(0)
@@ -289,7 +310,8 @@ def contacts_in_a_database_are_not_called_none(cluster):
 
 SCENARIOS = [
     lists_have_tags_flags_variables_and_profiles, a_forked_call_has_the_branch_that_answered,
-    a_pipe_has_its_present_limit, a_new_list_erases_nothing, a_restarted_mirror_erases_nothing,
+    a_pipe_has_its_present_limit, a_sync_erases_no_socket, a_new_list_erases_nothing,
+    a_restarted_mirror_erases_nothing,
     each_dialog_of_a_call_id_is_found, a_server_whose_phones_have_left_has_no_contacts,
     contacts_in_a_database_are_not_called_none,
 ]

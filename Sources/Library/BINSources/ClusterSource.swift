@@ -17,6 +17,7 @@ package import ClusterProtocol
 package protocol ClusterSource: Sendable {
     /// Whether events arrive in real time. Otherwise they arrive only during ``advance(until:)``.
     var isLive: Bool { get }
+    var order: ChangeOrder { get }
     /// The ids of the clusters that it shows. One that shares contacts comes first.
     var clusters: [Int32] { get }
     /// The node as which the source has joined the cluster; nil if it has not.
@@ -59,6 +60,7 @@ package typealias SyncReceiver = @Sendable (RawSpan, PacketHeader) -> Void
 
 extension ClusterSource {
     package var isLive: Bool { true }
+    package var order: ChangeOrder { .unknown }
     package var member: MemberConfiguration? { nil }
     package var failures: [String] { [] }
 
@@ -126,6 +128,8 @@ package struct SourceNode: Hashable, Sendable {
 package struct RecordQuestion: Sendable {
     package enum Part: Sendable {
         case all
+        /// The records that a donor would sync.
+        case replicated
         /// The contacts of one user, in any table.
         case user(EnteredUser)
         case addresses(Set<AddressOfRecord>)

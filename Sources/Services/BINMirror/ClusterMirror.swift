@@ -111,7 +111,7 @@ public final class ClusterMirror: Sendable {
             try await store.claim(cluster: source.clusters.first ?? 1)
             state.act { $0.isRunning = true }
             if await writer.insist(on: store.beginResync) != nil {
-                if source.member == nil, source.isLive { await recall() }
+                if source.isLive { await recall() }
                 repeat {
                     await copy()
                 } while (try? await Task.sleep(for: .milliseconds(20))) != nil && !follower.isEnded
@@ -125,7 +125,8 @@ public final class ClusterMirror: Sendable {
 
     private func recall() async {
         let now = CaptureTime.now.secondsSinceEpoch
-        for kind in RecordKind.allCases {
+        // A sync has all fields of dialogs.
+        for kind in RecordKind.allCases where kind == .contacts || source.member == nil {
             let found = await writer.insist { () throws(StoreFailure) in try await store.recoverable(kind, at: now) }
             state.act { $0.stored[kind.followed] = found?.records }
         }

@@ -75,6 +75,43 @@ import Testing
         #expect(follower.gap(in: [.contact]) == nil)
     }
 
+    private mutating func sync(_ contact: Contact) throws {
+        var producer = try ReplicationProducer(for: newest, routing: Routing(cluster: 1, source: 1, destination: 9))
+        let packet = try producer.insert(contact)
+        let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        follower.note(ClusterGap("test"), in: [.contact])
+        follower.beginReading(.contact)
+        follower.read(packet.span.bytes, header, of: .contact, from: 1)
+        follower.endReading(.contact)
+    }
+
+    private var stored: [Contact] {
+        follower.replica.contacts.registered(at: 0).compactMap(follower.replica.contacts.exactCopy)
+    }
+
+    @Test(arguments: [("", "c", "udp:phones"), ("udp:other", "c", "udp:other"), ("", "another call", "")])
+    mutating func `a sync without a socket keeps the known one`(sent: String, callID: String, kept: String) throws {
+        _ = try register()
+        var contact = try #require(stored.first)
+        (contact.socket, contact.callID) = (sent, callID)
+        try sync(contact)
+        contact.socket = kept
+        #expect(stored == [contact])
+    }
+
+    @Test mutating func `a synced contact gets its socket from an earlier run`() throws {
+        _ = try register()
+        let earlier = stored
+        var contact = try #require(earlier.first)
+        contact.socket = ""
+        self = ListTests()
+        try sync(contact)
+        _ = changes()
+        follower.complete(.contact, by: earlier.map(ClusterRecord.contact))
+        let later = changes()
+        #expect(later == earlier.map { .updated(.contact($0)) })
+    }
+
     @Test mutating func `a stored contact that the list lacks stays away`() throws {
         var listed = try register()
         let stored = listed

@@ -36,14 +36,28 @@ import Testing
         follower.receive(packet.span.bytes, header, of: .contact, from: node)
     }
 
-    @Test(arguments: [(false, "call1"), (true, "call2")])
-    mutating func `an older change counts only for a follower that trusts the order`(trusts: Bool, callID: String)
-        throws
-    {
-        if trusts { follower.trustOrder() }
+    @Test(arguments: [(ChangeOrder.unknown, "call1"), (.server, "call2"), (.trusted, "call2")])
+    mutating func `an older change counts only in a known order`(order: ChangeOrder, callID: String) throws {
+        follower.order = order
         try register("alice", on: 1)
         try register("alice", on: 2, secondsAgo: 1)
         #expect(callIDs("alice") == [callID])
+        #expect((follower.doubt(about: AddressOfRecord("alice")) == nil) == (order == .trusted))
+    }
+
+    @Test(arguments: [(ChangeOrder.unknown, ["call1"]), (.server, [])])
+    mutating func `a late removal of an AoR takes a new contact from a server and its copy`(
+        order: ChangeOrder, callIDs remaining: [String]
+    ) throws {
+        follower.order = order
+        follower.note(ClusterGap("test"))
+        #expect(wait(3) == 1)
+        try register("alice", on: 1)
+        var producer = try ReplicationProducer(for: .newest, routing: Routing(cluster: 1, source: 2, destination: 9))
+        let packet = try producer.delete(AddressOfRecord("alice"))
+        let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        follower.receive(packet.span.bytes, header, of: .contact, from: 2)
+        #expect(callIDs("alice") == remaining && follower.doubt(about: AddressOfRecord("alice")) != nil)
     }
 
     private func callIDs(_ user: String) -> [String] {

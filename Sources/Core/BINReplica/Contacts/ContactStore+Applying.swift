@@ -34,7 +34,7 @@ extension ContactStore {
         if !isEmpty(place) {
             // A node deletes the contacts that it knows before their AoR (UL-21).
             for contact in contacts(of: aor) where mayBeNewer(contact.place, than: message) {
-                return ignoreOvertaken(delete.aor, message, &changes)
+                if ignoresOvertaken(delete.aor, message, &changes) { return }
             }
             while case let contact = firstContact(of: place), contact != 0 {
                 changes.append(.contact(handle(contact: contact), of: aor), .deleted)
@@ -69,7 +69,7 @@ extension ContactStore {
         let hash = hash(name, number)
         let aor = findAoR(name, number, hash)
         if rules.isStrict { return try merge(record, aor, number, hash, message, &changes) }
-        if wasRemoved(record, message) { return ignoreOvertaken(record.aor, message, &changes) }
+        if wasRemoved(record, message), ignoresOvertaken(record.aor, message, &changes) { return }
         doubtTwins(record.aor, record.contact, (record.lastModified, record.expires), message, &changes)
         guard let mode = searchMode(message.layout.hasMatch ? record.match : nil, in: message.packet) else {
             return changes.ignore(.contact(nil, of: aor.map { handle(aor: $0) }), .unknownMatchMode)
@@ -115,9 +115,7 @@ extension ContactStore {
         case .same(let place): ignore(place, of: aor, .sameCSeq, &changes)
         case .match(let place):
             let isSameCall = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(message.bytes(delete.callID))
-            if !isSameCall, mayBeNewer(place, than: message) {
-                return ignoreOvertaken(delete.aor, message, &changes)
-            }
+            if !isSameCall, mayBeNewer(place, than: message), ignoresOvertaken(delete.aor, message, &changes) { return }
             noteRemoval(delete, at: place, message)
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .deleted)
             removeContact(place, of: aor)

@@ -31,8 +31,9 @@ public struct ContactStore: Sendable {
     /// Deleted records, which stay readable until the next change.
     var deleted: [DeletedRecord] = []
     var scratch: [UInt8] = []
-    /// The latest deletion of a contact by each node; nil unless a follower has this store.
-    var removals: RecentValues<[Removal]>?
+    var order = ChangeOrder.trusted
+    /// The latest deletion of a contact by each node, unless the order is trusted.
+    var removals = RecentValues<[Removal]>()
     var twins = RecentValues<Twins>()
 
     /// The number of contacts, including expired ones that are not removed yet.

@@ -55,7 +55,7 @@ enum ContactField {
 }
 
 /// The texts of a contact, in the order in which its record stores them.
-enum ContactText: Int {
+enum ContactText: Int, CaseIterable {
     case uri, callID, userAgent, path, attributes, received, instance, socket, branchFlagNames, keyValues
     static let count = 10
 }

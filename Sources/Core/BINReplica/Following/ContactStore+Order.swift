@@ -1,9 +1,19 @@
 import BINMessages
 import BINWire
 
-// Each node sends on its own connection. After a delay, a change can therefore arrive after a later one of another
-// node. The rules of servers then give a wrong result, so a follower ignores the change that seems older, and later
-// checks the result with a server.
+/// What the order of arrival tells about changes of contacts.
+///
+/// Each node sends on its own connection. After a delay, a change can therefore arrive after a later one of another node.
+package enum ChangeOrder: Sendable {
+    /// Changes count in the order of their arrival, as on a server.
+    case trusted
+    /// It is the order in which the copied server gets them. That server also applies a late change, so the copy does, too.
+    /// The result is checked, because the server's own changes can show late.
+    case server
+    /// The servers may have got them in another order. A change that seems older is ignored, and the result is checked.
+    case unknown
+}
+
 extension ContactStore {
     struct Removal {
         let sender: Int32
@@ -31,20 +41,20 @@ extension ContactStore {
     }
 
     mutating func noteRemoval(_ delete: ContactDelete, at place: UInt32?, _ message: borrowing ContactMessage) {
-        guard removals != nil else { return }
+        guard order != .trusted else { return }
         let removal = Removal(
             sender: message.sender, callID: message.bytes(delete.callID).array.hashValue, cseq: delete.cseq,
             arrival: message.now, lastModified: place.map { arena.load64($0, ContactField.lastModified) } ?? 0,
             wasKnown: place.map { integer($0, ContactField.cseq) } == delete.cseq)
         let key = Self.key(delete.aor, delete.contact, message)
-        let others = (removals?[key] ?? []).filter { $0.sender != removal.sender }.suffix(7)
-        removals?.set(others + [removal], for: key)
+        let others = (removals[key] ?? []).filter { $0.sender != removal.sender }.suffix(7)
+        removals.set(others + [removal], for: key)
     }
 
     /// Returns whether another node has just removed this state of a contact, or a later one.
     func wasRemoved(_ record: borrowing ContactRecord, _ message: borrowing ContactMessage) -> Bool {
-        guard removals?.isEmpty == false else { return false }
-        for removal in removals?[Self.key(record.aor, record.contact, message)] ?? []
+        guard !removals.isEmpty else { return false }
+        for removal in removals[Self.key(record.aor, record.contact, message)] ?? []
         where removal.sender != message.sender && message.now <= removal.arrival &+ Self.longestDelay {
             let isSameCall = message.bytes(record.callID).array.hashValue == removal.callID
             let isEarlier = record.lastModified <= removal.lastModified
@@ -56,7 +66,7 @@ extension ContactStore {
 
     /// Returns whether another node has just changed a stored contact, so that a message may be older.
     func mayBeNewer(_ place: UInt32, than message: borrowing ContactMessage) -> Bool {
-        guard removals != nil else { return false }
+        guard order != .trusted else { return false }
         let (sender, earliest) = (message.sender, message.now &- Self.longestDelay)
         return integer(place, ContactField.sender) != sender
             && arena.load64(place, ContactField.lastModified) >= earliest
@@ -78,7 +88,7 @@ extension ContactStore {
             twins.set(pair, for: Self.key(record.aor, record.contact, message))
         }
         if changed >= record.lastModified, !isTwin { changes.doubtedAoR = message.bytes(record.aor).array }
-        return changed > record.lastModified
+        return changed > record.lastModified && order == .unknown
     }
 
     /// Notes a doubt if a change may have come between two registrations that were taken as equal.
@@ -93,9 +103,10 @@ extension ContactStore {
         changes.doubtedAoR = message.bytes(aor).array
     }
 
-    /// Ignores a change that a later one seems to have overtaken.
-    func ignoreOvertaken(_ aor: Text, _ message: borrowing ContactMessage, _ changes: inout ReplicaChanges) {
+    /// Notes the doubt about a change that a later one seems to have overtaken. Returns whether the change is ignored.
+    func ignoresOvertaken(_ aor: Text, _ message: borrowing ContactMessage, _ changes: inout ReplicaChanges) -> Bool {
         changes.doubtedAoR = message.bytes(aor).array
-        changes.ignore(.packet, .olderCSeq)
+        if order == .unknown { changes.ignore(.packet, .olderCSeq) }
+        return order == .unknown
     }
 }

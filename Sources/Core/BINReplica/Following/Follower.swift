@@ -18,7 +18,7 @@ package import BINWire
 /// Changes are applied to the copy in all states. Until it is current, a ``Recovery`` also holds them, and applies them
 /// once more to the state that was read. A spoiled read runs to its end, and is discarded. ``keep(_:)`` leads to CURRENT.
 ///
-/// Two doubts do not go this way. If changes of one contact may have overtaken each other, the later one wins. Its AoR is in
+/// Two doubts do not go this way. If changes of one contact may have overtaken each other (``ChangeOrder``), its AoR is in
 /// doubt until a check: a read during which the copy stays current. And with ``setDoubt(_:of:)``, a copy is read as usual, but is not
 /// called current.
 package struct Follower: Sendable {
@@ -39,6 +39,8 @@ package struct Follower: Sendable {
     private var rests: [Kind: Duration] = [:]
     private var doubts: [Kind: ClusterGap] = [:]
     private var doubted = DoubtedRecords()
+    /// Whether the states come from lists, and not from syncs.
+    private var hasLists = false
     private var queues: [Int: ChangeQueue] = [:]
     private var lastReader = 0
     private var uptime = Duration.zero
@@ -93,8 +95,10 @@ package struct Follower: Sendable {
         markQueues()
     }
 
-    /// Applies changes of contacts in the order of their arrival, as servers do. This is for sources that cannot check a doubt.
-    package mutating func trustOrder() { replica.contacts.removals = nil }
+    package var order: ChangeOrder {
+        get { replica.contacts.order }
+        set { replica.contacts.order = newValue }
+    }
 
     /// Returns a number that grows with each gap.
     package func gapCount(of kind: Kind) -> Int { gapCounts[kind] ?? 0 }
@@ -169,7 +173,8 @@ package struct Follower: Sendable {
     package mutating func beginReading(_ kind: Kind) {
         recoveries[kind]?.readingSince = uptime
         if kind.subject != nil { recoveries[kind]?.dropSettled(at: uptime) }
-        recoveries[kind]?.fresh = Replica(following: replica.configuration)
+        let fresh = Replica(following: replica.configuration, order: order)
+        recoveries[kind]?.fresh = fresh
     }
 
     /// Applies a sync packet of the running read.
@@ -180,6 +185,7 @@ package struct Follower: Sendable {
         let release = releases.release(of: node, bytes, header, looksCloser: fresh.contacts.count == 0)
         changes.removeAll()
         fresh.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
+        fresh.contacts.keepSockets(of: replica.contacts, after: changes)
         return putBack(fresh, of: kind, from: node)
     }
 
@@ -188,6 +194,7 @@ package struct Follower: Sendable {
     @discardableResult
     package mutating func read(listed record: ClusterRecord, from node: Int32, release: Release?) -> Bool {
         guard var fresh = recoveries[record.kind]?.fresh.take() else { return true }
+        hasLists = true
         changes.removeAll()
         fresh.insert(listed: replica.completing(record, of: release), from: node, keepsBucket: false, into: &changes)
         return putBack(fresh, of: record.kind, from: node)
@@ -226,11 +233,12 @@ package struct Follower: Sendable {
         recoveries[kind] = nil
     }
 
-    /// Gives the records that came from a list the fields that an earlier run has known, such as those in a store.
+    /// Gives the records of a read the fields that an earlier run has known, such as those in a store.
     package mutating func complete(_ kind: Kind, by known: [ClusterRecord]) {
-        if !known.isEmpty, let richer = replica.completed(kind, by: known, releases: releases) {
-            adopt(kind, of: richer)
-        }
+        guard !known.isEmpty else { return }
+        // A sync lacks nothing but sockets.
+        let richer = hasLists ? replica.completed(kind, by: known, releases: releases) : replica.withSockets(of: known)
+        if let richer { adopt(kind, of: richer) }
     }
 
     private mutating func adopt(_ kind: Kind, of other: Replica) {

@@ -3,12 +3,12 @@ import BINWire
 
 extension Replica {
     /// Creates an empty replica that accepts every readable record.
-    init(following configuration: ReplicaConfiguration) {
+    init(following configuration: ReplicaConfiguration, order: ChangeOrder = .unknown) {
         var configuration = configuration
         configuration.refusesOtherVersions = false
         configuration.contactIDs = .fromPacket
         self.init(configuration)
-        contacts.removals = RecentValues()
+        contacts.order = order
         dialogs.ended = RecentValues()
         profiles.keepsAllNames = true
         pipes.keepsAllNames = true

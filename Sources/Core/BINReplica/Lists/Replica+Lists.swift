@@ -11,9 +11,18 @@ extension Replica {
         }
     }
 
+    /// Returns a copy whose contacts have the sockets that only `known` shows; nil if it adds none.
+    func withSockets(of known: [ClusterRecord]) -> Replica? {
+        var (result, isRicher) = (self, false)
+        for case .contact(let contact) in known where result.contacts.keepSocket(of: contact) { isRicher = true }
+        return isRicher ? result : nil
+    }
+
     /// Returns a copy whose listed records of a kind have the fields that only `known` shows; nil if it adds nothing.
     func completed(_ kind: ClusterRecord.Kind, by known: [ClusterRecord], releases: SenderReleases) -> Replica? {
-        var (memory, result) = (Replica(following: configuration), Replica(following: configuration))
+        var (memory, result) = (
+            Replica(following: configuration), Replica(following: configuration, order: contacts.order)
+        )
         var (changes, isRicher) = (ReplicaChanges(), false)
         for record in known {
             changes.removeAll()

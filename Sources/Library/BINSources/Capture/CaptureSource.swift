@@ -18,6 +18,8 @@ package final class CaptureSource: ClusterSource {
     }
 
     package let clusters: [Int32]
+    /// No read could settle a doubt.
+    package let order = ChangeOrder.trusted
     private let open: @Sendable () -> CaptureSet
     private let progress: Progress
     private let rebuild: Rebuild

@@ -25,7 +25,8 @@ extension LiveFollower: SourceObserver {
 
     /// Becomes an observer of a source that does not run yet. A live one also needs ``recover(from:)``.
     package func attach(to source: any ClusterSource) {
-        if source.isLive { tick() } else { act { $0.trustOrder() } }
+        act { $0.order = source.order }
+        if source.isLive { tick() }
         source.add(self)
     }
 

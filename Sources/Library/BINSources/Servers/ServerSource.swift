@@ -42,6 +42,7 @@ package final class ServerSource: ClusterSource {
         return all.filter { $0 == own } + all.filter { $0 != own }
     }
 
+    package var order: ChangeOrder { .server }
     package var servers: [Int32] { traffic.act { [$0?.server.id].compactMap { $0 } } }
     package var failures: [String] { group.failureSentences }
 
@@ -139,12 +140,6 @@ package final class ServerSource: ClusterSource {
         try await poll.whileListing(on: node.id) { try await body(lister) }
     }
 
-    /// Passes the records that a donor would sync.
-    func list(_ kind: ClusterRecord.Kind, on node: SourceNode, _ body: (ClusterRecord) -> Void) async throws {
-        guard let subject = kind.subject else { return }
-        try await list(on: node) { try await $0.forEachReplicated(subject, body) }
-    }
-
     package func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws
     {
         try await sync(kind, from: node, completing: { $0 }, receive)
@@ -163,6 +158,9 @@ package final class ServerSource: ClusterSource {
         let (short, long) = (group.timeout, group.listTimeout)
         func pass(_ records: [ClusterRecord]) -> Bool { records.allSatisfy { body(.record($0)) } }
         try await list(on: node) { lister in
+            if case .replicated = question.part, let subject = question.kind.subject {
+                return try await lister.forEachReplicated(subject) { _ = body(.record($0)) }
+            }
             try await lister.server.ask { client in
                 switch (question.kind, question.part) {
                 case (.contact, .user(let user)):
