@@ -159,9 +159,12 @@ def a_producer_costs_a_sync_only_without_a_link(cluster):
     cluster.begin()
     member = cluster.watch(*NAMED)
     expect(member, set())
+    # A server of 4.0 can replace its first connection after some seconds, which is a gap.
+    time.sleep(8)
     before = syncs(cluster)
-    produce(cluster, "seen")
-    time.sleep(5)
+    for _ in range(5):
+        produce(cluster, "seen")
+        time.sleep(3)
     assert users(member) == {"seen"} and syncs(cluster) == before, marks(member)
     with library.firewall(address(12), "drop"):
         produce(cluster, "unseen")
@@ -193,10 +196,40 @@ def a_dead_server_stops_nothing(cluster):
     phones.register(1, "after")
     expect(member, {"after"}, 10)
     expect(cluster.watch(*NAMED, "--id", "12", "--listen", url(12)), {"after"}, 20)
+    dead_first = ["--from", f"2={url(2)}", *NAMED]
+    for node, words in enumerate((["contacts"], ["dialogs"], ["profiles", "--for", "2"], ["topology"]), 14):
+        tool = cluster.launch(*words, *dead_first, "--id", str(node), "--listen", url(node))
+        assert tool.finish() == 0 and tool.text(tool.output), tool.text(tool.errors)
+    relay = cluster.launch("relay", "--json", *dead_first, "--id", "18", "--listen", url(18), "--http", "8018")
+    wait("the relay is healthy", lambda: not health(18), 40)
+    relay.stop()
     for words in ([], busy.BOTH, [*NAMED, "--id", "13", "--listen", url(13)]):
         tool = cluster.launch("doctor", "--seconds", "16", *words)
         status, output = tool.finish(), tool.text(tool.output)
         assert status != 0 and re.search(r"Node 2\b.* does not run", output), output
+
+
+def a_sync_between_servers_reaches_the_copies(cluster):
+    phones = cluster.begin()
+    with library.firewall(address(2), "reject with tcp reset", node=1):
+        phones.register(2, "missed")
+        time.sleep(1)
+    library.free_links(cluster)
+    tools = [cluster.watch(), cluster.watch(*NAMED)]
+    for tool in tools:
+        expect(tool, set())
+    time.sleep(3)
+    cluster.servers[0].ask("ul_cluster_sync")
+    for tool in tools:
+        expect(tool, {"missed"})
+
+
+def a_disabled_capability_is_named(cluster):
+    cluster.begin()
+    local = cluster.watch()
+    expect(local, set())
+    cluster.servers[0].ask("clusterer_set_cap_status", cluster_id=1, capability=live.CAPABILITY, status=0)
+    expect(local, "has disabled")
 
 
 def phones_with_two_registrars_cost_no_sync(cluster):
@@ -251,6 +284,7 @@ SCENARIOS = [
     a_federation_is_followed_by_site, one_change_shows_that_sites_share_all, a_peer_with_another_port_starts_later,
     a_mirror_admits_a_server_that_was_not_named, a_producer_costs_a_sync_only_without_a_link,
     frames_are_lost_while_the_only_peer_dies, a_dead_server_stops_nothing, phones_with_two_registrars_cost_no_sync,
+    a_sync_between_servers_reaches_the_copies, a_disabled_capability_is_named,
     contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed,
 ]
 

@@ -215,6 +215,13 @@ extension ClusterMember {
             requestPendingSyncs()
         }
         pingFailedNode(index)
+        // A node that has just joined may have dropped the first PING, and a producer may be gone before the next.
+        if configuration.followsRecords, ping.requestsNodeList != 0,
+            [.restarted, .retrying].contains(table[index].link.state),
+            table[index].reviveLimit.allows(at: now)
+        {
+            sendPing(to: index, true)
+        }
     }
 
     private func pong(for index: Int, withNodes: Bool) -> Pong {

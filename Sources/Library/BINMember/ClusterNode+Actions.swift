@@ -150,7 +150,8 @@ extension ClusterNode {
         if let node = event.interruptedNode {
             // A connection from before the break can still deliver old packets, long after newer ones.
             senderConnections[node] = senderConnections[node]?.suffix(1)
-            noteBreak(member.hasLeft(node) ? .leave : .other, of: node)
+            let isOutgoing = if case .linkChanged = event { true } else { false }
+            noteBreak(isOutgoing ? .outgoing : member.hasLeft(node) ? .leave : .other, of: node)
         }
         configuration.observer?.note(event)
         metrics.noted(event)

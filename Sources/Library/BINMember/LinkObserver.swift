@@ -20,7 +20,7 @@ package protocol LinkObserver: Sendable {
 
 /// The way in which the exchange with a node was interrupted.
 package enum LinkBreak: Sendable {
-    /// The connection to the node has closed. Its own packets use another one.
+    /// The connection to the node has closed, or its link has come up. Its own packets use another connection.
     case outgoing
     /// The node has ended the link itself, after all its data.
     case leave
@@ -33,10 +33,12 @@ extension LinkObserver {
 }
 
 extension ClusterNode.Configuration {
-    /// Lets the node report its links, with timers that show a break within seconds.
-    package mutating func report(to observer: any LinkObserver) {
+    /// Lets a node that stays report its links.
+    /// - Parameter keepsTimers: whether to keep the configured timers. Otherwise a break shows within seconds.
+    package mutating func report(to observer: any LinkObserver, keepsTimers: Bool = false) {
         self.observer = observer
         member.followsRecords = true
+        guard !keepsTimers else { return }
         // Only the next packet of a node shows that its connection was reset, so there must always be one soon.
         member.timing.pingInterval = .seconds(1)
         member.timing.pingTimeout = .seconds(2)

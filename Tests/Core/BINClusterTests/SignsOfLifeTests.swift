@@ -89,6 +89,20 @@ import Testing
         #expect([early, late, afterwards] == [[], [2], []])
     }
 
+    @Test mutating func `a node that has missed the first PING gets another one as soon as it asks`() throws {
+        try follow(for: 6)
+        simulation.connects = { Set([$0, $1]) != [9, 12] }
+        var producer = Simulation.configuration(12, knows: [1])
+        producer.becomeHarmless()
+        try simulation.add(producer)
+        simulation.run(for: .milliseconds(500))
+        try #require(simulation.members[9]?.link(12) == .restarted)
+        simulation.connects = { _, _ in true }
+        simulation.act(12) { $0.pingSilentNode(9, at: $1) }
+        simulation.run(for: .milliseconds(100))
+        #expect(simulation.members[9]?.link(12) == .up)
+    }
+
     @Test mutating func `only a report on its own connection says that a node has left`() throws {
         try follow(for: 6)
         simulation.connects = { Set([$0, $1]) != [2, 9] }

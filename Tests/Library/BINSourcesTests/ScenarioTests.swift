@@ -24,6 +24,7 @@ import Testing
 /// | `sync N from M` | a sync that the server asks for |
 /// | `lose frames`, `keep frames` | the tap drops all frames |
 /// | `publish USER` | a program joins that has a wrong address of the member, publishes a contact, and leaves |
+/// | `signal of N` | server 1 passes a packet of producer N on to the member |
 /// | `wait SECONDS` | time passes |
 /// | `settle` | waits until the running servers are linked and synced |
 /// | `SOURCE…: [gap,] current or stale[: USER…]` | the expected state; `gap` means one since the previous such line |
@@ -92,6 +93,7 @@ import Testing
             try await Cluster.join(servers, as: 12, listeningOn: "\(stage.url(12))", options: options) {
                 try await $0.publish(contact)
             }
+        case "signal": try await stage.forwardSignal(of: numbers[0])
         case "repeat": await stage.keepRegistering(words[1], on: numbers)
         case "wait": try await Task.sleep(for: .seconds(numbers[0]))
         case "look": try await look.begin()

@@ -181,6 +181,14 @@ actor Stage {
         }
     }
 
+    /// Lets server 1 pass on the packet with which a producer tells the member that it has missed a change.
+    func forwardSignal(of producer: Int32) async throws {
+        var encoder = try ReplicationProducer(
+            for: Self.release, routing: Routing(cluster: 1, source: producer, destination: 9))
+        let packet = try encoder.delete(AddressOfRecord("nobody"))
+        await servers[1]?.node.forward(packet, to: 9)
+    }
+
     // MARK: The management interface of server 1
 
     func listen() async throws -> (HTTPListener, ManagementClient) {
@@ -245,6 +253,10 @@ actor Stage {
 }
 
 extension ClusterNode {
+    fileprivate func forward(_ packet: [UInt8], to peer: Int32) {
+        act { member, _ in member.actions.append(.send(packet, to: peer)) }
+    }
+
     /// Returns whether a packet was sent on the direct link. On another route, the tap would see it twice.
     fileprivate func sendDirectly(_ packet: [UInt8], to peer: Int32) -> Bool {
         member.nextHop(to: peer) == peer && (try? send(packet, to: peer)) != nil

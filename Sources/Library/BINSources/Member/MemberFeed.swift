@@ -23,6 +23,8 @@ final class MemberFeed: LinkObserver {
         var federationDoubt: ClusterGap?
         var guards: [Int32: CrashGuard] = [:]
         var reads: [Kind: Read] = [:]
+        /// The nodes that were last asked for a sync.
+        var donors: [Kind: Int32] = [:]
     }
 
     let state = SharedValue(State())
@@ -41,7 +43,13 @@ final class MemberFeed: LinkObserver {
             // The link came up before the node was known as a server, so `noteBreak` reported no gap.
             observers.note(.gap(ClusterGap("node \(peer.id) is a new server", node: peer.id), Kind.allCases))
         }
-        for id in senders[.contact]?.ids ?? [] { roster.noteContacts(from: id) }
+        for id in senders[.contact]?.ids ?? [] {
+            roster.noteContacts(from: id)
+            // The packet with which a producer tells an unlinked member can arrive after the news of its end.
+            guard roster.peers.contains(where: { $0.id == id && !$0.isServer && !$0.isAlive }) else { continue }
+            noteBreak(.other, of: id)
+            forget(sender: id)
+        }
         let closedList = member.configuration.discoversNodes ? nil : roster.closedListObstacle
         for kind in Kind.allCases {
             if let gap = closedList ?? roster.obstacle(to: kind, sends: { senders[kind]?.contains($0) == true }) {
@@ -68,14 +76,21 @@ final class MemberFeed: LinkObserver {
         served?.updateOffers(of: &member, roster, reading: reading, at: now)
     }
 
+    private func forget(sender node: Int32) {
+        state.act { for kind in Kind.allCases { $0.senders[kind]?.remove(node) } }
+    }
+
     func batchEnded() { observers.note(.pause) }
 
     func note(_ event: ClusterEvent) {
         switch event {
-        case .nodeDown(let node), .nodeRemoved(let node):
-            state.act { for kind in Kind.allCases { $0.senders[kind]?.remove(node) } }
+        case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
         case .sync(let name, let step):
             if let kind = Kind(capability: "\(name)") { state.act { $0.reads[kind] }?.steps.yield(step) }
+        case .capabilityChanged(let node, let name, isSynced: true):
+            // A sync sends no changes. That of another server does not matter, because the copy is that of the donor.
+            guard let kind = Kind(capability: "\(name)"), state.act({ $0.donors[kind] }) == node else { return }
+            observers.note(.gap(ClusterGap("node \(node) has synced its \(kind)s", node: node), [kind]))
         default: break
         }
     }

@@ -19,7 +19,11 @@ extension MemberSource {
         await turns.take()
         let name = WireName(kind.capability)
         let (steps, continuation) = AsyncStream.makeStream(of: SyncStep.self)
-        feed.state.act { $0.reads[kind] = MemberFeed.Read(receive: receive, steps: continuation) }
+        feed.state.act {
+            $0.reads[kind] = MemberFeed.Read(receive: receive, steps: continuation)
+            // Two guests would otherwise read from each other for ever.
+            $0.donors[kind] = donor.isGuest ? nil : donor.id
+        }
         defer {
             feed.state.act { $0.reads[kind] = nil }
             turns.pass()

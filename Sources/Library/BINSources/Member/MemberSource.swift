@@ -49,14 +49,13 @@ package final class MemberSource: ClusterSource {
         var configuration = configuration
         configuration.member.becomeHarmless(keeping: options.duties)
         configuration.sendsDirectly = true
-        configuration.member.followsRecords = !options.isBrief
-        if options.isBrief || options.keepsTimers {
+        if options.isBrief {
             configuration.observer = feed
+            // A donor that has not noticed the end of an earlier member with this id may ignore the first request.
+            configuration.member.timing.syncTimeout = .seconds(5)
         } else {
-            configuration.report(to: feed)
+            configuration.report(to: feed, keepsTimers: options.keepsTimers)
         }
-        // A donor that has not noticed the end of an earlier member with this id may ignore the first request.
-        if options.isBrief { configuration.member.timing.syncTimeout = .seconds(5) }
         let release = configuration.member.release
         for kind in options.kinds where kind.subject != nil || options.isBrief {
             configuration.member.receive(
