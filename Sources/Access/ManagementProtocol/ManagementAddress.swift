@@ -65,6 +65,12 @@ package enum ManagementAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// The description, with the folder for the answers of a FIFO.
+    package var setting: String {
+        guard case .fifo(_, let folder?) = self else { return description }
+        return "\(self)?reply-dir=\(folder.replacing("%", with: "%25").replacing("&", with: "%26"))"
+    }
+
     package var isWeb: Bool { if case .http = self { true } else { false } }
 
     /// Whether an answer must fit into one datagram.

@@ -58,7 +58,7 @@ struct FailoverInitCommand: AsyncParsableCommand {
         }
         draft.servers = listing.peers.filter(\.value.isReachable).compactMapValues(\.url)
         draft.servers[id] = try await ownURL(of: server, like: draft.servers.min { $0.key < $1.key }?.value)
-        (draft.management, draft.witness) = (server.client.description, witnessIP)
+        (draft.management, draft.witness) = (server.client.address.setting, witnessIP)
         let plan = try validating { try FailoverPlan(yaml: Array(draft.text.utf8)) }
         Terminal.write(json ? plan.draftObject.text + "\n" : draft.text)
         for (other, peer) in listing.peers.sorted(by: { $0.key < $1.key })
@@ -94,7 +94,7 @@ extension FailoverPlan {
             guard let server = node.server else { return ["id": .of(node.id), "ip": .string(node.gossip.host)] }
             return [
                 "id": .of(node.id), "ip": .string(node.gossip.host), "bin": .string("\(server.url)"),
-                "mi": .string("\(server.management)"), "member": .of(server.member),
+                "mi": .string(server.management.setting), "member": .of(server.member),
                 "member-port": .of(server.memberURL.port),
             ]
         }
