@@ -76,8 +76,8 @@ def syncs(cluster):
 
 
 def with_sites(text, node):
-    """Gives each server a SIP address of its own."""
-    return re.sub(r"url=bin:([\d.]+\.[12]):5555", r"\g<0>, sip_addr=\1", text)
+    """Gives each server a SIP address, which the other one does not know."""
+    return text.replace(f"url={url(node)}", f"url={url(node)}, sip_addr={address(node)}")
 
 
 def a_federation_is_followed_by_site(cluster):

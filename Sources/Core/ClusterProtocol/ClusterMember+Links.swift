@@ -55,7 +55,10 @@ extension ClusterMember {
         actions.append(.event(.linkChanged(table[index].id, after)))
         if after == .up { linkCameUp(index, listed: listed) }
         if before == .up { linkWentDown(index) }
-        if after == .down { forgetRun(index) }
+        if after == .down {
+            forgetRun(index)
+            table[index].wasAskedForDescription = false
+        }
         return result
     }
 

@@ -39,6 +39,29 @@ extension ClusterMember {
         send(description, texts: texts.bytes, to: index)
     }
 
+    /// Asks a node for its SIP address, which decides who gets its contacts in a federation (UL-23).
+    ///
+    /// The request resets the node's link (CL-31). At the first contact, that link is not up yet.
+    mutating func askForDescription(_ index: Int, answering source: PacketSource?) {
+        let node = table[index]
+        guard configuration.followsRecords, node.dialect.layout != .a, node.sipAddress.isEmpty, !node.isDescribed,
+            !node.wasAskedForDescription, !node.capabilities.contains(where: { GuestMark.isMark($0.name) }),
+            capabilities.contains(where: { $0.name == GuestMark.contacts })
+        else { return }
+        table[index].wasAskedForDescription = true
+        var unknown = UnknownID()
+        unknown.origin = origin
+        if let source { answer(unknown, source, node.dialect) } else { send(unknown, to: index) }
+    }
+
+    /// Takes the SIP address from a description of a known node, unless it has one.
+    mutating func takeSite(_ properties: NodeProperties, of index: Int, _ packet: RawSpan) {
+        guard configuration.followsRecords, table[index].sipAddress.isEmpty,
+            let site = properties.sipAddress.string(in: packet), site.utf8.count <= BINEndpoint.maximumURLLength
+        else { return }
+        table[index].sipAddress = Array(site.utf8)
+    }
+
     /// Answers the PING of an unknown node with a request to introduce itself (CL-16).
     mutating func takeStranger(_ id: Int32, _ source: PacketSource) throws(Refusal) {
         guard configuration.admitsStrangers else { throw Refusal(.unknownNode, node: id) }
@@ -63,6 +86,7 @@ extension ClusterMember {
             throw Refusal(.wrongAddress, node: id)
         }
         try addNode(id, properties, packet, id)
+        if let index = table.index(of: id) { table[index].isDescribed = true }
     }
 
     func checkStranger(_ id: Int32, _ cluster: Int32) throws(Refusal) {

@@ -117,8 +117,14 @@ extension ClusterMember {
             }
         _ = try admit(packet, source, directly: !isFlooded)
         switch kind {
-        case .ping: takePing(try decode(Ping.self, packet, layout), index, source)
-        case .pong: takePong(try decode(Pong.self, packet, layout), index)
+        case .ping:
+            let ping = try decode(Ping.self, packet, layout)
+            askForDescription(index, answering: source)
+            takePing(ping, index, source)
+        case .pong:
+            let pong = try decode(Pong.self, packet, layout)
+            askForDescription(index, answering: nil)
+            takePong(pong, index)
         case .linkStateUpdate:
             if let stale = staleness(table[index].linkRule, packet, layout) { throw stale }
             let update = try decode(LinkStateUpdate.self, packet, layout)
@@ -146,8 +152,10 @@ extension ClusterMember {
         case .unknownID:
             _ = try decode(UnknownID.self, packet, layout)
             try takeUnknownID(index)
-        // Does nothing, because the node is already known.
-        case .nodeDescription: break
+        case .nodeDescription:
+            guard let description = try? decode(NodeDescription.self, packet, layout) else { return }
+            table[index].isDescribed = true
+            takeSite(description.properties, of: index, packet.bytes)
         default: throw Refusal(.unknownType, node: id)
         }
     }

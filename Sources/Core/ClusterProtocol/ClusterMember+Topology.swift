@@ -133,13 +133,7 @@ extension ClusterMember {
 
     private mutating func addDescribed(_ records: [TopologyNode], _ packet: RawSpan, _ source: Int32) {
         for record in records where record.hasDescription != 0 && record.node != configuration.node {
-            if let index = table.index(of: record.node) {
-                guard configuration.followsRecords, table[index].sipAddress.isEmpty,
-                    let site = record.description.sipAddress.string(in: packet),
-                    site.utf8.count <= BINEndpoint.maximumURLLength
-                else { continue }
-                table[index].sipAddress = Array(site.utf8)
-            }
+            if let index = table.index(of: record.node) { takeSite(record.description, of: index, packet) }
             guard configuration.discoversNodes, table.index(of: record.node) == nil else { continue }
             do throws(Refusal) {
                 try addNode(record.node, record.description, packet, source)

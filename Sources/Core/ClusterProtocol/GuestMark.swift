@@ -9,12 +9,14 @@ package enum GuestMark {
     /// The member has no contacts. It announces them only to withdraw an earlier announcement of its id.
     package static let observer = WireName("ext-observer")
 
+    static func isMark(_ name: WireName) -> Bool { name == standby || name == observer }
+
     /// Returns the capabilities that a node has in effect, without the marks.
     package static func resolved(_ announced: [AnnouncedCapability]) -> [AnnouncedCapability] {
         let hasContacts = announced.first { $0.name == standby }?.isSynced
         let isObserver = announced.contains { $0.name == observer }
         return announced.compactMap { capability in
-            guard capability.name != standby, capability.name != observer else { return nil }
+            guard !isMark(capability.name) else { return nil }
             guard capability.name == contacts, !capability.isSynced else { return capability }
             if let hasContacts { return AnnouncedCapability(name: contacts, isSynced: hasContacts) }
             return isObserver ? nil : capability

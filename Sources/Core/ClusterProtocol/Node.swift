@@ -14,6 +14,11 @@ struct Node: Hashable, Sendable {
     var isConfigured: Bool
     var isEnabled: Bool
 
+    /// Whether the node has described itself. Other nodes need not know its SIP address.
+    var isDescribed = false
+    /// Whether it was asked for that since its link last went down.
+    var wasAskedForDescription = false
+
     var link = Link()
     /// The nodes to which the node has links, as reported by peers. The local member is not included.
     var neighbours = SortedIDs()

@@ -62,9 +62,7 @@ package struct Roster: Sendable {
                 peer.capabilities = Dictionary(
                     GuestMark.resolved(node.capabilities).map { ("\($0.name)", $0.isSynced) }
                 ) { $1 }
-                peer.isGuest = node.capabilities.contains {
-                    $0.name == GuestMark.standby || $0.name == GuestMark.observer
-                }
+                peer.isGuest = node.capabilities.contains { GuestMark.isMark($0.name) }
                 peer.isStandby = node.capabilities.contains { $0.name == GuestMark.standby }
             }
             // Only servers call their data complete. A named node counts as one, so that a copy can follow a copy.
@@ -101,7 +99,7 @@ package struct Roster: Sendable {
     /// Notes that a server has sent a change of contacts, which proves that those of its site arrive.
     package mutating func noteContacts(from id: Int32) { sharers.insert(id) }
 
-    /// The sites whose changes of contacts are known to arrive. That of a single server is unknown, so the user's word counts.
+    /// The sites whose changes of contacts are known to arrive. If no server has told its site, the user's word counts.
     private var followedSites: Set<String> {
         let servers = servers(of: CapabilityName.contacts).filter { !$0.isGuest }
         let own = ownSite.isEmpty ? [] : servers.contains { $0.site == ownSite } ? [ownSite] : [""]

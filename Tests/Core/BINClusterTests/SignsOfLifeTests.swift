@@ -103,6 +103,20 @@ import Testing
         #expect(simulation.members[9]?.link(12) == .up)
     }
 
+    @Test mutating func `a follower of contacts learns a SIP address that only its owner knows`() throws {
+        var server = Simulation.configuration(4, knows: [])
+        server.sipAddress = "192.0.2.4"
+        try simulation.add(server)
+        var member = Simulation.configuration(9, knows: [4])
+        member.capabilities = [CapabilityConfiguration(WireName(CapabilityName.contacts))]
+        member.followsRecords = true
+        try simulation.add(member)
+        simulation.run(for: .seconds(3))
+        var roster = Roster()
+        roster.update(from: try #require(simulation.members[9]))
+        #expect(roster.peers.map(\.site) == ["192.0.2.4"] && simulation.members[4]?.link(9) == .up)
+    }
+
     @Test mutating func `only a report on its own connection says that a node has left`() throws {
         try follow(for: 6)
         simulation.connects = { Set([$0, $1]) != [2, 9] }
