@@ -77,9 +77,9 @@ class Phones:
         self.request(node, "REGISTER", name, "Expires: 3600")
         self.users.add(name)
 
-    def call(self, node):
+    def call(self, node, ending=""):
         """Sets up a call, and returns the arguments of its BYE."""
-        name = f"call{next(self.numbers)}"
+        name = f"call{next(self.numbers)}{ending}"
         answer = self.request(node, "INVITE", name)
         route = f"Route: {answer['Record-Route']}"
         # Servers can apply two packets about one dialog in the wrong order if they follow each other closely.

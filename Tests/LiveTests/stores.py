@@ -7,6 +7,7 @@ nft and redis-server.
 
 import contextlib
 import os
+import random
 import re
 import signal
 import socket
@@ -81,14 +82,16 @@ def ids(server):
 
 
 @contextlib.contextmanager
-def hash_size(cluster, size):
-    """Provides servers with a phone and 16 calls."""
+def hash_size(cluster, size, calls=16):
+    """Provides servers with a phone and some calls."""
     cluster.kill()
     Server.hash_size = size
     try:
         phones = prepare(cluster)
         phones.register(1, "alice")
-        yield [phones.call(1) for _ in range(16)]
+        # Call-IDs that differ only in a digit have similar hashes, and their order fits several sizes.
+        dice = random.Random(size)
+        yield [phones.call(1, dice.randbytes(8).hex()) for _ in range(calls)]
     finally:
         Server.hash_size, cluster.servers[0].database, cluster.servers[0].alone = 4096, None, False
         cluster.configure()
@@ -108,7 +111,7 @@ def a_server_of_any_hash_size_loads_all_calls(cluster):
     # Servers round 300 down to 256.
     for size, node in ((300, 9), (4096, 9), (32768, 9), (32768, 0)):
         with hash_size(cluster, size):
-            cluster.configure(f"dialog-hash-size: {size}")
+            cluster.configure()
             path, server = cluster.file(), cluster.servers[0]
             mirror = cluster.mirror(f"sqlite:{path}", node=node)
             wait_for_health(node)
@@ -121,7 +124,7 @@ def a_server_of_any_hash_size_loads_all_calls(cluster):
 
 
 def a_missing_hash_size_is_reported_and_added_without_servers(cluster):
-    with hash_size(cluster, 32768):
+    with hash_size(cluster, 32768, calls=6):
         path, expected = cluster.file(), ids(cluster.servers[0])
         mirror = cluster.mirror(f"sqlite:{path}")
         wait("the mirror names the key", lambda: "'dialog-hash-size'" in mirror.text(mirror.errors), 40)

@@ -34,7 +34,8 @@ package protocol MirrorStore: RecordSink {
 
     /// Gives the tables the form that servers of these releases load.
     /// - Parameter servers: for each server, the releases that it may run.
-    func adapt(to servers: [ReleaseSet]) async throws(StoreFailure)
+    /// - Parameter dialogBuckets: the `hash_size` of `dialog` that a server has shown. A stated one takes precedence.
+    func adapt(to servers: [ReleaseSet], dialogBuckets: UInt32?) async throws(StoreFailure)
 
     /// Settings that can lose records, such as those that a server needs to load the store, as sentences.
     var warnings: [String] { get async }
@@ -55,7 +56,7 @@ package struct PlainStore: MirrorStore {
     package func report(problem: String?) {}
     package func recoverable(_ kind: RecordKind, at time: UInt64) -> RecoverableRecords { RecoverableRecords() }
     package func discardSwept(_ kind: RecordKind, at time: UInt64, oldestCall: UInt64) {}
-    package func adapt(to servers: [ReleaseSet]) {}
+    package func adapt(to servers: [ReleaseSet], dialogBuckets: UInt32?) {}
 
     package func repair(_ changes: [RecordChange]) async throws(StoreFailure) { try await sink.write(changes) }
     package func write(_ changes: [RecordChange]) async throws(StoreFailure) { try await sink.write(changes) }

@@ -49,6 +49,7 @@ extension Dialog {
         state.startTime = item.bits(of: "timestart")
         state.timeout = item.bits(of: "timeout")
         (state.userFlags, listing.hasUserFlags) = Self.userFlags(of: item, names.flags)
+        listing.flagNames = item["user_flags"]?.string
         state.hashID = Int32(truncatingIfNeeded: item.dialogID)
         listing.hasContext = item["context"] != nil
         self.init(

@@ -297,8 +297,8 @@ public final class ClusterMirror: Sendable {
 
     private func adaptTables() async {
         let ids = source.servers
-        let releases = follower.act { follower in ids.map(follower.releases.possible) }
-        await writer.insist { () throws(StoreFailure) in try await store.adapt(to: releases) }
+        let (releases, buckets) = follower.act { (ids.map($0.releases.possible), $0.dialogBuckets) }
+        await writer.insist { () throws(StoreFailure) in try await store.adapt(to: releases, dialogBuckets: buckets) }
     }
 
     private func flush(repairs: Bool) async {

@@ -183,11 +183,31 @@
                 WHERE table_name = 'dialog'
                 """
             try store.write([.dialog(serial: 1, Self.call(flags: 2))])
-            try store.adapt(to: [.all, ReleaseSet(release), ReleaseSet(.newest)])
+            try store.adapt(to: [.all, ReleaseSet(release), ReleaseSet(.newest)], dialogBuckets: nil)
             #expect(try text(sql, in: store) == form)
-            try SQLiteStore(path: file.path, .writing).adapt(to: [ReleaseSet(.newest)])
+            try SQLiteStore(path: file.path, .writing).adapt(to: [ReleaseSet(.newest)], dialogBuckets: nil)
             #expect(try text(sql, in: store) == "12 text tenant/b#1#acme|")
             #expect(try store.recoverable(.dialogs, at: 0).records == [.dialog(Self.call(flags: 2))])
+        }
+
+        @Test func `calls get the ids of the size that a server has shown, and keep them after a restart`() throws {
+            let file = TemporaryFile()
+            let call = try Self.call()
+            let callID = Array(call.bytes(call.state.callID))
+            let sql = "SELECT group_concat(dlg_id >> 32) FROM dialog"
+            let bucket = "\(KeyHash.hash(callID.span.bytes) & (1 << 20 - 1))"
+            do {
+                let store = try SQLiteStore(path: file.path, .writing)
+                try store.write([.dialog(serial: 1, call)])
+                try store.adapt(to: [], dialogBuckets: 1 << 20)
+                #expect(try text(sql, in: store) == bucket)
+                try store.write([.dialog(serial: 1, call)])
+                #expect(try text(sql, in: store) == bucket)
+            }
+            let store = try SQLiteStore(path: file.path, .writing)
+            try store.beginResync()
+            try store.write([.dialog(serial: 1, call)])
+            #expect(try text(sql, in: store) == bucket)
         }
 
         @Test func `a call whose variables an earlier build damaged is not given to a server`() throws {

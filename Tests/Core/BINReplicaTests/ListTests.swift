@@ -39,6 +39,23 @@ import Testing
         return changes()
     }
 
+    @Test(arguments: [(256, 16, 256), (32768, 16, 32768), (32768, 7, nil), (1, 40, nil)] as [(UInt32, Int, UInt32?)])
+    mutating func `the order of enough dialogs shows the number of buckets`(size: UInt32, count: Int, found: UInt32?) {
+        func bucket(_ callID: [UInt8]) -> UInt32 { KeyHash.hash(callID.span.bytes) & (size - 1) }
+        follower.note(ClusterGap("test"), in: [.dialog])
+        follower.beginReading(.dialog)
+        for callID in (1...count).map({ Array("\($0 * 2_654_435_761)@host".utf8) }).sorted(by: {
+            bucket($0) < bucket($1)
+        }) {
+            var state = DialogState()
+            (state.callID, state.state) = (Text(0..<callID.count), 4)
+            let dialog = Dialog(state, texts: callID, bucket: 0, variables: [], links: [], DialogListing())
+            follower.read(listed: .dialog(dialog), from: 1, release: newest)
+        }
+        follower.endReading(.dialog)
+        #expect(follower.dialogBuckets == found)
+    }
+
     // MARK: Contacts
 
     /// Lets the follower see a registration, and returns the contact as a server lists it.

@@ -7,7 +7,7 @@
         package var problem: String? { cluster.evictions.problem }
         package var warnings: [String] { [cluster.evictions.warning].compactMap(\.self) }
 
-        package func adapt(to servers: [ReleaseSet]) {}
+        package func adapt(to servers: [ReleaseSet], dialogBuckets: UInt32?) {}
         package func release() {}
 
         package func report(problem: String?) throws(StoreFailure) {

@@ -40,7 +40,7 @@
         init(_ dialog: Dialog, in form: inout RowForm) {
             self.dialog = dialog
             id = form.id(of: dialog)
-            scriptFlags = form.scriptFlags(dialog.state.userFlags)
+            scriptFlags = form.scriptFlags(of: dialog)
             textForm = form.dialogVersion >= 12 ? .typed : .untyped
         }
 

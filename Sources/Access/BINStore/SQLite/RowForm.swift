@@ -8,6 +8,8 @@
     struct RowForm: Sendable {
         var names = ScriptNames()
         var dialogVersion = StoredTables.dialogVersion
+        /// The number of buckets for dialogs that a server or the stored ids have shown.
+        var foundBuckets: UInt32?
         /// What a server would lose, by the key of the configuration that prevents it.
         private(set) var warnings: [String: String] = [:]
 
@@ -37,7 +39,7 @@
         /// Returns the column `dlg_id`.
         mutating func id(of dialog: Dialog) -> Int64 {
             let key = "dialog-hash-size"
-            guard let buckets = names.dialogBuckets else {
+            guard let buckets = names.dialogBuckets ?? foundBuckets else {
                 warnings[key] =
                     "a server loads the calls in the file only if its 'hash_size' of dialog is 4096: "
                     + "state the size as '\(key)' in the configuration file"
@@ -48,8 +50,10 @@
         }
 
         /// Returns the column `script_flags`: names since version 12, and a number for the bits without a name.
-        mutating func scriptFlags(_ mask: Int32) -> String {
+        mutating func scriptFlags(of dialog: Dialog) -> String {
+            let mask = dialog.state.userFlags
             guard dialogVersion >= 12 else { return "\(mask)" }
+            if let listed = dialog.flagsWithoutBits { return listed }
             let (known, rest) = ScriptNames.names(of: mask, in: names.dialogFlags)
             guard rest != 0 else { return known.joined(separator: " ") }
             warn("flags of calls", "dialog-flags")

@@ -75,8 +75,14 @@
             }
         }
 
-        /// Gives the table `dialog` the version of the oldest server whose packets have shown it.
-        package func adapt(to servers: [ReleaseSet]) throws(StoreFailure) {
+        /// Gives the table `dialog` the ids of the servers, and the version of the oldest one whose packets have shown it.
+        package func adapt(to servers: [ReleaseSet], dialogBuckets: UInt32?) throws(StoreFailure) {
+            try withRows { rows in
+                guard let dialogBuckets, rows.form.names.dialogBuckets == nil, rows.form.foundBuckets != dialogBuckets
+                else { return }
+                rows.renumberDialogs(try file.write { try DialogIDs.renumber(for: dialogBuckets, $0) })
+                rows.form.foundBuckets = dialogBuckets
+            }
             let versions = servers.map { Set($0.releases.map(RowForm.dialogVersion)) }.filter { $0.count == 1 }
             guard let version = versions.joined().min() else { return }
             try withRows { rows in

@@ -110,7 +110,12 @@
             try withRows { rows in
                 rows = try file.write { [form = rows.form] database in
                     try CounterRows.clear(database)
-                    if let buckets = form.names.dialogBuckets { try DialogIDs.renumber(for: buckets, database) }
+                    var form = form
+                    if let buckets = form.names.dialogBuckets {
+                        try DialogIDs.renumber(for: buckets, database)
+                    } else {
+                        form.foundBuckets = try DialogIDs.buckets(in: database)
+                    }
                     return try StoredRows(waitingIn: database, form: form)
                 }
             }

@@ -88,6 +88,12 @@
             }
         }
 
+        /// - Parameter ids: the new ids by the former ones.
+        mutating func renumberDialogs(_ ids: [Int64: Int64]) {
+            dialogs = dialogs.mapValues { ids[$0] ?? $0 }
+            waitingDialogs = Set(waitingDialogs.map { ids[$0] ?? $0 })
+        }
+
         /// - Parameter sweeps: whether to set removed records aside.
         mutating func apply(_ change: RecordChange, sweeps: Bool, to database: Database) throws {
             switch change {

@@ -32,6 +32,9 @@ package struct Follower: Sendable {
     package var unshared: Set<Kind> = []
     /// The result of the latest packet.
     package private(set) var changes = ReplicaChanges()
+    /// The number of hash buckets for dialogs on a server; nil until a read has shown it.
+    package private(set) var dialogBuckets: UInt32?
+    private var bucketOrder = BucketOrder()
     private var gapCounts: [Kind: Int] = [:]
     private var followed: [Kind] = []
     private var recoveries: [Kind: Recovery] = [:]
@@ -173,6 +176,7 @@ package struct Follower: Sendable {
     package mutating func beginReading(_ kind: Kind) {
         recoveries[kind]?.readingSince = uptime
         if kind.subject != nil { recoveries[kind]?.dropSettled(at: uptime) }
+        if kind == .dialog { bucketOrder = BucketOrder() }
         let fresh = Replica(following: replica.configuration, order: order)
         recoveries[kind]?.fresh = fresh
     }
@@ -186,6 +190,11 @@ package struct Follower: Sendable {
         changes.removeAll()
         fresh.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
         fresh.contacts.keepSockets(of: replica.contacts, after: changes)
+        for change in changes.changes where change.action == .inserted {
+            if case .dialog(let handle?) = change.subject, let dialog = fresh.dialogs.dialog(handle) {
+                bucketOrder.append(dialog)
+            }
+        }
         return putBack(fresh, of: kind, from: node)
     }
 
@@ -195,6 +204,7 @@ package struct Follower: Sendable {
     package mutating func read(listed record: ClusterRecord, from node: Int32, release: Release?) -> Bool {
         guard var fresh = recoveries[record.kind]?.fresh.take() else { return true }
         hasLists = true
+        if case .dialog(let dialog) = record { bucketOrder.append(dialog) }
         changes.removeAll()
         fresh.insert(listed: replica.completing(record, of: release), from: node, keepsBucket: false, into: &changes)
         return putBack(fresh, of: record.kind, from: node)
@@ -229,6 +239,7 @@ package struct Follower: Sendable {
         }
         fresh.advance(to: replica.time, into: &changes)
         adopt(kind, of: fresh)
+        if kind == .dialog { dialogBuckets = bucketOrder.size ?? dialogBuckets }
         if kind == .contact { doubted.noteRead(from: start, to: uptime, isCheck: recoveries[kind]?.gap == nil) }
         recoveries[kind] = nil
     }

@@ -15,6 +15,8 @@ package struct DialogListing: Sendable {
     package var hasContext = false
     /// Whether the bits of all script flags are known.
     package var hasUserFlags = false
+    /// The names of the script flags, if the list has them.
+    package var flagNames: String?
     /// All branches of a forked call; empty if there is one. Their texts are in those of the dialog.
     package var branches: [Branch] = []
     /// Whether the list does not show which branch answered (MI-13). The dialog then has no To tag.
@@ -31,6 +33,9 @@ extension Dialog {
         self.init(state, texts: texts, sender: 0, bucket: bucket)
         (self.variables, self.links, self.listing) = (variables, links, listing)
     }
+
+    /// The names of all script flags in a list, if the bit of one is unknown.
+    package var flagsWithoutBits: String? { listing?.hasUserFlags == false ? listing?.flagNames : nil }
 
     /// Whether a list has several branches that may have answered.
     package var isUndecided: Bool { listing?.isUndecided == true }
