@@ -12,6 +12,7 @@ import signal
 import subprocess
 import sys
 import time
+import urllib.request
 from pathlib import Path
 
 import busy
@@ -68,6 +69,14 @@ def expect(tool, wanted, seconds=30):
         wait(f"{tool.name} has {wanted}", holds, seconds)
     except AssertionError as error:
         raise AssertionError(f"{error}, but {users(tool)} {tool.text(tool.errors)[-300:]}") from None
+
+
+def console_staleness():
+    try:
+        with urllib.request.urlopen("http://127.0.0.1:8081/v1/contacts") as answer:
+            return json.load(answer)["stale"]
+    except OSError as error:
+        return str(error)
 
 
 def syncs(cluster):
@@ -209,6 +218,20 @@ def a_dead_server_stops_nothing(cluster):
         assert status != 0 and re.search(r"Node 2\b.* does not run", output), output
 
 
+def a_vanished_server_is_not_called_up(cluster):
+    phones = cluster.begin()
+    phones.call(1)
+    cluster.launch("console", *NAMED, "--http", "8081")
+    wait("the console is current", lambda: console_staleness() is None, 40)
+    with library.filtered(f"ip saddr {address(2)} drop; ip daddr {address(2)} drop;"):
+        cluster.servers[1].kill()
+        wait("the console is stale", console_staleness, 10)
+        tool = cluster.launch(
+            "doctor", "--seconds", "10", *NAMED, "--from", f"2={url(2)}", "--id", "13", "--listen", url(13))
+        status, output = tool.finish(), tool.text(tool.output)
+        assert status != 0 and re.search(r"Node 2\b.* does not run", output), output
+
+
 def a_sync_between_servers_reaches_the_copies(cluster):
     phones = cluster.begin()
     with library.firewall(address(2), "reject with tcp reset", node=1):
@@ -284,7 +307,7 @@ SCENARIOS = [
     a_federation_is_followed_by_site, one_change_shows_that_sites_share_all, a_peer_with_another_port_starts_later,
     a_mirror_admits_a_server_that_was_not_named, a_producer_costs_a_sync_only_without_a_link,
     frames_are_lost_while_the_only_peer_dies, a_dead_server_stops_nothing, phones_with_two_registrars_cost_no_sync,
-    a_sync_between_servers_reaches_the_copies, a_disabled_capability_is_named,
+    a_sync_between_servers_reaches_the_copies, a_disabled_capability_is_named, a_vanished_server_is_not_called_up,
     contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed,
 ]
 

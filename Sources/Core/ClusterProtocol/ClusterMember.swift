@@ -30,6 +30,8 @@ public struct ClusterMember: MemberStateMachine {
     var capabilitySequence: Int32 = -1
     /// The timestamp of the latest probe for a sign of life.
     var probedAt: Int32?
+    /// Whether a configured node has asked for the description of this one, because it had none.
+    var hasIntroducedItself = false
 
     var capabilities: [OwnCapability]
     /// Whether this node last announced its contacts as synced although it takes no pings, and when, in nanoseconds.

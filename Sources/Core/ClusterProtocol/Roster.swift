@@ -38,8 +38,10 @@ package struct Roster: Sendable {
     /// The enabled nodes, ordered by id.
     package private(set) var peers: [Peer] = []
 
-    /// The SIP address of this node.
+    /// The SIP address of this node, if the servers have it.
     private var ownSite = ""
+    /// Whether this node has a SIP address, but the servers may know another one.
+    package private(set) var isSiteUnproved = false
     /// The servers that have sent a change of contacts to this node.
     private var sharers = SortedIDs()
 
@@ -47,7 +49,9 @@ package struct Roster: Sendable {
 
     package mutating func update(from member: ClusterMember) {
         let data = [CapabilityName.contacts, CapabilityName.dialogs, CapabilityName.profiles, CapabilityName.pipes]
-        ownSite = member.configuration.sipAddress
+        // Servers keep the address of a node that they know.
+        ownSite = member.hasIntroducedItself ? member.configuration.sipAddress : ""
+        isSiteUnproved = ownSite != member.configuration.sipAddress
         peers = member.table.nodes.filter(\.isEnabled).map { node in
             var peer = peers.first { $0.id == node.id } ?? Peer(id: node.id)
             (peer.isNeighbour, peer.isAlive) = (node.isNeighbour, node.isReachable)

@@ -23,7 +23,7 @@ extension Roster {
         }
         if let peer = (servers + others).first(where: { $0.isAlive && !$0.isLinked }) {
             let cause =
-                peer.lacksCapabilities
+                peer.lacksCapabilities && peer.capabilities.isEmpty
                 ? "has not said that it shares any data; check its mode, and the id of the cluster"
                 : "has no working link with this node; each must know the other, and reach its BIN port"
             return ClusterGap("node \(peer.id) \(cause)", node: peer.id)
@@ -50,9 +50,13 @@ extension Roster {
     /// Returns why changes of contacts may not arrive, although all links work.
     package var federationDoubt: ClusterGap? {
         possiblyFederated.map { peer in
-            ClusterGap(
+            let remedy =
+                isSiteUnproved
+                ? "if this lasts, check the SIP address that they have for this node"
+                : "give this node the SIP address of one, such as \(peer.site.printable)"
+            return ClusterGap(
                 "no change of contacts has arrived yet, and node \(peer.id) has a SIP address: in a federation, servers send "
-                    + "them only within their site; give this node the SIP address of one, such as \(peer.site.printable)",
+                    + "them only within their site; \(remedy)",
                 node: peer.id)
         }
     }

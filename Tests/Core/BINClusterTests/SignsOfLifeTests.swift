@@ -103,18 +103,22 @@ import Testing
         #expect(simulation.members[9]?.link(12) == .up)
     }
 
-    @Test mutating func `a follower of contacts learns a SIP address that only its owner knows`() throws {
-        var server = Simulation.configuration(4, knows: [])
+    @Test(arguments: [false, true])
+    mutating func `a follower learns the site of a server, and trusts its own unless the server has a row`(hasRow: Bool)
+        throws
+    {
+        var server = Simulation.configuration(4, knows: hasRow ? [9] : [])
         server.sipAddress = "192.0.2.4"
         try simulation.add(server)
         var member = Simulation.configuration(9, knows: [4])
         member.capabilities = [CapabilityConfiguration(WireName(CapabilityName.contacts))]
-        member.followsRecords = true
+        (member.followsRecords, member.sipAddress) = (true, "192.0.2.4")
         try simulation.add(member)
         simulation.run(for: .seconds(3))
         var roster = Roster()
         roster.update(from: try #require(simulation.members[9]))
         #expect(roster.peers.map(\.site) == ["192.0.2.4"] && simulation.members[4]?.link(9) == .up)
+        #expect((roster.possiblyFederated != nil) == hasRow)
     }
 
     @Test mutating func `only a report on its own connection says that a node has left`() throws {

@@ -320,6 +320,15 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(cluster.findings().map(\.severity) == (severity.map { [$0] } ?? []))
     }
 
+    @Test(arguments: [(10.0, [.warning]), (1, [])] as [(Double, [Finding.Severity])])
+    func `a node that only others call up is a finding after some seconds`(
+        seconds: Double, severities: [Finding.Severity]
+    ) {
+        var cluster = cluster(1, 2)
+        cluster.live.unheard[2] = time(cluster.end.seconds(since: time(0)) - seconds)
+        #expect(cluster.findings().map(\.severity) == severities)
+    }
+
     @Test func `a node that the operator named counts as a server`() {
         var observer = LiveClusterObserver(
             cluster: 1, node: 9, address: IPEndpoint(IPAddress(10, 0, 0, 9), port: 5555), namedNodes: [2], at: time(0))

@@ -8,8 +8,10 @@
     struct RowForm: Sendable {
         var names = ScriptNames()
         var dialogVersion = StoredTables.dialogVersion
-        /// The number of buckets for dialogs that a server or the stored ids have shown.
+        /// The number of buckets for dialogs that a server has shown.
         var foundBuckets: UInt32?
+        /// The number that counts until then, because the stored ids have it; nil for the default.
+        var storedBuckets: UInt32?
         /// What a server would lose, by the key of the configuration that prevents it.
         private(set) var warnings: [String: String] = [:]
 
@@ -39,10 +41,12 @@
         /// Returns the column `dlg_id`.
         mutating func id(of dialog: Dialog) -> Int64 {
             let key = "dialog-hash-size"
-            guard let buckets = names.dialogBuckets ?? foundBuckets else {
+            if names.dialogBuckets ?? foundBuckets == nil {
                 warnings[key] =
-                    "a server loads the calls in the file only if its 'hash_size' of dialog is 4096: "
+                    "a server loads the calls in the file only if its 'hash_size' of dialog is \(storedBuckets ?? 4096): "
                     + "state the size as '\(key)' in the configuration file"
+            }
+            guard let buckets = names.dialogBuckets ?? foundBuckets ?? storedBuckets else {
                 return Int64(bitPattern: dialog.id)
             }
             let callID = Array(dialog.bytes(dialog.state.callID))

@@ -114,7 +114,7 @@
                     if let buckets = form.names.dialogBuckets {
                         try DialogIDs.renumber(for: buckets, database)
                     } else {
-                        form.foundBuckets = try DialogIDs.buckets(in: database)
+                        form.storedBuckets = try DialogIDs.buckets(in: database)
                     }
                     return try StoredRows(waitingIn: database, form: form)
                 }

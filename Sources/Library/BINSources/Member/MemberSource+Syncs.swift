@@ -52,7 +52,17 @@ extension MemberSource {
         let kind = question.kind
         guard kind.subject != nil, let id = donor.id else { return }
         if options.isBrief { try await node.reach(id, within: options.timeout) }
-        let replica: Replica = try await race([
+        do {
+            _ = body(.copy(NodeCopy(try await awaitCopy(kind, of: id))))
+        } catch let error as SessionError where options.isBrief {
+            // Only the word of other nodes has called it up (CL-88).
+            let isLinked = await node.snapshot.nodes.contains { $0.node == id && $0.link == .up }
+            throw isLinked ? error : .notReached(.notReached(id))
+        }
+    }
+
+    private func awaitCopy(_ kind: Kind, of id: Int32) async throws -> Replica {
+        try await race([
             {
                 while true {
                     do { return try await self.copy(kind, of: id) } catch is BrokenSync where self.options.isBrief {
@@ -66,7 +76,6 @@ extension MemberSource {
             },
             { throw try await self.lack(of: kind.capability, on: id) },
         ])
-        _ = body(.copy(NodeCopy(replica)))
     }
 
     private func copy(_ kind: Kind, of id: Int32) async throws -> Replica {

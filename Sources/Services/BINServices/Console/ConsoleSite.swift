@@ -70,21 +70,24 @@ package struct ConsoleSite: Sendable {
         guard parts.first == "v1", parts.count > 1 else { throw ConsoleProblem.unknownPath }
         if parts == ["v1", "events"] { return events(request) }
         let (kind, name) = (parts[1], parts.count > 2 ? parts[2] : nil)
-        guard model.isStore, ["contacts", "dialogs", "profiles", "pipes"].contains(kind) else {
+        guard model.isStore || model.isLive, ["contacts", "dialogs", "profiles", "pipes"].contains(kind) else {
             return .json(try await value(of: kind, name, request).text)
         }
-        return .json(try await storedRecords(of: kind, name, request).text)
+        return .json(try await records(of: kind, name, request).text)
     }
 
-    /// Adds to each answer whether the store is stale, because a store has no answer about nodes that could say so.
-    private func storedRecords(of kind: String, _ name: String?, _ request: HTTPRequest) async throws -> JSONValue {
-        let staleness = try await model.staleness
+    /// Adds to each answer whether the latest records are stale.
+    private func records(of kind: String, _ name: String?, _ request: HTTPRequest) async throws -> JSONValue {
+        let isLatest = try model.isStore || ConsoleQuery(request, from: model.period.lowerBound).time == nil
+        let staleness = isLatest ? try await model.staleness : nil
         do {
             let answer = try await value(of: kind, name, request)
             guard case .object(let members) = answer else { return answer }
             return .object(members + [("stale", staleness.map { .string($0) } ?? .null)])
         } catch var problem as ConsoleProblem where problem.status == .notFound {
-            if let staleness { problem.reason += ", but the store may be stale: \(staleness)" }
+            if let staleness {
+                problem.reason += ", but the \(model.isStore ? "store" : "copy") may be stale: \(staleness)"
+            }
             throw problem
         }
     }

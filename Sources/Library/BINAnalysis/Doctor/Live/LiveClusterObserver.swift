@@ -29,6 +29,8 @@ public struct LiveClusterObserver: Sendable {
     private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
+    /// The named nodes of which a packet has arrived.
+    private var heard: Set<Int32> = []
     private var refusals: [Int32: CaptureTime] = [:]
     /// The sockets of all dialogs that each node had in the latest comparison.
     private var dialogSockets: [Int32: [String: ObservedCluster.SocketUse]] = [:]
@@ -79,6 +81,7 @@ public struct LiveClusterObserver: Sendable {
         if kind == .fullTopologyUpdate || kind == .linkStateUpdate, reporters.count < ClusterObserver.limit {
             reporters.insert(sender)
         }
+        if namedNodes.contains(sender) { heard.insert(sender) }
         if sender == local?.node, nodes[sender]?.address == nil { nodes[sender]?.address = source }
         local?.notePacket(of: sender, at: time)
         comparison?.receive(bytes, header, from: source, at: time)
@@ -98,6 +101,9 @@ public struct LiveClusterObserver: Sendable {
             known.port = UInt16(clamping: peer.url.port)
             sites[peer.node] = peer.sipAddress
             if peer.link == .up { live.urls[peer.node] = peer.url }
+            let isHearsay = peer.nextHop != nil && peer.link != .up && live.servers[peer.node] == nil
+            let isUnheard = isHearsay && namedNodes.contains(peer.node) && !heard.contains(peer.node)
+            live.unheard[peer.node] = isUnheard ? live.unheard[peer.node] ?? time : nil
             if peer.nextHop != nil {
                 known.firstSign = known.firstSign ?? time
                 known.lastSign = time

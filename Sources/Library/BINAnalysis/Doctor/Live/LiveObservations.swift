@@ -46,6 +46,8 @@ public struct LiveObservations: Sendable {
     public var urls: [Int32: BINEndpoint] = [:]
     /// The nodes to which no other node has a link, by node id.
     public var lostNodes: [Int32: LostNode] = [:]
+    /// The named nodes that others call up, but of which the member has never had a packet, with the start of that doubt.
+    package var unheard: [Int32: CaptureTime] = [:]
     public var differences: [DataDifference] = []
     /// The latest reports of management interfaces, by node id.
     public var servers: [Int32: ServerReport] = [:]

@@ -28,7 +28,7 @@ extension DiagnosticRule {
         let servers = captured.filter { finding in
             finding.severity > .notice || finding.place.node.map { cluster.roles[$0] != .requester } ?? true
         }
-        return servers + unreachableNodes(in: cluster) + nodesWithoutRoute(in: cluster)
+        return servers + unreachableNodes(in: cluster) + nodesWithoutRoute(in: cluster) + unheardNodes(in: cluster)
     }
 
     /// The time for which a node must be silent, in seconds. A restart may take that long.
@@ -116,6 +116,24 @@ extension DiagnosticRule {
                         "\(lost.url) \(problem), \(lost.attempts.count.counted("time")), and no node has a link to it"
                     )
                 ], in: cluster)
+        }
+    }
+
+    /// Returns findings for nodes that only the word of others calls up (CL-88).
+    private static func unheardNodes(in cluster: ObservedCluster) -> [Finding] {
+        cluster.live.unheard.sorted { $0.key < $1.key }.compactMap { id, since in
+            guard cluster.end.seconds(since: since) > restartTime else { return nil }
+            let name = cluster.name(id)
+            return Finding(
+                "node-down", .warning, Finding.Place(node: id), since: since,
+                summary: "\(name.capitalizedFirst) does not run, or does not answer this machine.",
+                effect: "If it is down, phones cannot register there, and its calls have lost their server.",
+                evidence: [
+                    Finding.Evidence(since, nil, "other nodes call \(name) up, but no packet of it has arrived")
+                ],
+                remedy:
+                    "Servers can call a dead node up. If it runs, a firewall or its table clusterer keeps this node out:",
+                commands: ["systemctl status opensips"], calls: [])
         }
     }
 
