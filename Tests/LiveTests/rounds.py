@@ -46,7 +46,10 @@ class Cluster(busy.Cluster):
         """Waits until the running servers are linked and synced."""
         def stuck():
             running = self.running()
-            return [one for one in running if any(one.link(other.node) != "Up" for other in running if other != one)]
+            # A server of 4.0 that has missed a quick restart tells the new run nothing, so that one finds no donor.
+            lacks_donor = not all(server.is_synced() for server in running)
+            return [one for one in running
+                    if lacks_donor or any(one.link(other.node) != "Up" for other in running if other != one)]
 
         for _ in range(8):
             with contextlib.suppress(AssertionError):
@@ -179,10 +182,12 @@ def rounds(cluster, is_member):
             return copy.check(reference(), context, delay)
 
         # An observer has no links of its own. It waits for those of the servers.
-        for _ in range(0 if is_member else 400):
+        for attempt in range(0 if is_member else 400):
             is_current()
             if replicates(cluster, phones):
                 break
+            if attempt == 300:
+                cluster.settle()
         start = time.monotonic()
         if fault in ("kill", "return"):
             traffic(0.5)

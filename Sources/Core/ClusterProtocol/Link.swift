@@ -138,6 +138,14 @@ struct Link: Hashable, Sendable {
         return pingsSent
     }
 
+    /// Whether a PONG takes or took so long that packets of other nodes can overtake those of this one.
+    func isLate(at now: Instant) -> Bool {
+        let limit = Duration.milliseconds(250)
+        return state == .up
+            && (roundTrip ?? .zero > limit
+                || unanswered.first.map { $0.at.adding(limit.wholeNanoseconds) < now.nanoseconds } == true)
+    }
+
     mutating func noteReceived(at now: Instant) { lastReceived = now.nanoseconds }
 
     /// Processes a PONG. If any PING is unanswered, the link comes up, even if the PONG is late (CL-28, CL-32).

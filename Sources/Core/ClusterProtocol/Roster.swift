@@ -30,7 +30,11 @@ package struct Roster: Sendable {
         var age = 0
         /// The number of updates in which it was alive, but not linked.
         package var unlinkedAge = 0
+        /// The number of further updates for which it counts as late. The delayed packets arrive before the PONG.
+        var lateness = 0
 
+        /// Whether its packets arrive late, or did so within the last second.
+        package var isLate: Bool { lateness > 0 }
         /// Whether it has been linked long enough to have reported its own links.
         package var isSettled: Bool { age > 5 }
     }
@@ -61,6 +65,7 @@ package struct Roster: Sendable {
             peer.age = peer.isLinked ? peer.age + 1 : 0
             peer.unlinkedAge = peer.isAlive && !peer.isLinked ? peer.unlinkedAge + 1 : 0
             peer.hasLeft = node.hasLeft
+            peer.lateness = node.link.isLate(at: member.now) ? 10 : max(0, peer.lateness - 1)
             peer.stranger = node.strangers.ids.first { member.table.index(of: $0) == nil }
             if !node.capabilities.isEmpty {
                 peer.capabilities = Dictionary(

@@ -53,6 +53,8 @@ package enum SourceEvent: Sendable {
     /// Changes may arrive late or never, but a new read would not help; nil once that doubt has ended. This is also
     /// repeated before each ``tick``.
     case unproved(ClusterGap?, ClusterRecord.Kind)
+    /// Changes of a node arrive late, but none is lost. This is also repeated before each ``tick``.
+    case late(Int32)
     /// A tenth of a second has passed in a live cluster.
     case tick
     /// A source that is not live has reached this time.

@@ -121,6 +121,19 @@ import Testing
         #expect((roster.possiblyFederated != nil) == hasRow)
     }
 
+    @Test mutating func `a node whose PONG is missing is late before its link goes down`() throws {
+        try follow(for: 6)
+        var (roster, late) = (Roster(), Set<Int32>())
+        simulation.connects = { Set([$0, $1]) != [2, 9] }
+        for _ in 0..<15 {
+            simulation.run(for: .milliseconds(100))
+            simulation.act(9) { member, now in member.tick(at: now) }
+            roster.update(from: try #require(simulation.members[9]))
+            late.formUnion(roster.peers.filter(\.isLate).map(\.id))
+        }
+        #expect(late == [2])
+    }
+
     @Test mutating func `only a report on its own connection says that a node has left`() throws {
         try follow(for: 6)
         simulation.connects = { Set([$0, $1]) != [2, 9] }

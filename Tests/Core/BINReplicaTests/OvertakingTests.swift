@@ -73,6 +73,16 @@ import Testing
         #expect(follower.gapCount(of: .contact) == 0 && follower.doubt(about: AddressOfRecord("desk0")) == nil)
     }
 
+    @Test mutating func `a delay makes the copy stale only if a phone is in doubt`() throws {
+        try register("alice", on: 2)
+        follower.noteDelay(of: 1)
+        #expect(follower.gap(in: [.contact]) == nil)
+        try register("alice", on: 1, secondsAgo: 1)
+        follower.noteDelay(of: 1)
+        #expect(follower.gap(in: [.contact])?.node == 1)
+        #expect(wait(3) == 1 && follower.gap(in: [.contact]) == nil)
+    }
+
     @Test mutating func `a late change puts only its phone in doubt, and one read checks many`() throws {
         var reads = 0
         for number in 0..<20 {

@@ -8,6 +8,8 @@ struct DoubtedRecords: Sendable {
     private var arrivals: [[UInt8]: Duration] = [:]
     private var checkNotBefore = Duration.zero
 
+    var isEmpty: Bool { arrivals.isEmpty }
+
     func contains(_ name: [UInt8]) -> Bool { arrivals[name] != nil }
 
     func needsCheck(at now: Duration) -> Bool { !arrivals.isEmpty && now >= checkNotBefore }

@@ -113,6 +113,12 @@ package struct Follower: Sendable {
         markQueues()
     }
 
+    /// Notes that packets of a node arrive late. Doubtful changes have then probably overtaken each other, so they are a gap.
+    package mutating func noteDelay(of node: Int32) {
+        guard !doubted.isEmpty, hasRead(.contact) else { return }
+        note(ClusterGap(overtakenChangesOf: node), in: [.contact])
+    }
+
     /// Lets records expire.
     /// - Parameter uptime: the time on a clock that is never set.
     package mutating func advance(to now: ReplicaTime, uptime: Duration) {
@@ -153,8 +159,7 @@ package struct Follower: Sendable {
             return
         }
         if let name = changes.doubtedAoR, !doubted.insert(name, at: uptime) {
-            return note(
-                ClusterGap("changes of node \(node) may have arrived after later ones", node: node), in: [.contact])
+            return note(ClusterGap(overtakenChangesOf: node), in: [.contact])
         }
         guard let kind, !recoveries.isEmpty else { return }
         let packet = Recovery.Packet(
@@ -308,5 +313,11 @@ package struct Follower: Sendable {
             queues.values[index].append(changes, of: replica, formerPipes: formerPipes, limit: queueLimit)
             queues.formIndex(after: &index)
         }
+    }
+}
+
+extension ClusterGap {
+    fileprivate init(overtakenChangesOf node: Int32) {
+        self.init("changes of node \(node) may have arrived after later ones", node: node)
     }
 }

@@ -44,6 +44,7 @@ extension LiveFollower: SourceObserver {
             let isDonor = reads.act { $0[kind]?.offer?.isStanding == true }
             act { if !isDonor || $0.gap(in: [kind]) != nil { $0.note(gap, in: [kind]) } }
         case .unproved(let doubt, let kind): act { $0.setDoubt(doubt, of: kind) }
+        case .late(let node): act { $0.noteDelay(of: node) }
         case .tick: ticks.continuation.yield()
         case .time(let time): actQuietly { $0.advance(to: time, uptime: .zero) }
         case .pause: wakeReaders()

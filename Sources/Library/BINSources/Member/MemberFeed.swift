@@ -60,6 +60,9 @@ final class MemberFeed: LinkObserver {
                 observers.note(.unsynced(ClusterGap("no server has synced its \(kind)s"), kind))
             }
         }
+        for peer in roster.peers where peer.isLate && senders[.contact]?.contains(peer.id) == true {
+            observers.note(.late(peer.id))
+        }
         let doubt = roster.federationDoubt
         if let former = state.act({ exchange(&$0.federationDoubt, with: doubt) }), doubt == nil {
             // The copy may be that of another site.
