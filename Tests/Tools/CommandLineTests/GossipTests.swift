@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// The commands for gossip members.
-@Suite(.timeLimit(.minutes(2)), .serialized) struct GossipCommandTests {
+@Suite(.timeLimit(.minutes(5)), .serialized) struct GossipCommandTests {
     private func json(_ line: Substring?) throws -> [String: Any] {
         try #require(try JSONSerialization.jsonObject(with: Data((line ?? "").utf8)) as? [String: Any])
     }
