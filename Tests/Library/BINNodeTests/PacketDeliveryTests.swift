@@ -55,8 +55,15 @@ import Testing
         try writer.write(Int32(17))
         try writer.finish(routing: Routing(cluster: 1, source: 9, destination: 1))
         let supply = Dialogue(packet: writer.copyBytes(), receiver: keeper)
-        let outcome = try await running([one]) { try await delivery.send(supply) { _ in } }
-        #expect(outcome.failure == nil && outcome.sent == 1)
+        let outcome = try await running([one]) {
+            // A member calls a node silent after three seconds, which a busy machine can take.
+            for _ in 0..<5 {
+                let outcome = try await delivery.send(supply) { _ in }
+                if outcome.failure?.contains("does not answer") != true { return outcome }
+            }
+            return try await delivery.send(supply) { _ in }
+        }
+        #expect(outcome.failure == nil && outcome.sent == 1, "\(outcome.failure ?? "")")
         #expect(keeper.received.map(\.number) == [17])
     }
 

@@ -11,6 +11,7 @@ import Testing
     /// Two servers with one contact. The sync of the first one also has a chunk that nobody can read.
     private struct Servers: ClusterSource {
         let observers = SharedValue<[any SourceObserver]>([])
+        var isListed = false
         var clusters: [Int32] { [1] }
         var servers: [Int32] { [1, 2] }
 
@@ -29,7 +30,7 @@ import Testing
         func donors(of kind: ClusterRecord.Kind) -> [SourceNode] {
             (kind == .contact ? servers : []).map { id in
                 var node = SourceNode(id)
-                (node.cluster, node.isListed) = (1, true)
+                (node.cluster, node.isListed) = (1, isListed)
                 return node
             }
         }
@@ -60,7 +61,7 @@ import Testing
     }
 
     @Test func `the doctor says that it has not compared the contacts`() async throws {
-        let doctor = ClusterDoctor(of: 1, in: Servers(), release: .newest)
+        let doctor = ClusterDoctor(of: 1, in: Servers(isListed: true), release: .newest)
         try await doctor.compareData()
         let spots = doctor.blindSpots(of: doctor.cluster, beside: [])
         #expect(spots.contains { $0.hasPrefix("the contacts one by one: node 1: ") }, "\(spots)")
