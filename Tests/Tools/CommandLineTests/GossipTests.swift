@@ -31,7 +31,12 @@ import Testing
         #expect(try members.lines.map { try json($0)["status"] as? String } == ["alive", "alive"])
 
         let watch = try RunningTool(["gossip", "state", "watch", "trunk", "--count", "2", "--json", "--http", second])
-        #expect(await happens { watch.lines.isEmpty })
+        // A watcher gets only the changes after its connection.
+        let connection = String(format: ":%04X 01 ", try #require(URL(string: second)?.port))
+        #expect(
+            await happens {
+                (try? String(contentsOfFile: "/proc/net/tcp", encoding: .utf8))?.contains(connection) == true
+            })
         try await Task.sleep(for: .milliseconds(300))
         #expect(try Tool.run(["gossip", "state", "set", "trunk", "up & über", "--http", first]).status == 0)
         #expect(await happens { watch.lines.count == 1 })
