@@ -125,8 +125,12 @@ public final class ClusterMirror: Sendable {
 
     private func recall() async {
         let now = CaptureTime.now.secondsSinceEpoch
-        // A sync has all fields of dialogs.
-        for kind in RecordKind.allCases where kind == .contacts || source.member == nil {
+        guard source.member == nil else {
+            // A sync lacks only sockets, which are no reason to wait for a store that cannot be read.
+            let found = try? await store.recoverable(.contacts, at: now)
+            return state.act { $0.stored[.contact] = found?.records }
+        }
+        for kind in RecordKind.allCases {
             let found = await writer.insist { () throws(StoreFailure) in try await store.recoverable(kind, at: now) }
             state.act { $0.stored[kind.followed] = found?.records }
         }
