@@ -16,6 +16,16 @@ import Testing
         return String(try #require(line.split(separator: " ").last))
     }
 
+    private func hasConnection(to port: Int) -> Bool {
+        guard let table = fopen("/proc/net/tcp", "re") else { return false }
+        defer { fclose(table) }
+        var line = [CChar](repeating: 0, count: 256)
+        while fgets(&line, 256, table) != nil {
+            if strstr(line, String(format: ":%04X 01 ", port)) != nil { return true }
+        }
+        return false
+    }
+
     @Test func `members are listed, and state is set, read and followed from the shell`() async throws {
         let port = TestPort.next()
         let common = ["--round", "0.1", "--http", "127.0.0.1:0", "--json", "--flag", "vip=2,1:quorum:back=0.5"]
@@ -32,11 +42,8 @@ import Testing
 
         let watch = try RunningTool(["gossip", "state", "watch", "trunk", "--count", "2", "--json", "--http", second])
         // A watcher gets only the changes after its connection.
-        let connection = String(format: ":%04X 01 ", try #require(URL(string: second)?.port))
-        #expect(
-            await happens {
-                (try? String(contentsOfFile: "/proc/net/tcp", encoding: .utf8))?.contains(connection) == true
-            })
+        let watchedPort = try #require(URL(string: second)?.port)
+        #expect(await happens { hasConnection(to: watchedPort) })
         try await Task.sleep(for: .milliseconds(300))
         #expect(try Tool.run(["gossip", "state", "set", "trunk", "up & über", "--http", first]).status == 0)
         #expect(await happens { watch.lines.count == 1 })
