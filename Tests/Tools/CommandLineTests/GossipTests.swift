@@ -1,3 +1,5 @@
+import BINCapture
+import BINWire
 import Foundation
 import FoundationNetworking
 import TestSupport
@@ -14,16 +16,6 @@ import Testing
         try #require(found, "it does not serve: \(tool.errors)")
         let line = try #require(tool.errors.split(separator: "\n").first { $0.contains("page at ") })
         return String(try #require(line.split(separator: " ").last))
-    }
-
-    private func hasConnection(to port: Int) -> Bool {
-        guard let table = fopen("/proc/net/tcp", "re") else { return false }
-        defer { fclose(table) }
-        var line = [CChar](repeating: 0, count: 256)
-        while fgets(&line, 256, table) != nil {
-            if strstr(line, String(format: ":%04X 01 ", port)) != nil { return true }
-        }
-        return false
     }
 
     @Test func `members are listed, and state is set, read and followed from the shell`() async throws {
@@ -43,7 +35,8 @@ import Testing
         let watch = try RunningTool(["gossip", "state", "watch", "trunk", "--count", "2", "--json", "--http", second])
         // A watcher gets only the changes after its connection.
         let watchedPort = try #require(URL(string: second)?.port)
-        #expect(await happens { hasConnection(to: watchedPort) })
+        #expect(await happens { SocketTable.read()?.sockets.contains { $0.remote.port == watchedPort } == true })
+        #expect(watch.lines.isEmpty)
         try await Task.sleep(for: .milliseconds(300))
         #expect(try Tool.run(["gossip", "state", "set", "trunk", "up & über", "--http", first]).status == 0)
         #expect(await happens { watch.lines.count == 1 })
