@@ -284,7 +284,7 @@ extension ClusterMember {
     /// Answers UNKNOWN_ID: describes this node to the peer, then resets the link.
     mutating func takeUnknownID(_ index: Int) throws(Refusal) {
         forgetRun(index)
-        // A guest also asks the nodes that it knows (GU-7).
+        // Only a configured node counts, because guests also send UNKNOWN_ID to nodes that they know (GU-7).
         if table[index].isConfigured { hasIntroducedItself = true }
         guard table[index].descriptionLimit.allows(at: now) else { throw Refusal(.rateLimited, node: table[index].id) }
         if dialect.layout == .a {

@@ -54,7 +54,7 @@ extension ClusterMember {
         if let source { answer(unknown, source, node.dialect) } else { send(unknown, to: index) }
     }
 
-    /// Takes the SIP address from a description of a known node, unless it has one.
+    /// Takes the SIP address of a known node from a description, unless that address is known already.
     mutating func takeSite(_ properties: NodeProperties, of index: Int, _ packet: RawSpan) {
         guard configuration.followsRecords, table[index].sipAddress.isEmpty,
             let site = properties.sipAddress.string(in: packet), site.utf8.count <= BINEndpoint.maximumURLLength

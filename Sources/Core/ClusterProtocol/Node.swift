@@ -16,7 +16,7 @@ struct Node: Hashable, Sendable {
 
     /// Whether the node has described itself. Other nodes need not know its SIP address.
     var isDescribed = false
-    /// Whether it was asked for that since its link last went down.
+    /// Whether the node was asked for its description since its link last went down.
     var wasAskedForDescription = false
 
     var link = Link()

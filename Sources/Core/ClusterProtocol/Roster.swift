@@ -30,7 +30,7 @@ package struct Roster: Sendable {
         var age = 0
         /// The number of updates in which it was alive, but not linked.
         package var unlinkedAge = 0
-        /// The number of further updates for which it counts as late. The delayed packets arrive before the PONG.
+        /// The number of further updates for which the node counts as late. A PONG ends the delay before the next update.
         var lateness = 0
 
         /// Whether its packets arrive late, or did so within the last second.
@@ -53,7 +53,7 @@ package struct Roster: Sendable {
 
     package mutating func update(from member: ClusterMember) {
         let data = [CapabilityName.contacts, CapabilityName.dialogs, CapabilityName.profiles, CapabilityName.pipes]
-        // Servers keep the address of a node that they know.
+        // A server that already knew this node keeps the SIP address from its row or from an earlier run.
         ownSite = member.hasIntroducedItself ? member.configuration.sipAddress : ""
         isSiteUnproved = ownSite != member.configuration.sipAddress
         peers = member.table.nodes.filter(\.isEnabled).map { node in

@@ -126,7 +126,7 @@ public final class ClusterMirror: Sendable {
     private func recall() async {
         let now = CaptureTime.now.secondsSinceEpoch
         guard source.member == nil else {
-            // A sync lacks only sockets, which are no reason to wait for a store that cannot be read.
+            // A sync lacks only sockets, so the mirror starts without them if the store cannot be read.
             let found = try? await store.recoverable(.contacts, at: now)
             return state.act { $0.stored[.contact] = found?.records }
         }

@@ -10,7 +10,7 @@
         var dialogVersion = StoredTables.dialogVersion
         /// The number of buckets for dialogs that a server has shown.
         var foundBuckets: UInt32?
-        /// The number that counts until then, because the stored ids have it; nil for the default.
+        /// The number of buckets that fits the stored ids; nil for the default. It applies until a server shows its own.
         var storedBuckets: UInt32?
         /// What a server would lose, by the key of the configuration that prevents it.
         private(set) var warnings: [String: String] = [:]

@@ -1,16 +1,16 @@
 import BINMessages
 import BINWire
 
-/// What the order of arrival tells about changes of contacts.
+/// The way in which a copy treats changes of contacts that arrive out of order.
 ///
 /// Each node sends on its own connection. After a delay, a change can therefore arrive after a later one of another node.
 package enum ChangeOrder: Sendable {
     /// Changes count in the order of their arrival, as on a server.
     case trusted
-    /// It is the order in which the copied server gets them. That server also applies a late change, so the copy does, too.
+    /// Changes arrive in the same order as at the copied server, so the copy applies a late change as that server does.
     /// The result is checked, because the server's own changes can show late.
     case server
-    /// The servers may have got them in another order. A change that seems older is ignored, and the result is checked.
+    /// The servers may have got the changes in another order. A change that seems older is ignored, and the result is checked.
     case unknown
 }
 

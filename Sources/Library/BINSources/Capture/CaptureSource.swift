@@ -18,7 +18,7 @@ package final class CaptureSource: ClusterSource {
     }
 
     package let clusters: [Int32]
-    /// No read could settle a doubt.
+    /// A capture has no server that could check a doubtful change.
     package let order = ChangeOrder.trusted
     private let open: @Sendable () -> CaptureSet
     private let progress: Progress

@@ -23,7 +23,7 @@ final class MemberFeed: LinkObserver {
         var federationDoubt: ClusterGap?
         var guards: [Int32: CrashGuard] = [:]
         var reads: [Kind: Read] = [:]
-        /// The nodes that were last asked for a sync.
+        /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
     }
 
@@ -45,7 +45,7 @@ final class MemberFeed: LinkObserver {
         }
         for id in senders[.contact]?.ids ?? [] {
             roster.noteContacts(from: id)
-            // The packet with which a producer tells an unlinked member can arrive after the news of its end.
+            // The packet of an unlinked producer (GU-6) can arrive after the servers have reported that producer as down.
             guard roster.peers.contains(where: { $0.id == id && !$0.isServer && !$0.isAlive }) else { continue }
             noteBreak(.other, of: id)
             forget(sender: id)
@@ -91,7 +91,7 @@ final class MemberFeed: LinkObserver {
         case .sync(let name, let step):
             if let kind = Kind(capability: "\(name)") { state.act { $0.reads[kind] }?.steps.yield(step) }
         case .capabilityChanged(let node, let name, isSynced: true):
-            // A sync sends no changes. That of another server does not matter, because the copy is that of the donor.
+            // A server does not pass on the records that it gets in a sync. Only the donor's records make up the copy.
             guard let kind = Kind(capability: "\(name)"), state.act({ $0.donors[kind] }) == node else { return }
             observers.note(.gap(ClusterGap("node \(node) has synced its \(kind)s", node: node), [kind]))
         default: break

@@ -21,7 +21,7 @@ extension MemberSource {
         let (steps, continuation) = AsyncStream.makeStream(of: SyncStep.self)
         feed.state.act {
             $0.reads[kind] = MemberFeed.Read(receive: receive, steps: continuation)
-            // Two guests would otherwise read from each other for ever.
+            // A guest announces each of its own reads, so two guests would make each other read for ever.
             $0.donors[kind] = donor.isGuest ? nil : donor.id
         }
         defer {
@@ -55,7 +55,7 @@ extension MemberSource {
         do {
             _ = body(.copy(NodeCopy(try await awaitCopy(kind, of: id))))
         } catch let error as SessionError where options.isBrief {
-            // Only the word of other nodes has called it up (CL-88).
+            // Without a direct link, the node may be dead although other nodes report it as Up (CL-88).
             let isLinked = await node.snapshot.nodes.contains { $0.node == id && $0.link == .up }
             throw isLinked ? error : .notReached(.notReached(id))
         }

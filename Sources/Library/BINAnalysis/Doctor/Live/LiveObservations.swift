@@ -46,7 +46,7 @@ public struct LiveObservations: Sendable {
     public var urls: [Int32: BINEndpoint] = [:]
     /// The nodes to which no other node has a link, by node id.
     public var lostNodes: [Int32: LostNode] = [:]
-    /// The named nodes that others call up, but of which the member has never had a packet, with the start of that doubt.
+    /// For each named node that has sent the member no packet, the time since which other nodes report it as Up.
     package var unheard: [Int32: CaptureTime] = [:]
     public var differences: [DataDifference] = []
     /// The latest reports of management interfaces, by node id.

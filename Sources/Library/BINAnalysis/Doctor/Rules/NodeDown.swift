@@ -119,7 +119,7 @@ extension DiagnosticRule {
         }
     }
 
-    /// Returns findings for nodes that only the word of others calls up (CL-88).
+    /// Returns findings for nodes that have sent no packet, although other nodes report them as Up (CL-88).
     private static func unheardNodes(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.unheard.sorted { $0.key < $1.key }.compactMap { id, since in
             guard cluster.end.seconds(since: since) > restartTime else { return nil }
@@ -129,10 +129,10 @@ extension DiagnosticRule {
                 summary: "\(name.capitalizedFirst) does not run, or does not answer this machine.",
                 effect: "If it is down, phones cannot register there, and its calls have lost their server.",
                 evidence: [
-                    Finding.Evidence(since, nil, "other nodes call \(name) up, but no packet of it has arrived")
+                    Finding.Evidence(since, nil, "other nodes report \(name) as Up, but no packet of it has arrived")
                 ],
                 remedy:
-                    "Servers can call a dead node up. If it runs, a firewall or its table clusterer keeps this node out:",
+                    "Servers can report a dead node as Up. If it runs, check the firewall and its table clusterer. Look at its state:",
                 commands: ["systemctl status opensips"], calls: [])
         }
     }
