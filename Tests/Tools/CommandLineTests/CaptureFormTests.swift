@@ -10,7 +10,7 @@ import Testing
     ]
 
     /// Writes each record of the capture to a file of its own, and passes the paths to `body`, the latest first.
-    private func withRing(_ body: ([String]) throws -> Void) throws {
+    private func withRing(_ body: ([String]) async throws -> Void) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -23,16 +23,16 @@ import Testing
             paths.insert(file.path, at: 0)
             position = end
         }
-        try body(paths)
+        try await body(paths)
     }
 
     @Test(arguments: commands)
-    func `a capture may have more files than a process may open`(command: [String]) throws {
-        let plain = try Tool.run(command + [Self.capture])
-        try withRing { paths in
+    func `a capture may have more files than a process may open`(command: [String]) async throws {
+        let plain = try await Tool.run(command + [Self.capture])
+        try await withRing { paths in
             try #require(paths.count > 100)
             let script = ["-c", "ulimit -n 64 && exec \"$@\"", "sh", Tool.path]
-            let ring = try Tool.run(script + command + paths, tool: "/bin/sh")
+            let ring = try await Tool.run(script + command + paths, tool: "/bin/sh")
             #expect(ring.output == plain.output)
             #expect(ring.errors == plain.errors)
             #expect(ring.status == plain.status)
@@ -40,18 +40,18 @@ import Testing
     }
 
     @Test(arguments: commands)
-    func `a compressed pipe may repeat a file`(command: [String]) throws {
-        let plain = try Tool.run(command + [Self.capture])
+    func `a compressed pipe may repeat a file`(command: [String]) async throws {
+        let plain = try await Tool.run(command + [Self.capture])
         for files in [["-"], ["-", Self.capture]] {
             let script = ["-c", "gzip < \"$0\" | \"$@\"", Self.capture, Tool.path]
-            let piped = try Tool.run(script + command + files, tool: "/bin/sh")
+            let piped = try await Tool.run(script + command + files, tool: "/bin/sh")
             #expect(piped.output == plain.output)
             #expect(piped.status == plain.status, "\(piped.errors)")
         }
     }
 
-    @Test func `an error names the file that is not a capture`() throws {
-        let result = try Tool.run(["doctor", Self.capture, #filePath])
+    @Test func `an error names the file that is not a capture`() async throws {
+        let result = try await Tool.run(["doctor", Self.capture, #filePath])
         #expect(result.status == 1)
         #expect(result.errors.hasPrefix("opensips-bin: \(#filePath): this is neither pcap nor pcapng"))
     }

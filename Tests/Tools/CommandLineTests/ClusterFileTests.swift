@@ -7,14 +7,15 @@ import Testing
 /// The configuration file that commands read without being told.
 @Suite struct ClusterFileTests {
     /// Creates a home directory with `.config/opensips-bin.yaml`, and calls `body` with the environment of its user.
-    private func withHome(_ text: String, _ body: ([String: String], _ file: String) throws -> Void) throws {
+    private func withHome(_ text: String, _ body: ([String: String], _ file: String) async throws -> Void) async throws
+    {
         let home = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         let folder = home.appendingPathComponent(".config")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: home) }
         let file = folder.appendingPathComponent("opensips-bin.yaml")
         try Data(text.utf8).write(to: file)
-        try body(["HOME": home.path, "XDG_CONFIG_HOME": ""], file.path)
+        try await body(["HOME": home.path, "XDG_CONFIG_HOME": ""], file.path)
     }
 
     /// A cluster whose only node refuses connections.
@@ -31,9 +32,9 @@ import Testing
         (["contacts"], 1), (["dialogs"], 1), (["topology"], 1), (["tag"], 1), (["ping"], 1), (["diff"], 1),
         (["pipes"], 1), (["contacts", "--from", "2"], 2), (["message", "send", "hello"], 1),
     ])
-    func `without options, commands join the cluster of the file`(command: [String], node: Int) throws {
-        try withHome(closed) { environment, _ in
-            let result = try Tool.run(command, environment: environment)
+    func `without options, commands join the cluster of the file`(command: [String], node: Int) async throws {
+        try await withHome(closed) { environment, _ in
+            let result = try await Tool.run(command, environment: environment)
             #expect(result.status == 1)
             #expect(
                 result.errors.contains("cannot connect to node \(node) at bin:127.0.0.1:\(node): connection refused"),
@@ -41,18 +42,20 @@ import Testing
         }
     }
 
-    @Test func `options win over the environment, and both over the file`() throws {
-        try withHome(closed) { environment, file in
-            let found = try Tool.run(["ping", "--id", "0"], environment: environment)
+    @Test func `options win over the environment, and both over the file`() async throws {
+        try await withHome(closed) { environment, file in
+            let found = try await Tool.run(["ping", "--id", "0"], environment: environment)
             #expect(found.status == 2 && found.errors.contains("invalid ID 0"), "\(found.errors)")
             let bad = environment.merging(["OPENSIPS_BIN_ID": "x"]) { $1 }
-            #expect(try Tool.run(["ping"], environment: bad).errors.contains("OPENSIPS_BIN_ID"))
+            #expect(try await Tool.run(["ping"], environment: bad).errors.contains("OPENSIPS_BIN_ID"))
             let listen = environment.merging(["OPENSIPS_BIN_LISTEN": "bin:192.0.2.1:5599"]) { $1 }
-            #expect(try Tool.run(["ping"], environment: listen).errors.contains("cannot join from bin:192.0.2.1:5599"))
+            #expect(
+                try await Tool.run(["ping"], environment: listen).errors.contains("cannot join from bin:192.0.2.1:5599")
+            )
             let other = ["OPENSIPS_BIN_CONFIG": file, "HOME": "/nonexistent"]
-            #expect(try Tool.run(["ping"], environment: other).errors.contains("cannot connect to node 1"))
+            #expect(try await Tool.run(["ping"], environment: other).errors.contains("cannot connect to node 1"))
             let none = environment.merging(["OPENSIPS_BIN_CONFIG": ""]) { $1 }
-            #expect(try Tool.run(["ping"], environment: none).errors.contains("--config"))
+            #expect(try await Tool.run(["ping"], environment: none).errors.contains("--config"))
         }
     }
 
@@ -62,19 +65,19 @@ import Testing
         ("id: 9\nlisten: bin:127.0.0.1:5599\nrelease: 3.4.99\n", "line 3: there is no release 3.4.99"),
         ("id: 9\nlisten: bin:127.0.0.1:5599\n", "'nodes' is missing"),
     ])
-    func `a mistake in the file is reported with its place`(text: String, sentence: String) throws {
-        try withHome(text) { environment, file in
-            let result = try Tool.run(["ping"], environment: environment)
+    func `a mistake in the file is reported with its place`(text: String, sentence: String) async throws {
+        try await withHome(text) { environment, file in
+            let result = try await Tool.run(["ping"], environment: environment)
             #expect(result.status == 2)
             #expect(result.errors.contains("\(file): ") && result.errors.contains(sentence), "\(result.errors)")
         }
     }
 
-    @Test func `a capture is read without the file`() throws {
-        try withHome("a mistake") { environment, _ in
+    @Test func `a capture is read without the file`() async throws {
+        try await withHome("a mistake") { environment, _ in
             let capture = "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"
             for command in ["topology", "contacts", "tag"] {
-                let result = try Tool.run([command, capture], environment: environment)
+                let result = try await Tool.run([command, capture], environment: environment)
                 #expect(result.status == 0, "\(result.errors)")
             }
         }

@@ -26,8 +26,8 @@ private struct CommandDefinition: Decodable {
     var subcommands: [CommandDefinition]?
 
     /// Returns all commands without subcommands, each with its full name and the arguments that its help shows.
-    static func all() throws -> [(name: String, arguments: [Argument])] {
-        let dump = try Tool.run(["--experimental-dump-help"]).output
+    static func all() async throws -> [(name: String, arguments: [Argument])] {
+        let dump = try await Tool.run(["--experimental-dump-help"]).output
         return try JSONDecoder().decode(Dump.self, from: Data(dump.utf8)).command.leaves([])
     }
 
@@ -46,8 +46,8 @@ private struct CommandDefinition: Decodable {
         "failover move", "failover drain", "failover resume", "failover fence",
     ]
 
-    @Test func `every command that prints results has --json`() throws {
-        let commands = try CommandDefinition.all()
+    @Test func `every command that prints results has --json`() async throws {
+        let commands = try await CommandDefinition.all()
         #expect(commands.count > 30)
         for (name, arguments) in commands {
             let hasJSON = arguments.contains { $0.longNames == ["json"] }
@@ -55,9 +55,9 @@ private struct CommandDefinition: Decodable {
         }
     }
 
-    @Test func `an option with the same name means the same everywhere`() throws {
+    @Test func `an option with the same name means the same everywhere`() async throws {
         var kinds: [String: String] = [:]
-        for (command, arguments) in try CommandDefinition.all() {
+        for (command, arguments) in try await CommandDefinition.all() {
             for argument in arguments {
                 for name in argument.longNames {
                     let kind = "\(argument.kind) \(argument.valueName ?? "")"
@@ -69,14 +69,14 @@ private struct CommandDefinition: Decodable {
         #expect(kinds["from"] == "option id=url" && kinds["config"] == "option cluster-file")
     }
 
-    @Test func `a thing has one name everywhere`() throws {
+    @Test func `a thing has one name everywhere`() async throws {
         // The second name is the right one.
         let others = [
             "node-id": "id", "own-id": "id", "callid": "call-id", "neighbour": "from", "neighbor": "from",
             "provision": "config", "capture": "the positional argument", "file": "the positional argument",
             "connect-timeout": "timeout", "addr": "listen",
         ]
-        for (command, arguments) in try CommandDefinition.all() {
+        for (command, arguments) in try await CommandDefinition.all() {
             for argument in arguments {
                 #expect(argument.longNames.count <= 1, "\(command): \(argument.longNames)")
                 for name in argument.longNames {

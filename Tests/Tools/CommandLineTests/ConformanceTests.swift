@@ -132,8 +132,9 @@ import Testing
             ], "--hostile"
         ),
     ])
-    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], word: String) throws {
-        let result = try Tool.run(arguments)
+    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], word: String) async throws
+    {
+        let result = try await Tool.run(arguments)
         #expect(result.status == 2)
         #expect(result.errors.contains(word), "\(result.errors)")
     }

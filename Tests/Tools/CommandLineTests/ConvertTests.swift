@@ -29,24 +29,24 @@ import Testing
         "3.6.8/usrloc", "4.0.1/ratelimit", "4.0.1/usrloc-big", "4.0.1/tm-anycast", "4.0.1/cachedb_local",
         "master/dialog-socktag",
     ])
-    func `the JSON of inspect converts back to the same packets`(capture: String) throws {
-        let before = try Tool.run(["inspect", "--json", "\(Tool.captures)/\(capture).pcap"])
+    func `the JSON of inspect converts back to the same packets`(capture: String) async throws {
+        let before = try await Tool.run(["inspect", "--json", "\(Tool.captures)/\(capture).pcap"])
         let directory = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: directory) }
         let file = directory.appendingPathComponent("again.pcap").path
-        let conversion = try Tool.run(["convert", "--pcap", file, "-"], input: Data(before.output.utf8))
+        let conversion = try await Tool.run(["convert", "--pcap", file, "-"], input: Data(before.output.utf8))
         #expect(conversion.status == 0)
         #expect(conversion.errors == "")
-        let after = try Tool.run(["inspect", "--json", "--verify", file])
+        let after = try await Tool.run(["inspect", "--json", "--verify", file])
         #expect(after.status == 0)
         #expect(try after.lines.map(essence).sorted() == before.lines.map(essence).sorted())
     }
 
-    @Test func `a packet can be written by hand`() throws {
+    @Test func `a packet can be written by hand`() async throws {
         let line =
             #"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1}}"#
-        let result = try Tool.run(["convert", "--raw", "-", "-"], input: Data(line.utf8))
+        let result = try await Tool.run(["convert", "--raw", "-", "-"], input: Data(line.utf8))
         #expect(result.status == 0)
         #expect(result.output.utf8.count == 46)
         #expect(result.output.hasPrefix("P4CK"))
@@ -65,11 +65,11 @@ import Testing
         #expect(composed.bytes.suffix(20) == bytes("02000000 ee780000 661a0000 22370000 00000000")[...])
     }
 
-    @Test func `a value for which the packet has no field is refused, not ignored`() throws {
+    @Test func `a value for which the packet has no field is refused, not ignored`() async throws {
         let line = """
             {"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1,"nodeCount":2}}
             """
-        let result = try Tool.run(["convert", "--raw", "-", "-"], input: Data(line.utf8))
+        let result = try await Tool.run(["convert", "--raw", "-", "-"], input: Data(line.utf8))
         #expect(result.status == 3)
         #expect(
             result.errors.hasSuffix("there is a value for nodeCount, which is not a field of this message\n"),
@@ -155,9 +155,11 @@ import Testing
             "not an address and port"
         ),
     ])
-    func `a line that is not a packet is reported with its number and the reason`(line: String, words: String) throws {
+    func `a line that is not a packet is reported with its number and the reason`(line: String, words: String)
+        async throws
+    {
         let good = #"{"capability":"clusterer-internal","type":4,"fields":{"clusterId":1,"sourceNodeId":7}}"#
-        let result = try Tool.run(["convert", "--raw", "-", "-"], input: Data("\(good)\n\(line)\n".utf8))
+        let result = try await Tool.run(["convert", "--raw", "-", "-"], input: Data("\(good)\n\(line)\n".utf8))
         #expect(result.status == 3)
         #expect(result.output.utf8.count == 42)
         #expect(result.errors.hasPrefix("opensips-bin: line 2: "), "\(result.errors)")
@@ -169,8 +171,10 @@ import Testing
             (["convert", "-"], 2), (["convert", "--raw", "a", "--pcap", "b", "-"], 2),
             (["convert", "--raw", "-", "/nowhere/x"], 1),
         ] as [([String], Int32)])
-    func `invalid arguments and unreadable files have different statuses`(arguments: [String], status: Int32) throws {
-        #expect(try Tool.run(arguments).status == status)
+    func `invalid arguments and unreadable files have different statuses`(arguments: [String], status: Int32)
+        async throws
+    {
+        #expect(try await Tool.run(arguments).status == status)
     }
 }
 

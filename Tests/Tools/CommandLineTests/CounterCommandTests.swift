@@ -68,9 +68,11 @@ import Testing
         ),
         (["x.pcap", "--node", "1", "--expiry", "99999999999"], "--expiry is a number of seconds"),
     ])
-    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], sentence: String) throws {
+    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], sentence: String)
+        async throws
+    {
         for command in ["profiles", "pipes"] {
-            let result = try Tool.run([command] + arguments)
+            let result = try await Tool.run([command] + arguments)
             #expect(result.status == 2)
             #expect(result.errors.contains(sentence), "\(result.errors)")
         }

@@ -38,8 +38,8 @@ import Testing
         return try #require(parsed as? [String: Any])
     }
 
-    @Test func `the packets of an envelope are a list in its JSON object`() throws {
-        let result = try Tool.run(["inspect", "--json", "--verify", "-"], input: Self.capture())
+    @Test func `the packets of an envelope are a list in its JSON object`() async throws {
+        let result = try await Tool.run(["inspect", "--json", "--verify", "-"], input: Self.capture())
         #expect(result.status == 0, "\(result.errors)")
         #expect(result.lines.count == 2)
         let envelope = try Self.json(result.lines.first)
@@ -59,22 +59,22 @@ import Testing
         #expect(try Self.json(result.lines.last)["packets"] == nil)
     }
 
-    @Test func `an envelope in JSON converts back to the same packet`() throws {
-        let json = try Tool.run(["inspect", "--json", "-"], input: Self.capture())
+    @Test func `an envelope in JSON converts back to the same packet`() async throws {
+        let json = try await Tool.run(["inspect", "--json", "-"], input: Self.capture())
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pcap")
         defer { try? FileManager.default.removeItem(at: file) }
-        let converted = try Tool.run(["convert", "--pcap", file.path, "-"], input: Data(json.output.utf8))
+        let converted = try await Tool.run(["convert", "--pcap", file.path, "-"], input: Data(json.output.utf8))
         #expect(converted.status == 0, "\(converted.errors)")
-        #expect(try Tool.run(["inspect", "--json", file.path]).output == json.output)
+        #expect(try await Tool.run(["inspect", "--json", file.path]).output == json.output)
     }
 
-    @Test func `text output shows the packets of an envelope`() throws {
-        let line = try Tool.run(["inspect", "-"], input: Self.capture())
+    @Test func `text output shows the packets of an envelope`() async throws {
+        let line = try await Tool.run(["inspect", "-"], input: Self.capture())
         #expect(line.output.contains("40 packets: SHTAG_ACTIVE, SHTAG_ACTIVE, SHTAG_ACTIVE, …"), "\(line.output)")
-        let fields = try Tool.run(["inspect", "-v", "-"], input: Self.capture())
+        let fields = try await Tool.run(["inspect", "-v", "-"], input: Self.capture())
         #expect(fields.output.contains("packet 40: clusterer-extra SHTAG_ACTIVE"))
         #expect(fields.output.contains("tagName: \"tag-39\""))
-        let bytes = try Tool.run(["inspect", "-x", "-"], input: Self.capture())
+        let bytes = try await Tool.run(["inspect", "-x", "-"], input: Self.capture())
         #expect(bytes.output.contains("packet 40 inside, inflated"))
     }
 
@@ -83,16 +83,16 @@ import Testing
         ("capability=ext-deflate && tagName=tag-39", 1),
         ("capability!=ext-deflate", 1), ("message=SHTAG_ACTIVE", 2),
     ])
-    func `filters apply to the packets in an envelope`(filter: String, count: Int) throws {
-        let result = try Tool.run(["inspect", "--json", "--filter", filter, "-"], input: Self.capture())
+    func `filters apply to the packets in an envelope`(filter: String, count: Int) async throws {
+        let result = try await Tool.run(["inspect", "--json", "--filter", filter, "-"], input: Self.capture())
         #expect(result.lines.count == count)
     }
 
     @Test(arguments: [([], 40), (["--filter", "tagName~tag-1"], 11)])
-    func `statistics count the packets in envelopes separately`(options: [String], count: Int) throws {
-        let text = try Tool.run(["inspect", "--stats"] + options + ["-"], input: Self.capture())
+    func `statistics count the packets in envelopes separately`(options: [String], count: Int) async throws {
+        let text = try await Tool.run(["inspect", "--stats"] + options + ["-"], input: Self.capture())
         #expect(text.output.contains("inside envelopes"))
-        let json = try Tool.run(["inspect", "--stats", "--json"] + options + ["-"], input: Self.capture())
+        let json = try await Tool.run(["inspect", "--stats", "--json"] + options + ["-"], input: Self.capture())
         let statistics = try Self.json(json.lines.first)
         let outside = try #require(statistics["packets"] as? [[String: Any]])
         #expect(outside.contains { $0["capability"] as? String == "ext-deflate" && $0["packets"] as? Int == 1 })
@@ -103,8 +103,8 @@ import Testing
         #expect(inside.first?["share"] as? Double == 1)
     }
 
-    @Test func `a damaged envelope is shown with the reason, with status 3`() throws {
-        let result = try Tool.run(["inspect", "--json", "-"], input: Self.capture(damagedAt: 39))
+    @Test func `a damaged envelope is shown with the reason, with status 3`() async throws {
+        let result = try await Tool.run(["inspect", "--json", "-"], input: Self.capture(damagedAt: 39))
         #expect(result.status == 3)
         #expect(result.lines.count == 2)
         let envelope = try Self.json(result.lines.first)
@@ -114,8 +114,8 @@ import Testing
         #expect((error["reason"] as? String)?.contains("checksum at offset 39: the checksum is wrong") == true)
     }
 
-    @Test func `the layout is described as an extension`() throws {
-        let list = try Tool.run(["describe", "ext-deflate"])
+    @Test func `the layout is described as an extension`() async throws {
+        let list = try await Tool.run(["describe", "ext-deflate"])
         #expect(list.status == 0)
         #expect(list.output.contains("DX-A: an extension that no release of OpenSIPS sends"))
     }

@@ -28,7 +28,7 @@ import Testing
                 + common)
         let second = try await page(two)
         #expect(await happens { one.output.contains("\"event\":\"member_up\",\"node\":2") })
-        let members = try Tool.run(["gossip", "members", "--json", "--http", first])
+        let members = try await Tool.run(["gossip", "members", "--json", "--http", first])
         #expect(members.status == 0)
         #expect(try members.lines.map { try json($0)["status"] as? String } == ["alive", "alive"])
 
@@ -38,30 +38,32 @@ import Testing
         #expect(await happens { SocketTable.read()?.sockets.contains { $0.remote.port == watchedPort } == true })
         #expect(watch.lines.isEmpty)
         try await Task.sleep(for: .milliseconds(300))
-        #expect(try Tool.run(["gossip", "state", "set", "trunk", "up & über", "--http", first]).status == 0)
+        #expect(try await Tool.run(["gossip", "state", "set", "trunk", "up & über", "--http", first]).status == 0)
         #expect(await happens { watch.lines.count == 1 })
         #expect(
-            try Tool.run(["gossip", "state", "get", "trunk", "--node", "1", "--http", second]).output == "up & über\n")
-        let deleted = try Tool.run(["gossip", "state", "delete", "trunk", "--json", "--http", first])
+            try await Tool.run(["gossip", "state", "get", "trunk", "--node", "1", "--http", second]).output
+                == "up & über\n")
+        let deleted = try await Tool.run(["gossip", "state", "delete", "trunk", "--json", "--http", first])
         #expect(deleted.status == 0 && deleted.output == #"{"key":"trunk","value":null}"# + "\n")
         #expect(try await watch.end() == 0)
         #expect(try json(watch.lines.last)["value"] is NSNull)
-        #expect(try Tool.run(["gossip", "state", "get", "trunk", "--http", first]).status == 3)
-        let refused = try Tool.run(["gossip", "state", "set", "url", "x", "--http", first])
+        #expect(try await Tool.run(["gossip", "state", "get", "trunk", "--http", first]).status == 3)
+        let refused = try await Tool.run(["gossip", "state", "set", "url", "x", "--http", first])
         #expect(refused.status == 1 && refused.errors.contains("gossip uses itself"))
 
         #expect(await happens { two.output.contains("\"event\":\"acquired\",\"flag\":\"vip\"") })
-        #expect(await happens { (try? Tool.run(["gossip", "owners", "--http", first]))?.status == 0 })
-        let owner = try json(try Tool.run(["gossip", "owners", "--json", "--http", first]).lines.first)
+        #expect(await happens { (try? await Tool.run(["gossip", "owners", "--http", first]))?.status == 0 })
+        let owner = try json(try await Tool.run(["gossip", "owners", "--json", "--http", first]).lines.first)
         #expect(owner["owner"] as? Int == 2)
         #expect((owner["fence"] as? String).flatMap { UInt64($0) } != nil)
 
         #expect(try await two.interrupt() == 0)
         #expect(await happens { one.output.contains("\"event\":\"member_left\",\"node\":2") })
-        #expect(await happens { (try? Tool.run(["gossip", "owners", "--http", first]))?.status == 3 })
+        #expect(await happens { (try? await Tool.run(["gossip", "owners", "--http", first]))?.status == 3 })
         #expect(try await one.interrupt(SIGTERM) == 0)
         #expect(
-            try Tool.run(["gossip", "members", "--http", first]).errors.contains("no member of the gossip answers"))
+            try await Tool.run(["gossip", "members", "--http", first]).errors.contains(
+                "no member of the gossip answers"))
     }
 
     @Test func `a cluster member serves its nodes, metrics and health over HTTP`() async throws {
@@ -115,11 +117,11 @@ import Testing
         let page = try await page(one)
         let two = try join(2, ["--from", "1=bin:127.0.\(network).1:\(port)"])
         #expect(await happens { two.output.contains("\"event\":\"acquired\",\"flag\":\"vip\"") }, "\(two.errors)")
-        #expect(try Tool.run(["gossip", "members", "--http", page]).output.contains("Bonn"))
-        #expect(await happens { (try? Tool.run(["gossip", "owners", "--http", page]))?.status == 0 })
+        #expect(try await Tool.run(["gossip", "members", "--http", page]).output.contains("Bonn"))
+        #expect(await happens { (try? await Tool.run(["gossip", "owners", "--http", page]))?.status == 0 })
         #expect(try await two.interrupt() == 0)
         #expect(try await one.interrupt() == 0)
-        let alone = try Tool.run([
+        let alone = try await Tool.run([
             "join", "--id", "1", "--listen", "bin:127.0.0.1:5", "--release", "4.0", "--flag", "vip=1",
         ])
         #expect(alone.status == 2 && alone.errors.contains("--gossip"))
@@ -206,9 +208,10 @@ import Testing
         (["--id", "1", "--accept-unencrypted"], "--key-file"),
     ])
     func `invalid arguments of gossip are reported in one sentence, with status 2`(arguments: [String], word: String)
+        async
         throws
     {
-        let result = try Tool.run(["gossip", "--listen", "bin:127.0.0.1:5"] + arguments)
+        let result = try await Tool.run(["gossip", "--listen", "bin:127.0.0.1:5"] + arguments)
         #expect(result.status == 2)
         #expect(result.errors.contains(word))
     }
@@ -219,11 +222,11 @@ import Testing
         #expect(tool.errors.contains("cannot listen at bin:192.0.2.1:5700"))
     }
 
-    @Test func `a damaged memory file is reported, with status 1`() throws {
+    @Test func `a damaged memory file is reported, with status 1`() async throws {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
         try Data("hello".utf8).write(to: URL(fileURLWithPath: path))
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let result = try Tool.run(["gossip", "--id", "1", "--listen", "bin:127.0.0.1:5", "--memory", path])
+        let result = try await Tool.run(["gossip", "--id", "1", "--listen", "bin:127.0.0.1:5", "--memory", path])
         #expect(result.status == 1)
         #expect(
             result.errors

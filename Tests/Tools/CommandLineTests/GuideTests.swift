@@ -26,12 +26,12 @@ import Testing
         return examples
     }
 
-    @Test func `the eight questions of a new user are answered by one command each`() throws {
+    @Test func `the eight questions of a new user are answered by one command each`() async throws {
         let examples = try examples(in: "first-minutes.md").filter { $0.command.contains("Tests/Corpus") }
         #expect(examples.count == 7, "the eighth needs permission to capture")
         for example in examples {
             let words = example.command.replacing("Tests/Corpus/captures", with: Tool.captures).split(separator: " ")
-            var output = try Tool.run(words.dropFirst().map(String.init)).output[...]
+            var output = try await Tool.run(words.dropFirst().map(String.init)).output[...]
             for part in example.lines.flatMap({ $0.components(separatedBy: "…") }) where !part.isEmpty {
                 let range = try #require(output.range(of: part), "\(example.command): \(part)")
                 output = output[range.upperBound...]

@@ -3,10 +3,11 @@ import Testing
 
 /// The option `--hep`, which sends packets to Homer.
 @Suite struct HomerTests {
-    @Test func `packets arrive with the Call-ID of the registration, or else with their user or cluster`() throws {
+    @Test func `packets arrive with the Call-ID of the registration, or else with their user or cluster`() async throws
+    {
         let homer = try #require(DatagramReceiver())
         let capture = "\(Tool.captures)/4.0.1/usrloc.pcap"
-        let result = try Tool.run([
+        let result = try await Tool.run([
             "inspect", capture, "--json", "--filter", "message=contact-*||message=sync-*||message=aor-*", "--hep",
             "udp:127.0.0.1:\(homer.port)",
         ])
@@ -24,8 +25,8 @@ import Testing
         for id in ["c-alice", "alice", "bin-cluster-1"] { #expect(packets.contains { $0[17] == Array(id.utf8) }) }
     }
 
-    @Test func `an address without its transport is refused`() throws {
-        let result = try Tool.run(["inspect", "x.pcap", "--hep", "127.0.0.1:9060"])
+    @Test func `an address without its transport is refused`() async throws {
+        let result = try await Tool.run(["inspect", "x.pcap", "--hep", "127.0.0.1:9060"])
         #expect(result.status == 2)
         #expect(result.errors.contains("--hep"))
     }

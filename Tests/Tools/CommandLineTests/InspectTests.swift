@@ -4,82 +4,20 @@ import Testing
 
 @testable import opensips_bin
 
-/// Runs the built command line, and waits until it ends.
-struct Tool {
-    struct Result {
-        var status: Int32
-        var output: String
-        var errors: String
-        var lines: [Substring] { output.split(separator: "\n") }
-    }
-
-    static let path = path(of: "opensips-bin")
-
-    /// Returns the path of an executable of this package, which the build puts next to the test bundle.
-    static func path(of name: String) -> String {
-        var directory = URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent()
-        for _ in 0..<4 {
-            let candidate = directory.appendingPathComponent(name)
-            var isDirectory: ObjCBool = false
-            if FileManager.default.fileExists(atPath: candidate.path, isDirectory: &isDirectory), !isDirectory.boolValue
-            {
-                return candidate.path
-            }
-            directory.deleteLastPathComponent()
-        }
-        return name
-    }
-
-    static let captures = Repository.path("Tests/Corpus/captures")
-
-    /// - Parameter environment: variables that differ from those of the tests. By default, the command uses UTC, and reads no
-    ///   configuration file.
-    static func run(
-        _ arguments: [String], input: Data? = nil, tool: String = path,
-        environment: [String: String] = ["OPENSIPS_BIN_CONFIG": ""]
-    ) throws -> Result {
-        let process = Process()
-        process.environment = ProcessInfo.processInfo.environment.merging([
-            "TZ": "UTC", "OPENSIPS_BIN_JOIN_WARNING": "false",
-        ]) { $1 }.merging(environment) {
-            $1
-        }
-        process.executableURL = URL(fileURLWithPath: tool)
-        process.arguments = arguments
-        let directory = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
-        try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: directory) }
-        func file(_ name: String, _ content: Data = Data()) throws -> FileHandle {
-            let url = directory.appendingPathComponent(name)
-            try content.write(to: url)
-            return try name == "input" ? FileHandle(forReadingFrom: url) : FileHandle(forWritingTo: url)
-        }
-        process.standardInput = try file("input", input ?? Data())
-        process.standardOutput = try file("output")
-        process.standardError = try file("errors")
-        try process.run()
-        process.waitUntilExit()
-        func text(_ name: String) throws -> String {
-            String(decoding: try Data(contentsOf: directory.appendingPathComponent(name)), as: UTF8.self)
-        }
-        return Result(status: process.terminationStatus, output: try text("output"), errors: try text("errors"))
-    }
-}
-
 @Suite struct InspectTests {
     private func json(_ line: Substring?) throws -> [String: Any] {
         let parsed = try JSONSerialization.jsonObject(with: Data((line ?? "").utf8))
         return try #require(parsed as? [String: Any])
     }
 
-    @Test func `an empty list is shown as none, and no line ends with a space`() throws {
-        let result = try Tool.run(["inspect", "-v", "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"])
+    @Test func `an empty list is shown as none, and no line ends with a space`() async throws {
+        let result = try await Tool.run(["inspect", "-v", "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"])
         #expect(result.lines.contains { $0.hasSuffix("nodeIds: none") })
         #expect(!result.lines.contains { $0.hasSuffix(" ") })
     }
 
-    @Test func `each packet is one JSON object with exactly the documented keys`() throws {
-        let result = try Tool.run(["inspect", "--json", "\(Tool.captures)/4.0.1/usrloc.pcap"])
+    @Test func `each packet is one JSON object with exactly the documented keys`() async throws {
+        let result = try await Tool.run(["inspect", "--json", "\(Tool.captures)/4.0.1/usrloc.pcap"])
         #expect(result.status == 0)
         #expect(result.errors == "")
         #expect(result.lines.count == 126)
@@ -97,8 +35,8 @@ struct Tool {
         }
     }
 
-    @Test func `the fields of a contact have the names and types in the Spec`() throws {
-        let result = try Tool.run([
+    @Test func `the fields of a contact have the names and types in the Spec`() async throws {
+        let result = try await Tool.run([
             "inspect", "--json", "--filter", "message=contact-insert && aor=bob", "\(Tool.captures)/4.0.1/usrloc.pcap",
         ])
         let object = try json(result.lines.first)
@@ -121,8 +59,8 @@ struct Tool {
         #expect(fields["contactId"] as? Int == 932_456_229_098_236_742)
     }
 
-    @Test func `a datagram of 2.1 has no version and no routing`() throws {
-        let result = try Tool.run(["inspect", "--json", "\(Tool.captures)/2.1/usrloc.pcap"])
+    @Test func `a datagram of 2.1 has no version and no routing`() async throws {
+        let result = try await Tool.run(["inspect", "--json", "\(Tool.captures)/2.1/usrloc.pcap"])
         let object = try json(result.lines.first)
         #expect(object["transport"] as? String == "udp")
         #expect(object["framing"] as? String == "2.1")
@@ -130,8 +68,8 @@ struct Tool {
         #expect(object["routing"] == nil)
     }
 
-    @Test func `chunks of a sync are shown with the fields of the inner capability`() throws {
-        let result = try Tool.run([
+    @Test func `chunks of a sync are shown with the fields of the inner capability`() async throws {
+        let result = try await Tool.run([
             "inspect", "--json", "--filter", "message=SYNC", "\(Tool.captures)/4.0.1/usrloc.pcap",
         ])
         let fields = try #require(try json(result.lines.first)["fields"] as? [String: Any])
@@ -141,9 +79,9 @@ struct Tool {
         #expect(chunks.filter { $0["kind"] as? Int == 0 }.count + chunks.filter { $0["contact"] != nil }.count == 28)
     }
 
-    @Test func `dialog variables and profiles are lists, in both forms`() throws {
+    @Test func `dialog variables and profiles are lists, in both forms`() async throws {
         for (capture, typed) in [("3.1/dialog", false), ("3.4.18/dialog-socktag", true)] {
-            let result = try Tool.run([
+            let result = try await Tool.run([
                 "inspect", "--json", "--filter", "message=created", "\(Tool.captures)/\(capture).pcap",
             ])
             let fields = try #require(try json(result.lines.first)["fields"] as? [String: Any])
@@ -154,11 +92,11 @@ struct Tool {
         }
     }
 
-    @Test func `statistics count packets by kind and name the possible releases`() throws {
-        let text = try Tool.run(["inspect", "--stats", "\(Tool.captures)/3.1/usrloc.pcap"])
+    @Test func `statistics count packets by kind and name the possible releases`() async throws {
+        let text = try await Tool.run(["inspect", "--stats", "\(Tool.captures)/3.1/usrloc.pcap"])
         #expect(text.status == 0)
         #expect(text.output.contains("3.1.7–3.1.17"))
-        let statistics = try Tool.run(["inspect", "--stats", "--json", "\(Tool.captures)/3.1/usrloc.pcap"])
+        let statistics = try await Tool.run(["inspect", "--stats", "--json", "\(Tool.captures)/3.1/usrloc.pcap"])
         let object = try json(statistics.lines.first)
         let packets = try #require(object["packets"] as? [[String: Any]])
         #expect(packets.compactMap { $0["packets"] as? Int }.reduce(0, +) == 52)
@@ -167,8 +105,8 @@ struct Tool {
         #expect((nodes[0]["releases"] as? [String])?.first == "3.1.7")
     }
 
-    @Test func `hexadecimal output shows every byte once`() throws {
-        let result = try Tool.run(["inspect", "-x", "\(Tool.captures)/2.2/usrloc.pcap"])
+    @Test func `hexadecimal output shows every byte once`() async throws {
+        let result = try await Tool.run(["inspect", "-x", "\(Tool.captures)/2.2/usrloc.pcap"])
         var next = 0
         var packets = 0
         for line in result.lines where line.hasPrefix("    ") {
@@ -184,24 +122,24 @@ struct Tool {
         #expect(packets == 28)
     }
 
-    @Test func `verification reproduces every packet and reports the number`() throws {
-        let result = try Tool.run(["inspect", "--verify", "--stats", "\(Tool.captures)/2.4/sync.pcap"])
+    @Test func `verification reproduces every packet and reports the number`() async throws {
+        let result = try await Tool.run(["inspect", "--verify", "--stats", "\(Tool.captures)/2.4/sync.pcap"])
         #expect(result.status == 0)
         #expect(result.errors == "opensips-bin: 350 packets verified, 0 not reproduced\n")
     }
 
-    @Test func `several files and standard input are read`() throws {
+    @Test func `several files and standard input are read`() async throws {
         let file = "\(Tool.captures)/2.1/usrloc.pcap"
-        let two = try Tool.run(["inspect", file, "\(Tool.captures)/2.2/usrloc.pcap"])
+        let two = try await Tool.run(["inspect", file, "\(Tool.captures)/2.2/usrloc.pcap"])
         #expect(two.lines.count == 23 + 28)
-        let piped = try Tool.run(["inspect", "-"], input: Data(contentsOf: URL(fileURLWithPath: file)))
+        let piped = try await Tool.run(["inspect", "-"], input: Data(contentsOf: URL(fileURLWithPath: file)))
         #expect(piped.lines.count == 23)
     }
 
-    @Test func `only packets of the given port are read`() throws {
+    @Test func `only packets of the given port are read`() async throws {
         let file = "\(Tool.captures)/2.2/usrloc.pcap"
-        #expect(try Tool.run(["inspect", "--port", "5522", file]).lines.count == 28)
-        #expect(try Tool.run(["inspect", "--port", "1", file]).lines.isEmpty)
+        #expect(try await Tool.run(["inspect", "--port", "5522", file]).lines.count == 28)
+        #expect(try await Tool.run(["inspect", "--port", "1", file]).lines.isEmpty)
     }
 
     @Test(arguments: [
@@ -215,21 +153,23 @@ struct Tool {
         (["inspect", "--filter", "user=alice && phone=1", "x"], "no key 'phone': there are capability, message, "),
         (["join", "--filter", "phone=1"], "and the fields in inspect --json"),
     ])
-    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], words: String) throws {
-        let result = try Tool.run(arguments)
+    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], words: String)
+        async throws
+    {
+        let result = try await Tool.run(arguments)
         #expect(result.status == 2)
         #expect(result.output == "")
         #expect(result.errors.contains(words), "\(result.errors)")
     }
 
-    @Test func `an unreadable file is reported in one sentence, with status 1`() throws {
-        let missing = try Tool.run(["inspect", "/nowhere/at-all.pcap"])
+    @Test func `an unreadable file is reported in one sentence, with status 1`() async throws {
+        let missing = try await Tool.run(["inspect", "/nowhere/at-all.pcap"])
         #expect(missing.status == 1)
         #expect(missing.errors == "opensips-bin: cannot open /nowhere/at-all.pcap: No such file or directory\n")
-        let text = try Tool.run(["inspect", "-"], input: Data("INVITE sip:x SIP/2.0\r\n\r\n".utf8))
+        let text = try await Tool.run(["inspect", "-"], input: Data("INVITE sip:x SIP/2.0\r\n\r\n".utf8))
         #expect(text.status == 1)
         #expect(text.errors.contains("neither pcap nor pcapng"))
-        let empty = try Tool.run(["inspect", "-"])
+        let empty = try await Tool.run(["inspect", "-"])
         #expect(empty.status == 1)
     }
 
@@ -246,18 +186,18 @@ struct Tool {
         #expect(inspect.lines.count == 23)
     }
 
-    @Test func `a truncated capture shows its whole packets, with a warning`() throws {
+    @Test func `a truncated capture shows its whole packets, with a warning`() async throws {
         let data = try Data(contentsOf: URL(fileURLWithPath: "\(Tool.captures)/2.1/usrloc.pcap"))
-        let result = try Tool.run(["inspect", "-"], input: data.dropLast(30))
+        let result = try await Tool.run(["inspect", "-"], input: data.dropLast(30))
         #expect(result.lines.count == 22)
         #expect(result.status == 0)
         #expect(result.errors.contains("warning: standard input: the capture ends inside the record"))
     }
 
-    @Test func `a packet that cannot be decoded is shown with the reason, with status 3`() throws {
+    @Test func `a packet that cannot be decoded is shown with the reason, with status 3`() async throws {
         var data = try Data(contentsOf: URL(fileURLWithPath: "\(Tool.captures)/2.1/usrloc.pcap"))
         data[data.count - 1] ^= 0xFF
-        let result = try Tool.run(["inspect", "--json", "-"], input: data)
+        let result = try await Tool.run(["inspect", "--json", "-"], input: data)
         #expect(result.status == 3)
         #expect(result.lines.count == 23)
         let error = try #require(try json(result.lines.last)["error"] as? [String: Any])

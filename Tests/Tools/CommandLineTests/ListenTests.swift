@@ -35,23 +35,23 @@ import Testing
         ])
         let address = try #require(try await listener.addresses().first)
         let path = "\(Tool.captures)/\(capture).pcap"
-        let replay = try Tool.run([
+        let replay = try await Tool.run([
             "replay", path, "--to", address.replacingOccurrences(of: "bin:", with: "tcp:"), "--speed", "max",
         ])
         #expect(replay.status == 0, "\(replay.errors)")
-        let before = try Tool.run(["inspect", "--json", path])
+        let before = try await Tool.run(["inspect", "--json", path])
         #expect(await happens { listener.lines.count >= before.lines.count })
         #expect(try await listener.interrupt() == 0)
         #expect(try listener.lines.map(essence) == before.lines.map(essence), "the order is kept")
-        let after = try Tool.run(["inspect", "--json", recording])
+        let after = try await Tool.run(["inspect", "--json", recording])
         #expect(try after.lines.map(essence) == before.lines.map(essence))
     }
 
     @Test func `send reads packets from JSON lines`() async throws {
         let listener = try RunningTool(["listen", "--tcp", "127.0.0.1:0", "--json"])
         let address = try #require(try await listener.addresses().first)
-        let before = try Tool.run(["inspect", "--json", "\(Tool.captures)/4.0.1/usrloc.pcap"])
-        let send = try Tool.run(["send", "--to", address, "-"], input: Data(before.output.utf8))
+        let before = try await Tool.run(["inspect", "--json", "\(Tool.captures)/4.0.1/usrloc.pcap"])
+        let send = try await Tool.run(["send", "--to", address, "-"], input: Data(before.output.utf8))
         #expect(send.status == 0)
         #expect(send.errors == "opensips-bin: 126 packets sent\n")
         #expect(await happens { listener.lines.count >= 126 })
@@ -65,7 +65,7 @@ import Testing
         let address = try #require(try await listener.addresses().first)
         let ping =
             #"{"capability":"clusterer-internal","type":0,"fields":{"clusterId":1,"sourceNodeId":7,"reqNodeList":1}}"#
-        let send = try Tool.run(["send", "--to", address], input: Data("\(ping)\n{\n\(ping)".utf8))
+        let send = try await Tool.run(["send", "--to", address], input: Data("\(ping)\n{\n\(ping)".utf8))
         #expect(send.status == 3)
         #expect(send.errors.contains("line 2: "))
         #expect(send.errors.contains("2 packets sent, 1 left out"))
@@ -76,8 +76,8 @@ import Testing
         let listener = try RunningTool(["listen", "--tcp", "127.0.0.1:0", "--json"])
         let address = try #require(try await listener.addresses().first)
         let ids = ["--id", "41", "--to-node", "42", "--cluster", "43", "--speed", "max", "--to", address]
-        #expect(try Tool.run(["replay", "\(Tool.captures)/4.0.1/usrloc.pcap"] + ids).status == 0)
-        #expect(try Tool.run(["replay", "\(Tool.captures)/2.2/usrloc.pcap"] + ids).status == 0)
+        #expect(try await Tool.run(["replay", "\(Tool.captures)/4.0.1/usrloc.pcap"] + ids).status == 0)
+        #expect(try await Tool.run(["replay", "\(Tool.captures)/2.2/usrloc.pcap"] + ids).status == 0)
         #expect(await happens { listener.lines.count == 126 + 28 })
         #expect(try await listener.interrupt() == 0)
         for line in listener.lines {
@@ -99,7 +99,7 @@ import Testing
     @Test func `replay sends only packets that match the filter`() async throws {
         let listener = try RunningTool(["listen", "--udp", "127.0.0.1:0", "--json"])
         let address = try #require(try await listener.addresses().first)
-        let replay = try Tool.run([
+        let replay = try await Tool.run([
             "replay", "\(Tool.captures)/4.0.1/usrloc.pcap", "--to", address, "--speed", "max", "--filter",
             "message=contact-insert && source=1",
         ])
@@ -118,7 +118,7 @@ import Testing
         let garbage = try #require(PlainSocket(port: port))
         garbage.write(Array("GET / HTTP/1.1\r\nHost: x\r\n\r\n".utf8))
         #expect(await happens { listener.errors.contains("the packet does not begin with P4CK") })
-        let replay = try Tool.run([
+        let replay = try await Tool.run([
             "replay", "\(Tool.captures)/4.0.1/usrloc.pcap", "--to", address, "--speed", "max",
         ])
         #expect(replay.status == 0)
@@ -130,14 +130,14 @@ import Testing
     @Test func `an address in use is reported in one sentence, with status 1`() async throws {
         let listener = try RunningTool(["listen", "--tcp", "127.0.0.1:0"])
         let address = try #require(try await listener.addresses().first)
-        let second = try Tool.run(["listen", "--tcp", String(address.dropFirst("bin:".count))])
+        let second = try await Tool.run(["listen", "--tcp", String(address.dropFirst("bin:".count))])
         #expect(second.status == 1)
         #expect(second.errors == "opensips-bin: cannot listen on \(address): address already in use\n")
         #expect(try await listener.interrupt() == 0)
     }
 
-    @Test func `an unreachable target is reported with one reason, with status 1`() throws {
-        let replay = try Tool.run([
+    @Test func `an unreachable target is reported with one reason, with status 1`() async throws {
+        let replay = try await Tool.run([
             "replay", "\(Tool.captures)/4.0.1/usrloc.pcap", "--to", "tcp:127.0.0.1:1", "--speed", "max", "--log",
             "error",
         ])
@@ -155,7 +155,7 @@ import Testing
         let address = try #require(try await listener.addresses().first)
         let path = "\(Tool.captures)/4.0.1/usrloc.pcap"
         let began = ContinuousClock.now
-        #expect(try Tool.run(["replay", path, "--to", address, "--speed", "50x"]).status == 0)
+        #expect(try await Tool.run(["replay", path, "--to", address, "--speed", "50x"]).status == 0)
         let took = (ContinuousClock.now - began) / .seconds(1)
         #expect(await happens { listener.lines.count == 126 })
         #expect(try await listener.interrupt() == 0)
@@ -166,7 +166,7 @@ import Testing
             }
             return try #require(times.max()) - #require(times.min())
         }
-        let recorded = try span(try Tool.run(["inspect", "--json", path]).lines)
+        let recorded = try span(try await Tool.run(["inspect", "--json", path]).lines)
         // `replay` must not be faster than requested. On a busy machine, it can be slower.
         #expect(took >= recorded / 50)
     }
@@ -181,8 +181,9 @@ import Testing
         (["replay", "x.pcap", "--to", "tcp:1.2.3.4:5", "--speed", "fast"], "fast"),
         (["send", "--to", "tcp:1.2.3.4:5", "--bind", "elsewhere"], "elsewhere"),
     ])
-    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], word: String) throws {
-        let result = try Tool.run(arguments)
+    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], word: String) async throws
+    {
+        let result = try await Tool.run(arguments)
         #expect(result.status == 2)
         #expect(result.errors.contains(word))
         #expect(result.output == "")
@@ -192,8 +193,8 @@ import Testing
         ["replay", "/nowhere.pcap", "--to", "tcp:127.0.0.1:1"], ["send", "--to", "tcp:127.0.0.1:1", "/nowhere.json"],
         ["listen", "--tcp", "127.0.0.1:0", "--write", "/nowhere/x.pcap"],
     ])
-    func `a file that cannot be opened is reported, with status 1`(arguments: [String]) throws {
-        let result = try Tool.run(arguments)
+    func `a file that cannot be opened is reported, with status 1`(arguments: [String]) async throws {
+        let result = try await Tool.run(arguments)
         #expect(result.status == 1)
         #expect(result.errors.contains("/nowhere"))
         #expect(result.errors.split(separator: "\n").count == 1)

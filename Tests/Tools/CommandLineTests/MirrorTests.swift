@@ -12,8 +12,8 @@ import Testing
         (["mirror", "--to", "sqlite:x", "--id", "9"], "--listen"),
         (["mirror", "--to", "sqlite:x", "--local", "--restore"], "--from"),
     ])
-    func `invalid arguments are reported, with status 2`(arguments: [String], part: String) throws {
-        let result = try Tool.run(arguments)
+    func `invalid arguments are reported, with status 2`(arguments: [String], part: String) async throws {
+        let result = try await Tool.run(arguments)
         #expect(result.status == 2)
         #expect(result.errors.contains(part), "\(result.errors)")
     }
@@ -31,15 +31,15 @@ import Testing
                 "--seed", "--no-packets", "--json", "--log", "info",
             ])
             try await serving.addressesLogged()
-            func send(_ action: String, _ arguments: [String]) throws {
-                let result = try Tool.run(
+            func send(_ action: String, _ arguments: [String]) async throws {
+                let result = try await Tool.run(
                     [
                         "send", "contact", "--action", action, "--to", "tcp:\(url(1))", "--as-member", "bin:\(url(2))",
                         "--id", "2", "--to-node", "1", "--release", "4.0",
                     ] + arguments)
                 #expect(result.status == 0, "\(result.errors)")
             }
-            try send(
+            try await send(
                 "insert",
                 ["--aor", "user{n}", "--contact", "sip:user{n}@10.0.0.1", "--count", "50", "--call-id", "c{n}"])
             func mirror(untilItHas count: Int) async throws {
@@ -62,15 +62,15 @@ import Testing
                 let text = String(decoding: metrics, as: UTF8.self)
                 #expect(text.contains("bin_mirror_held{kind=\"contacts\"} \(count).0\n"), "\(text)")
                 #expect(text.contains("bin_mirror_records_waiting 0.0\n") && text.contains("bin_mirror_failing 0.0\n"))
-                let second = try Tool.run([
+                let second = try await Tool.run([
                     "mirror", "--from", "1=bin:\(url(1))", "--id", "4", "--listen", "bin:\(url(4))", "--to",
                     "sqlite:\(file)",
                 ])
                 #expect(second.status == 1 && second.errors.contains("another mirror writes it"), "\(second.errors)")
                 #expect(try await mirror.interrupt(SIGTERM) == 0)
             }
-            func stored() throws -> [String: Int] {
-                let result = try Tool.run(["contacts", "--store", file, "--json"])
+            func stored() async throws -> [String: Int] {
+                let result = try await Tool.run(["contacts", "--store", file, "--json"])
                 #expect(result.status == 0 && result.errors.contains("the store may be stale"), "\(result.errors)")
                 var stored: [String: Int] = [:]
                 for line in result.lines {
@@ -80,24 +80,25 @@ import Testing
                 return stored
             }
             try await mirror(untilItHas: 50)
-            #expect(try stored() == Dictionary(uniqueKeysWithValues: (1...50).map { ("user\($0)", 1) }))
+            #expect(try await stored() == Dictionary(uniqueKeysWithValues: (1...50).map { ("user\($0)", 1) }))
             let contact = ["--contact", "sip:user7@10.0.0.1", "--call-id", "c7", "--aor", "user7"]
-            try send("delete", contact + ["--cseq", "2"])
-            try send("update", ["--contact", "sip:user8@10.0.0.1", "--call-id", "c8", "--aor", "user8", "--cseq", "9"])
+            try await send("delete", contact + ["--cseq", "2"])
+            try await send(
+                "update", ["--contact", "sip:user8@10.0.0.1", "--call-id", "c8", "--aor", "user8", "--cseq", "9"])
             // No mirror is running, so the file is unchanged.
-            #expect(try stored().count == 50)
+            #expect(try await stored().count == 50)
             try await mirror(untilItHas: 49)
-            let after = try stored()
+            let after = try await stored()
             #expect(after.count == 49)
             #expect(after["user7"] == nil)
             #expect(after["user8"] == 9)
             _ = try await serving.interrupt(SIGTERM)
         }
 
-        @Test func `a restore from a mistyped path is an error, and creates no file`() throws {
+        @Test func `a restore from a mistyped path is an error, and creates no file`() async throws {
             let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
             let url = LoopbackCluster().address(_:)
-            let result = try Tool.run([
+            let result = try await Tool.run([
                 "mirror", "--from", "1=bin:\(url(1))", "--id", "3", "--listen", "bin:\(url(3))", "--to",
                 "sqlite:\(file)",
                 "--restore",
@@ -106,8 +107,8 @@ import Testing
             #expect(!FileManager.default.fileExists(atPath: file))
         }
 
-        @Test func `a file that is not a database is reported in one sentence`() throws {
-            let result = try Tool.run(["contacts", "--store", "/dev/null"])
+        @Test func `a file that is not a database is reported in one sentence`() async throws {
+            let result = try await Tool.run(["contacts", "--store", "/dev/null"])
             #expect(result.status == 1)
             #expect(result.errors.split(separator: "\n").count == 1, "\(result.errors)")
         }

@@ -52,37 +52,38 @@ import Testing
         #expect("日本語".shortened(to: 4) == "日…")
     }
 
-    @Test func `times have the local zone or UTC`() throws {
+    @Test func `times have the local zone or UTC`() async throws {
         let file = "\(Tool.captures)/4.0.1/usrloc.pcap"
-        func first(_ options: [String], _ environment: [String: String]) throws -> String {
-            let result = try Tool.run(
+        func first(_ options: [String], _ environment: [String: String]) async throws -> String {
+            let result = try await Tool.run(
                 ["inspect", "--filter", "aor=alice"] + options + [file], environment: environment)
             return String(result.lines.first ?? "")
         }
-        #expect(try first([], ["TZ": "Europe/Berlin"]).hasPrefix("2026-11-22 12:12:02.050572+01  1 → 2  "))
-        #expect(try first([], ["TZ": "Asia/Kolkata"]).hasPrefix("2026-11-22 16:42:02.050572+05:30  "))
-        #expect(try first(["--utc"], ["TZ": "Europe/Berlin"]).hasPrefix("2026-11-22 11:12:02.050572Z  "))
-        #expect(try first(["--utc"], ["COLUMNS": "80"]).hasPrefix("11:12:02.050Z  1 → 2  aor-insert"))
+        #expect(try await first([], ["TZ": "Europe/Berlin"]).hasPrefix("2026-11-22 12:12:02.050572+01  1 → 2  "))
+        #expect(try await first([], ["TZ": "Asia/Kolkata"]).hasPrefix("2026-11-22 16:42:02.050572+05:30  "))
+        #expect(try await first(["--utc"], ["TZ": "Europe/Berlin"]).hasPrefix("2026-11-22 11:12:02.050572Z  "))
+        #expect(try await first(["--utc"], ["COLUMNS": "80"]).hasPrefix("11:12:02.050Z  1 → 2  aor-insert"))
     }
 
-    @Test func `all commands print and read times of the same zone`() throws {
+    @Test func `all commands print and read times of the same zone`() async throws {
         let file = "\(Tool.captures)/4.0.1/usrloc.pcap"
         let berlin = ["TZ": "Europe/Berlin"]
-        func output(_ arguments: [String], _ environment: [String: String] = berlin) throws -> String {
-            try Tool.run(arguments, environment: environment).output
+        func output(_ arguments: [String], _ environment: [String: String] = berlin) async throws -> String {
+            try await Tool.run(arguments, environment: environment).output
         }
-        #expect(try output(["timeline", file, "--aor", "alice"]).hasPrefix("2026-11-22 12:12:02.050572+01  1 → 2  "))
-        let contacts = try output(["contacts", file, "--at", "12:12:04"])
+        #expect(
+            try await output(["timeline", file, "--aor", "alice"]).hasPrefix("2026-11-22 12:12:02.050572+01  1 → 2  "))
+        let contacts = try await output(["contacts", file, "--at", "12:12:04"])
         #expect(contacts.contains("2026-11-22 12:22:02+01"))
-        #expect(try output(["contacts", file, "--at", "2026-11-22 12:12:04"]) == contacts)
-        #expect(try output(["contacts", file, "--at", "11:12:04Z"]) == contacts)
-        #expect(try output(["contacts", file, "--at", "11:12:04", "--utc"]).contains("2026-11-22 11:22:02Z"))
+        #expect(try await output(["contacts", file, "--at", "2026-11-22 12:12:04"]) == contacts)
+        #expect(try await output(["contacts", file, "--at", "11:12:04Z"]) == contacts)
+        #expect(try await output(["contacts", file, "--at", "11:12:04", "--utc"]).contains("2026-11-22 11:22:02Z"))
         let filter = ["inspect", file, "--filter"]
-        let packets = try output(filter + ["time>12:12:04 && time<=2026-11-22 12:12:05"])
+        let packets = try await output(filter + ["time>12:12:04 && time<=2026-11-22 12:12:05"])
         #expect(!packets.isEmpty)
-        #expect(try output(filter + ["time>11:12:04Z && time<=2026-11-22 11:12:05Z"]) == packets)
+        #expect(try await output(filter + ["time>11:12:04Z && time<=2026-11-22 11:12:05Z"]) == packets)
         let fault = "\(Tool.captures)/../faults/one-way-link/cluster.pcap"
-        #expect(try output(["doctor", fault]).contains("since     2026-12-17 09:15:24+01"))
+        #expect(try await output(["doctor", fault]).contains("since     2026-12-17 09:15:24+01"))
     }
 
     @Test(
@@ -92,9 +93,9 @@ import Testing
         ] as [([String], [String: String], Bool)])
     func `colors are used only on request or on a terminal`(
         options: [String], environment: [String: String], expected: Bool
-    ) throws {
+    ) async throws {
         let file = "\(Tool.captures)/2.1/usrloc.pcap"
-        let result = try Tool.run(["inspect"] + options + [file], environment: environment)
+        let result = try await Tool.run(["inspect"] + options + [file], environment: environment)
         #expect(result.output.contains("\u{1B}[") == expected)
     }
 }

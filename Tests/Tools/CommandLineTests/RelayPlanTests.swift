@@ -5,7 +5,7 @@ import Testing
 /// The command `relay plan`.
 @Suite struct RelayPlanTests {
     /// Writes the file of a relay, as it is half way through an upgrade, and passes its path to `body`.
-    private func withFile(_ body: (String) throws -> Void) throws {
+    private func withFile(_ body: (String) async throws -> Void) async throws {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID()).yaml")
         try Data(
             """
@@ -17,12 +17,12 @@ import Testing
             """.utf8
         ).write(to: file)
         defer { try? FileManager.default.removeItem(at: file) }
-        try body(file.path)
+        try await body(file.path)
     }
 
-    @Test func `the plan has numbered steps, with the servers in the order of the file`() throws {
-        try withFile { path in
-            let result = try Tool.run(["relay", "plan", "3.4.18", "3.6.8", "--config", path])
+    @Test func `the plan has numbered steps, with the servers in the order of the file`() async throws {
+        try await withFile { path in
+            let result = try await Tool.run(["relay", "plan", "3.4.18", "3.6.8", "--config", path])
             #expect(result.status == 0)
             let titles = result.lines.filter { $0.first?.isNumber == true }
             #expect(
@@ -35,8 +35,8 @@ import Testing
         }
     }
 
-    @Test func `with --json, the plan is one object`() throws {
-        let result = try Tool.run(["relay", "plan", "3.6", "4.0", "--json"])
+    @Test func `with --json, the plan is one object`() async throws {
+        let result = try await Tool.run(["relay", "plan", "3.6", "4.0", "--json"])
         #expect(result.status == 0)
         #expect(result.lines.count == 1)
         let plan = try JSONParser.parse(Array(result.output.utf8))
@@ -50,8 +50,8 @@ import Testing
         (["3.4", "x"], "is not an OpenSIPS release"),
         (["3.4", "3.6", "--config", "/nonexistent.yaml"], "/nonexistent.yaml"),
     ])
-    func `invalid arguments are reported, with status 2`(arguments: [String], words: String) throws {
-        let result = try Tool.run(["relay", "plan"] + arguments)
+    func `invalid arguments are reported, with status 2`(arguments: [String], words: String) async throws {
+        let result = try await Tool.run(["relay", "plan"] + arguments)
         #expect(result.status == 2)
         #expect(result.errors.contains(words), "\(result.errors)")
     }

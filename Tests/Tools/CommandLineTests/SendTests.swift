@@ -19,7 +19,7 @@ import Testing
             "listen", "--tcp", "127.0.0.1:0", "--json", "--release", release, "--count", "4",
         ])
         let address = try #require(try await listener.addresses().first)
-        let send = try Tool.run([
+        let send = try await Tool.run([
             "send", "contact", "--to", address, "--release", release, "--id", "7", "--to-node", "1", "--aor",
             "user{n}",
             "--contact", "sip:user{n}@10.0.0.1:5060", "--call-id", "call-{n}", "--cseq", "3", "--q", "0.25",
@@ -48,7 +48,8 @@ import Testing
         let address = try #require(try await listener.addresses().first)
         let options =
             "-r 4.0 --id 7 --to-node 1 --aor a --contact sip:x --kv a=007 --kv b=+4930123 --kv c=-7 --kv-text d=7"
-        #expect(try Tool.run(["send", "contact", "--to", address] + options.components(separatedBy: " ")).status == 0)
+        #expect(
+            try await Tool.run(["send", "contact", "--to", address] + options.components(separatedBy: " ")).status == 0)
         #expect(try await listener.end() == 0)
         #expect(listener.output.contains(#"{"a":"007","b":"+4930123","c":-7,"d":"7"}"#))
     }
@@ -56,7 +57,7 @@ import Testing
     @Test func `packets for 2.1 are sent as datagrams`() async throws {
         let listener = try RunningTool(["listen", "--udp", "127.0.0.1:0", "--json", "--count", "2"])
         let address = try #require(try await listener.addresses().first)
-        let send = try Tool.run([
+        let send = try await Tool.run([
             "send", "contact", "--to", address, "--release", "2.1", "--aor", "alice", "--contact", "sip:alice@10.0.0.1",
             "--sock", "udp:10.0.0.1:5060",
         ])
@@ -70,9 +71,10 @@ import Testing
         let address = try #require(try await listener.addresses().first)
         let way = ["--to", address, "--release", "4.0", "--id", "2", "--to-node", "1"]
         #expect(
-            try Tool.run(["send", "profile", "--profile", "trunk", "--value", "a", "--count", "17"] + way).status == 0)
+            try await Tool.run(["send", "profile", "--profile", "trunk", "--value", "a", "--count", "17"] + way).status
+                == 0)
         #expect(
-            try Tool.run(
+            try await Tool.run(
                 ["send", "pipe", "--name", "p", "--limit", "100", "--algorithm", "red", "--count", "5"] + way
             ).status == 0)
         #expect(try await listener.end() == 0)
@@ -92,7 +94,7 @@ import Testing
             "--filter", "message=contact-insert", "--log", "info",
         ])
         try await member.addressesLogged()
-        let send = try Tool.run([
+        let send = try await Tool.run([
             "send", "contact", "--to", "tcp:127.0.0.1:\(port)", "--as-member", "bin:127.0.0.2:\(port)", "--id",
             "2",
             "--to-node", "1", "--cluster", "3", "--release", release, "--aor", "u{n}", "--contact", "sip:u{n}@h",
@@ -113,8 +115,8 @@ import Testing
         #expect(member.lines.contains { $0.contains(#""event":"node_up","node":2"#) })
     }
 
-    @Test func `an unreachable node is reported, with status 1`() throws {
-        let send = try Tool.run([
+    @Test func `an unreachable node is reported, with status 1`() async throws {
+        let send = try await Tool.run([
             "send", "contact", "--to", "tcp:127.0.0.1:1", "--as-member", "bin:127.0.0.2:29871", "--id", "2",
             "--to-node", "1", "--release", "4.0", "--aor", "u", "--contact", "sip:u@h", "--log", "error",
         ])
@@ -134,14 +136,14 @@ import Testing
         (["pipe", "--name", "p", "--limit", "1", "--count", "1", "--algorithm", "magic"], "--release"),
         (["lines", "--as-member", "bin:127.0.0.2:1"], "--as-member"),
     ])
-    func `a missing option is reported, with status 2`(arguments: [String], word: String) throws {
-        let result = try Tool.run(["send"] + arguments + ["--to", "tcp:127.0.0.1:1"])
+    func `a missing option is reported, with status 2`(arguments: [String], word: String) async throws {
+        let result = try await Tool.run(["send"] + arguments + ["--to", "tcp:127.0.0.1:1"])
         #expect(result.status == 2)
         #expect(result.errors.contains(word))
     }
 
-    @Test func `a message that the release does not have is reported, with status 3`() throws {
-        let result = try Tool.run([
+    @Test func `a message that the release does not have is reported, with status 3`() async throws {
+        let result = try await Tool.run([
             "send", "pipe", "--name", "p", "--limit", "1", "--count", "1", "--release", "2.1", "--to",
             "udp:127.0.0.1:1",
         ])

@@ -9,17 +9,17 @@ import Testing
     private static let specification = ConformanceTests.specification
     private static let tool = Tool.path(of: "bin-dev")
 
-    private func check(_ folder: URL) throws -> Tool.Result {
-        try Tool.run(["spec", "export", "--check", folder.path], tool: Self.tool)
+    private func check(_ folder: URL) async throws -> Tool.Result {
+        try await Tool.run(["spec", "export", "--check", folder.path], tool: Self.tool)
     }
 
-    @Test func `the exports in Spec are up to date`() throws {
-        let result = try check(Self.specification)
+    @Test func `the exports in Spec are up to date`() async throws {
+        let result = try await check(Self.specification)
         #expect(result.status == 0, "\(result.errors)")
     }
 
     @Test(arguments: ["kaitai/opensips_bin.ksy", "wireshark/opensips-bin.lua"])
-    func `an export replaces the tables of a file and keeps the rest`(path: String) throws {
+    func `an export replaces the tables of a file and keeps the rest`(path: String) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: folder) }
         try FileManager.default.copyItem(at: Self.specification, to: folder)
@@ -29,10 +29,10 @@ import Testing
         let table = try #require(edited.range(of: "written by 'bin-dev spec export'\n"))
         try (edited[..<table.upperBound] + "stale\n" + edited[table.upperBound...]).write(
             to: file, atomically: true, encoding: .utf8)
-        let stale = try check(folder)
+        let stale = try await check(folder)
         #expect(stale.status == 3)
         #expect(stale.errors.contains("\(path) is out of date"))
-        #expect(try Tool.run(["spec", "export", folder.path], tool: Self.tool).status == 0)
+        #expect(try await Tool.run(["spec", "export", folder.path], tool: Self.tool).status == 0)
         #expect(try String(contentsOf: file, encoding: .utf8) == edited)
     }
 

@@ -81,17 +81,17 @@
             _ = try await member.interrupt(SIGTERM)
         }
 
-        @Test func `a file that is not a database is reported in one sentence`() throws {
+        @Test func `a file that is not a database is reported in one sentence`() async throws {
             for command in ["profiles", "pipes"] {
-                let result = try Tool.run([command, "--store", "/dev/null"])
+                let result = try await Tool.run([command, "--store", "/dev/null"])
                 #expect(result.status == 1)
                 #expect(result.errors.split(separator: "\n").count == 1, "\(result.errors)")
             }
         }
 
-        @Test func `--for and --expiry cannot be combined with a file`() throws {
+        @Test func `--for and --expiry cannot be combined with a file`() async throws {
             for option in ["--for", "--expiry"] {
-                let result = try Tool.run(["pipes", "--store", "x.db", option, "3"])
+                let result = try await Tool.run(["pipes", "--store", "x.db", option, "3"])
                 #expect(result.status == 2)
                 #expect(result.errors.contains(option), "\(result.errors)")
             }

@@ -106,8 +106,8 @@
             withExtendedLifetime(redis) {}
         }
 
-        @Test func `an unreachable server is reported in one sentence`() throws {
-            let result = try Tool.run(["contacts", "--store", "redis://127.0.0.1:1"])
+        @Test func `an unreachable server is reported in one sentence`() async throws {
+            let result = try await Tool.run(["contacts", "--store", "redis://127.0.0.1:1"])
             #expect(result.status == 1)
             #expect(result.errors == "opensips-bin: Redis: 127.0.0.1:1: Connection refused\n")
         }
@@ -116,8 +116,8 @@
             ["contacts", "--store", "redis:"], ["dialogs", "--store", "redis://:1"],
             ["profiles", "--store", "redis://127.0.0.1:0"], ["pipes", "--store", "redis://"],
         ])
-        func `an invalid store is reported, with status 2`(arguments: [String]) throws {
-            let result = try Tool.run(arguments)
+        func `an invalid store is reported, with status 2`(arguments: [String]) async throws {
+            let result = try await Tool.run(arguments)
             #expect(result.status == 2)
             #expect(result.errors.contains("is not a store"), "\(result.errors)")
         }

@@ -8,8 +8,8 @@ import Testing
 @testable import opensips_bin
 
 @Suite struct TopologyTests {
-    @Test func `the topology of a capture has links, capabilities and the last owner of each tag`() throws {
-        let result = try Tool.run(["topology", "--json", "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"])
+    @Test func `the topology of a capture has links, capabilities and the last owner of each tag`() async throws {
+        let result = try await Tool.run(["topology", "--json", "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"])
         #expect(result.status == 0)
         let topology = try JSONParser.parse(Array(result.output.utf8))
         #expect(topology["cluster"]?.integer == 1)
@@ -20,15 +20,15 @@ import Testing
         for node in nodes { #expect(node["capabilities"]?.array?.count == 4) }
     }
 
-    @Test func `a capture without reports shows links from the answers to PINGs, and releases`() throws {
+    @Test func `a capture without reports shows links from the answers to PINGs, and releases`() async throws {
         let capture = Tool.captures + "/../faults/healthy-3/cluster.pcap"
-        let result = try Tool.run(["topology", capture])
+        let result = try await Tool.run(["topology", capture])
         #expect(result.output.contains("node 1\n  release: 3."), "\(result.output)")
         #expect(result.output.contains("linked to: 2, 3\n"), "\(result.output)")
     }
 
-    @Test func `the holder of a sharing tag is found in a capture`() throws {
-        let result = try Tool.run(["tag", "--json", "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"])
+    @Test func `the holder of a sharing tag is found in a capture`() async throws {
+        let result = try await Tool.run(["tag", "--json", "\(Tool.captures)/4.0.1/clusterer-mesh3.pcap"])
         #expect(result.lines == [#"{"tag":"vip1","node":2}"#, #"{"tag":"vip2","node":3}"#], "\(result.errors)")
     }
 
@@ -105,8 +105,9 @@ import Testing
             ], "two nodes"
         ),
     ])
-    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], word: String) throws {
-        let result = try Tool.run(arguments)
+    func `invalid arguments are reported in one sentence, with status 2`(arguments: [String], word: String) async throws
+    {
+        let result = try await Tool.run(arguments)
         #expect(result.status == 2)
         #expect(result.errors.contains(word), "\(result.errors)")
     }

@@ -74,9 +74,9 @@ import Testing
         #expect(try values(Array(text.utf8)) == expected)
     }
 
-    @Test func `a line beyond the limit is refused, and the indented packet after it is converted`() throws {
+    @Test func `a line beyond the limit is refused, and the indented packet after it is converted`() async throws {
         let input = Data(repeating: 0x31, count: 17 << 20) + Data("\n{\n  \(Self.ping),\n  \"type\": 0\n}\n".utf8)
-        let result = try Tool.run(["convert", "--raw", "-", "-"], input: input)
+        let result = try await Tool.run(["convert", "--raw", "-", "-"], input: input)
         #expect(result.status == 3 && result.output.utf8.count == 46)
         #expect(result.errors == "opensips-bin: line 1: the JSON value is longer than 16 MB, which no packet needs\n")
     }
@@ -87,7 +87,7 @@ import Testing
         #expect(throws: JSONError.self) { try JSONParser.parse(Array("{\(members),\"\(number)\":1}".utf8)) }
     }
 
-    @Test func `no command prints the control characters of a name`() throws {
+    @Test func `no command prints the control characters of a name`() async throws {
         let name = #"alic\u001b[31m\u009b"#
         let insert = #""capability":"usrloc-contact-repl","type":1,"version":5,"#
         let lines = [(1, 2), (2, 1)].flatMap { from, to in
@@ -102,12 +102,12 @@ import Testing
         }
         let file = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID().uuidString).pcap").path
         defer { try? FileManager.default.removeItem(atPath: file) }
-        let conversion = try Tool.run(
+        let conversion = try await Tool.run(
             ["convert", "--pcap", file, "-"], input: Data(lines.joined(separator: "\n").utf8))
         try #require(conversion.status == 0, "\(conversion.errors)")
         let aor = "alic\u{1B}[31m\u{9B}"
         for arguments in [["topology"], ["doctor"], ["inspect"], ["timeline", "--aor", aor + "x"]] {
-            let result = try Tool.run(arguments + [file])
+            let result = try await Tool.run(arguments + [file])
             let text = result.output + result.errors
             #expect(text.contains(#"alic\x1b[31m\xc2\x9b"#), "\(arguments): \(text)")
             #expect(!text.unicodeScalars.contains { $0 != "\n" && $0.isUnsafe }, "\(arguments)")

@@ -32,8 +32,8 @@ import Testing
         }
     }
 
-    @Test func `the published vectors match the declarations and captures`() throws {
-        let result = try Tool.run(
+    @Test func `the published vectors match the declarations and captures`() async throws {
+        let result = try await Tool.run(
             ["vectors", "generate", "--check", Self.directory.path, "--corpus", Tool.captures],
             tool: Tool.path(of: "bin-dev"))
         #expect(result.status == 0, "\(result.errors)")
@@ -107,18 +107,18 @@ import Testing
         }
     }
 
-    @Test func `a failing vector is reported with its number, with status 3`() throws {
+    @Test func `a failing vector is reported with its number, with status 3`() async throws {
         let file = Self.directory.appendingPathComponent("pua.json")
         let text = try String(contentsOf: file, encoding: .utf8)
         let folder = try folder([
             "pua.json": text.replacingOccurrences(of: "\"etag\": \"etag\"", with: "\"etag\": \"other\"")
         ])
         defer { try? FileManager.default.removeItem(at: folder) }
-        let result = try Tool.run(["vectors", "check", folder.path])
+        let result = try await Tool.run(["vectors", "check", folder.path])
         #expect(result.status == 3)
         #expect(result.lines.first?.hasPrefix("pua.json: ") == true)
         #expect(result.lines.first?.contains("expected other fields in 3.2.0") == true)
-        let json = try Tool.run(["vectors", "check", "--json", folder.path])
+        let json = try await Tool.run(["vectors", "check", "--json", folder.path])
         #expect(json.status == 3)
         let failure = try JSONParser.parse(Array((json.lines.first ?? "").utf8))
         #expect(failure["tcId"]?.integer != nil)
@@ -132,21 +132,21 @@ import Testing
             "{\"numberOfTests\": 0, \"testGroups\": [{\"framing\": \"9\"}]}",
             "{\"numberOfTests\": 0, \"testGroups\": [], \"testGroups\": []}", String(repeating: "[", count: 100_000),
         ])
-    func `a file that does not contain vectors is reported, with status 1`(text: String) throws {
+    func `a file that does not contain vectors is reported, with status 1`(text: String) async throws {
         let folder = try folder(["bad.json": text])
         defer { try? FileManager.default.removeItem(at: folder) }
-        let result = try Tool.run(["vectors", "check", folder.path])
+        let result = try await Tool.run(["vectors", "check", folder.path])
         #expect(result.status == 1)
         #expect(result.errors.contains("bad.json"))
     }
 
-    @Test func `a missing folder gives status 1, and an unknown option status 2`() throws {
-        #expect(try Tool.run(["vectors", "check", "/no/such/folder"]).status == 1)
+    @Test func `a missing folder gives status 1, and an unknown option status 2`() async throws {
+        #expect(try await Tool.run(["vectors", "check", "/no/such/folder"]).status == 1)
         #expect(
-            try Tool.run(
+            try await Tool.run(
                 ["vectors", "generate", "--corpus", "/no/such/folder", "/tmp/none"], tool: Tool.path(of: "bin-dev")
             ).status == 1)
-        #expect(try Tool.run(["vectors", "check", "--no-such-option"]).status == 2)
+        #expect(try await Tool.run(["vectors", "check", "--no-such-option"]).status == 2)
     }
 
     @Test func `values are compared byte by byte, in any order of members`() throws {
