@@ -217,4 +217,24 @@ import Testing
             _ = try? JSONParser.parse(text)
         }
     }
+
+    @Test func `a file is not replaced by its own packets, or by none`() async throws {
+        let path = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString).path
+        try "not JSON".write(toFile: path, atomically: true, encoding: .utf8)
+        try FileManager.default.createSymbolicLink(atPath: path + ".link", withDestinationPath: path)
+        defer { for name in [path, path + ".link"] { try? FileManager.default.removeItem(atPath: name) } }
+        #expect(try await Tool.run(["convert", path, "--pcap", path]).status == 2)
+        #expect(try await Tool.run(["convert", path + ".link", "--raw", path]).status == 2)
+        #expect(try await Tool.run(["convert", "-", "--pcap", path]).errors.contains("is left as it was"))
+        #expect(try String(contentsOfFile: path, encoding: .utf8) == "not JSON")
+    }
+
+    @Test func `a value of the wrong kind is refused with what its field needs`() async throws {
+        let line = try await Tool.run([
+            "inspect", "--json", "--filter", "message=contact-insert", "\(Tool.captures)/4.0.1/usrloc.pcap",
+        ]).lines[0]
+        let result = try await Tool.run(
+            ["convert", "-", "--raw", "-"], input: Data(line.replacing(#""q":-1"#, with: #""q":0.5"#).utf8))
+        #expect(result.status == 3 && result.errors.contains("field q: it needs a whole number in its range, not 0.5"))
+    }
 }

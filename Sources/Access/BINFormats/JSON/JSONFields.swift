@@ -17,8 +17,16 @@ package struct JSONFields: FieldSource {
         return members.map(\.name)
     }
 
+    /// Returns the value of a field, and notes what to say if it does not fit.
+    private func value(_ name: String, _ expected: StaticString) -> JSONValue? {
+        composer.latestField = (name, object[name], expected)
+        return object[name]
+    }
+
     package func integer(_ name: String, _ meaning: Meaning) -> Int64? {
-        guard let value = object[name] else { return nil }
+        let kind: StaticString =
+            meaning.flagNames == nil ? "a whole number in its range" : "a number or a list of known flags"
+        guard let value = value(name, kind) else { return nil }
         if let names = meaning.flagNames, let array = value.array {
             let strings = array.compactMap(\.string)
             guard strings.count == array.count else { return nil }
@@ -28,7 +36,9 @@ package struct JSONFields: FieldSource {
     }
 
     package func bytes(_ name: String, _ meaning: Meaning) -> [UInt8]? {
-        guard let value = object[name] else { return nil }
+        guard let value = value(name, "a text of its length, or the form that inspect --json prints") else {
+            return nil
+        }
         switch meaning {
         case .keyValues: return keyValues(value)
         case .flagNames:
@@ -46,13 +56,13 @@ package struct JSONFields: FieldSource {
     }
 
     package func integers(_ name: String) -> [Int64]? {
-        guard let array = object[name]?.array else { return nil }
+        guard let array = value(name, "a list of whole numbers")?.array else { return nil }
         let integers = array.compactMap(\.integer)
         return integers.count == array.count ? integers : nil
     }
 
     package func texts(_ name: String) -> [[UInt8]]? {
-        guard let array = object[name]?.array else { return nil }
+        guard let array = value(name, "a list of texts")?.array else { return nil }
         let texts = array.compactMap(\.bytes)
         return texts.count == array.count ? texts : nil
     }

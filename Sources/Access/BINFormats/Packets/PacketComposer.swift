@@ -18,6 +18,8 @@ package final class PacketComposer {
     }
 
     private var writer = PacketWriter()
+    /// The field that was looked up last, with the kind of value that it takes.
+    var latestField: (name: String, value: JSONValue?, expected: StaticString)?
 
     package init() {}
 
@@ -38,12 +40,14 @@ package final class PacketComposer {
                     + "so it cannot be composed again")
         }
         let routing = try members.routing()
+        let inner = inner(of: object)
         do throws(CompositionFailure) {
             try Catalogue.declared.compose(
-                identity, from: JSONFields(object["fields"] ?? .object([]), inner(of: object)), routing: routing,
-                into: &writer)
+                identity, from: JSONFields(object["fields"] ?? .object([]), inner), routing: routing, into: &writer)
         } catch {
-            throw Failure("\(error)")
+            guard let field = inner.latestField, error == .noValue(field: field.name) else { throw Failure("\(error)") }
+            let given = field.value.map { ", not \($0.text.prefix(40))" } ?? ""
+            throw Failure("\(error): it needs \(field.expected)\(given)")
         }
         return Composed(bytes: writer.copyBytes(), framing: identity.framing, origin: try members.origin())
     }

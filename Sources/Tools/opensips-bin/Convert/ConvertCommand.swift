@@ -29,12 +29,20 @@ struct ConvertCommand: ParsableCommand {
 
     func validate() throws {
         if (pcap == nil) == (raw == nil) { throw ValidationError("name one target: --pcap FILE or --raw FILE") }
+        if let target = pcap ?? raw, target != "-", WholeFile(target).isSame(as: input == "-" ? "/dev/stdin" : input) {
+            throw ValidationError("\(target) is also the input: name another target")
+        }
     }
 
     func run() throws {
         var failures = 0
-        let bytes = try convert(try PacketLines(path: input), &failures)
+        var count = 0
+        let bytes = try convert(try PacketLines(path: input), &count, &failures)
         let target = pcap ?? raw ?? "-"
+        // In a pipeline, the target may be the file that the previous command has failed to read.
+        if target != "-", count == 0, WholeFile(target).isFilled {
+            throw CommandFailure("no line became a packet, so \(target) is left as it was")
+        }
         if target == "-" {
             let output = OutputBuffer()
             output.append(bytes.span.bytes)
@@ -48,7 +56,7 @@ struct ConvertCommand: ParsableCommand {
         if failures > 0 { throw ExitCode(3) }
     }
 
-    private func convert(_ lines: PacketLines, _ failures: inout Int) throws -> [UInt8] {
+    private func convert(_ lines: PacketLines, _ count: inout Int, _ failures: inout Int) throws -> [UInt8] {
         var options = CaptureFileWriter.Options()
         options.keepsNanoseconds = true
         var capture = CaptureFileWriter(options)
@@ -65,6 +73,7 @@ struct ConvertCommand: ParsableCommand {
                 } else {
                     packets += packet.bytes
                 }
+                count += 1
             } catch let problem as PacketLines.Problem {
                 failures += 1
                 Terminal.complain("\(problem)")
