@@ -5,15 +5,16 @@ import BINMessages
 import BINWire
 import LibC
 
-/// Prints the first packets of a capture and the findings of the doctor. It builds much faster than the command line.
+/// Prints the first packets of a capture that are not PINGs or PONGs, and the findings of the doctor. It builds much faster than the command line.
 @main struct Demo: PacketSink {
     private let output = OutputBuffer()
     private let text: PacketText
     private var interpreter = Interpreter()
     private var description = PacketDescription()
     private var packets = 0
+    private var shown = 0
 
-    private static let shownPackets = 40
+    private static let shownPackets = 5
 
     init() { text = PacketText(output, Terminal(hasColour: false), .line) }
 
@@ -24,7 +25,7 @@ import LibC
             let recording = try Recording(observing: capture, release: nil, progress: nil)
             try recording.read(into: &demo)
             demo.text.flush()
-            demo.output.append("\n\(demo.packets.counted("packet")), of which at most \(shownPackets) are shown.\n\n")
+            demo.output.append("\n\(demo.packets.counted("packet")), of which \(demo.shown) are shown.\n\n")
             demo.diagnose(try recording.observedCluster())
             demo.output.append("\n'make build' builds the command line, whose 'inspect' and 'doctor' tell more.\n")
             demo.output.flush()
@@ -38,9 +39,11 @@ import LibC
 
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         packets += 1
-        guard packets <= Self.shownPackets else { return }
+        guard shown < Self.shownPackets else { return }
         interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
         text.learn(description, from: origin)
+        guard ![.ping, .pong].contains(description.candidate?.kind) else { return }
+        shown += 1
         text.packet(bytes, header, description, from: origin)
     }
 
