@@ -76,6 +76,7 @@ let access = [
         ]),
     module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
     module("Access/ManagementProtocol", ["BINReplica", "BINFormats"]),
+    module("Access/AgentProtocol", ["ManagementProtocol"]),
     module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
     module(
         "Access/BINStore",
@@ -111,7 +112,8 @@ let services = [
         ], embeds: ["GossipPage.html"]),
     module("Services/BINHTTP", ["BINWeb"]),
     module(
-        "Services/BINServices", ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
+        "Services/BINServices",
+        ["BINWeb", "BINMirror", "BINProvisioning", "AgentProtocol", .signals, .subprocess, .system],
         embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
 ]
 
@@ -151,6 +153,7 @@ let checks = [
     tests("Access/BINCaptureTests", ["BINCapture"]),
     tests("Access/BINTransportTests", ["BINTransport", "BINWeb", .nio("NIOEmbedded")]),
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
+    tests("Access/AgentProtocolTests", ["AgentProtocol"]),
     tests("Access/BINStoreTests", ["BINStore", "StoreVictim"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
     tests("Library/BINSourcesTests", ["OpenSIPSBIN", "BINWeb"], data: ["Scenarios"]),
@@ -170,7 +173,8 @@ let checks = [
         name: "TestSupport", dependencies: ["BINMessages"], path: "Tests/Support/TestSupport",
         swiftSettings: commonSettings),
     .target(
-        name: "FuzzProperties", dependencies: ["BINFailover", "BINProvisioning", "BINRelay", "TestSupport"],
+        name: "FuzzProperties",
+        dependencies: ["AgentProtocol", "BINFailover", "BINProvisioning", "BINRelay", "TestSupport"],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
     executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINSimulation", "LibC"]),

@@ -48,6 +48,10 @@ package struct Provisioning: Sendable {
     /// Whether a command warns before it joins the cluster.
     package var warnsBeforeJoining = true
 
+    package var agent = AgentSettings()
+    /// The store that an agent keeps equal to its server.
+    package var mirror: String?
+
     package init() {}
 
     /// The release of this node: by default, the newest one of ``nodes``; nil if the file states none.

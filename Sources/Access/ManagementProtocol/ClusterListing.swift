@@ -11,6 +11,10 @@ package struct ClusterListing: Hashable, Sendable {
         package var isEnabled: Bool
         /// Whether the server has a route to the node, directly or through others.
         package var isReachable: Bool
+
+        package init(url: BINEndpoint?, link: String, isEnabled: Bool, isReachable: Bool) {
+            (self.url, self.link, self.isEnabled, self.isReachable) = (url, link, isEnabled, isReachable)
+        }
     }
 
     /// The id of the server itself (MI-7).
@@ -23,6 +27,10 @@ package struct ClusterListing: Hashable, Sendable {
     package var disabledCapabilities: Set<String> = []
     /// The sharing tags. The value is true if the tag is active on the server.
     package var tags: [String: Bool] = [:]
+
+    package init(
+        node: Int32? = nil, peers: [Int32: Peer] = [:], capabilities: [String: Bool] = [:], tags: [String: Bool] = [:]
+    ) { (self.node, self.peers, self.capabilities, self.tags) = (node, peers, capabilities, tags) }
 
     /// Returns the clusters in the results of the commands of the same names, by id.
     package static func clusters(

@@ -147,6 +147,8 @@ package final class PeerConnections: Sendable {
         close { now - $1.lastUse > time }
     }
 
+    package func close(_ url: BINEndpoint) { close { other, _ in other == url } }
+
     /// Closes all connections except those to `urls`.
     func keep(_ urls: [BINEndpoint]) { close { url, _ in !urls.contains(url) } }
 

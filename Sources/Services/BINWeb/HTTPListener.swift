@@ -28,6 +28,9 @@ public final class HTTPListener: Service {
             public var tls: TLSOptions?
         #endif
 
+        /// Whether requests may name any host. That is safe only if they need a token.
+        package var admitsAnyName = false
+
         public init(_ address: HostAndPort) { self.address = address }
 
         /// The scheme of the server's URL.

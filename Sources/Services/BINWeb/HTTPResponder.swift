@@ -101,7 +101,7 @@ struct HTTPResponder: ServerChildChannel {
     private func answer(_ request: Request, _ body: [UInt8]) async -> HTTPResponse {
         // Prevents DNS rebinding: a malicious site could let its own name point to this server and read the data. Browsers always
         // send the name; health checks, such as those of HAProxy, may not.
-        if let name = request.head.authority, !isOurs(name) {
+        if let name = request.head.authority, !configuration.admitsAnyName, !isOurs(name) {
             return .text(.misdirectedRequest, "unknown host name; use the IP address of this server")
         }
         let method = request.method == .head ? .GET : HTTPMethod(rawValue: request.method.rawValue)

@@ -60,6 +60,9 @@ enum MetricHelp {
         "bin_mirror_records_waiting": "Records that are not written yet.",
         "bin_mirror_records_written_total": "Records written, including retries.",
 
+        "bin_agent_hosts_unknown": "Servers whose agent does not answer this agent.",
+        "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",
+
         "bin_copy_current": "Whether the copy of the cluster's records is current (1) or not (0).",
         "bin_doctor_findings": "Present findings, by rule and severity.",
         "bin_doctor_nodes": "Running nodes that the doctor sees.",

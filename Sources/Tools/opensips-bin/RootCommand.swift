@@ -9,7 +9,8 @@ struct RootCommand: AsyncParsableCommand {
         commandName: "opensips-bin",
         abstract: "Speak, inspect and test BIN, the replication protocol of OpenSIPS servers.",
         discussion: """
-            Is the cluster healthy?       sudo opensips-bin doctor
+            Is the cluster healthy?       opensips-bin status (needs an agent)
+            What is wrong, and why?       sudo opensips-bin doctor
             Which releases run?           sudo opensips-bin topology
             Which node has the duty?      sudo opensips-bin tag
             Why is a contact missing?     opensips-bin timeline x.pcap --aor alice
@@ -31,9 +32,15 @@ struct RootCommand: AsyncParsableCommand {
         ],
         groupedSubcommands: [
             CommandGroup(
+                name: "Everyday",
+                subcommands: [
+                    StatusCommand.self, DoctorCommand.self, ContactsCommand.self, DialogsCommand.self,
+                    AgentCommand.self,
+                ]),
+            CommandGroup(
                 name: "Captures",
                 subcommands: [
-                    DoctorCommand.self, ConsoleCommand.self, InspectCommand.self, TimelineCommand.self,
+                    ConsoleCommand.self, InspectCommand.self, TimelineCommand.self,
                     RecordCommand.self, ConvertCommand.self,
                 ]),
             CommandGroup(
@@ -45,7 +52,7 @@ struct RootCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "State and mirrors",
                 subcommands: [
-                    ContactsCommand.self, DialogsCommand.self, ProfilesCommand.self, PipesCommand.self,
+                    ProfilesCommand.self, PipesCommand.self,
                     WatchCommand.self, MirrorCommand.self,
                 ]),
             CommandGroup(
@@ -71,7 +78,8 @@ struct RootCommand: AsyncParsableCommand {
             setenv("TZ", "UTC0", 1)
             tzset()
         }
-        if let name = arguments.first, let sentence = complaint(aboutCommand: name) {
+        let words = arguments.dropFirst(arguments.first == "help" ? 1 : 0)
+        if let name = words.first, let sentence = complaint(aboutCommand: name) {
             Terminal.complain(sentence)
             endProcess(2)
         }

@@ -84,6 +84,21 @@ package struct LocalTraffic: Sendable {
         IPAddress(host) ?? (try? SocketAddress.makeAddressResolvingHost(host, port: 0)).map { IPAddress($0) }
     }
 
+    /// Returns the address at which other nodes reach the server; nil if nothing shows it. Without a link, only the
+    /// sockets of this machine do.
+    package func ownHost() async -> String? {
+        let isLocal = peers.allSatisfy(\.endpoint.address.isLoopback)
+        let known = listening.compactMap { IPAddress($0.host) }.filter { isLocal || !$0.isLoopback }
+        if let address = known.first { return "\(address)" }
+        let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
+        let candidates = sockets.filter { socket in
+            socket.isListening && socket.local.address != .unspecified && socket.local.address.isLoopback == isLocal
+                && peers.contains { $0.endpoint.port == socket.local.port }
+                && !peers.contains { $0.endpoint.address == socket.local.address }
+        }
+        return candidates.count == 1 ? "\(candidates[0].local.address)" : nil
+    }
+
     /// The BIN ports of the server and of the other nodes.
     package var ports: [UInt16] { Set((urls + listening).map { UInt16(clamping: $0.port) }).sorted() }
 

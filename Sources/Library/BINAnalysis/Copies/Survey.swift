@@ -82,20 +82,35 @@ package struct Survey: Sendable {
 
     /// Returns the nodes whose records differ from those of most others.
     package func outliers(at time: CaptureTime) -> [LiveObservations.DataDifference] {
-        var (missing, surplus) = (ids.map { _ in Set<String>() }, ids.map { _ in Set<String>() })
-        for difference in differences {
+        LiveObservations.DataDifference.outliers(
+            of: kind, among: Array(zip(ids, counts)), differences.map { ($0.name, $0.versions.map { $0 != nil }) },
+            at: time)
+    }
+}
+
+extension LiveObservations.DataDifference {
+    /// Returns the nodes whose records differ from those of most others.
+    /// - Parameters:
+    ///   - nodes: the nodes with their numbers of records.
+    ///   - records: the records that not all nodes have, each with one value per node.
+    package static func outliers(
+        of kind: ClusterRecord.Kind, among nodes: [(id: Int32, count: Int)],
+        _ records: [(name: String, isHeld: [Bool])], at time: CaptureTime
+    ) -> [Self] {
+        var (missing, surplus) = (nodes.map { _ in Set<String>() }, nodes.map { _ in Set<String>() })
+        for record in records {
             // A record that most nodes lack was removed, and the removal did not reach the others. Of two nodes, the
             // one without the record counts as wrong.
-            let isRemoved = difference.versions.count { $0 != nil } * 2 < ids.count
-            for (node, version) in difference.versions.enumerated() {
-                if isRemoved, version != nil { surplus[node].insert(difference.name) }
-                if !isRemoved, version == nil { missing[node].insert(difference.name) }
+            let isRemoved = record.isHeld.count { $0 } * 2 < nodes.count
+            for (node, isHeld) in record.isHeld.enumerated() {
+                if isRemoved, isHeld { surplus[node].insert(record.name) }
+                if !isRemoved, !isHeld { missing[node].insert(record.name) }
             }
         }
-        return ids.indices.filter { !missing[$0].isEmpty || !surplus[$0].isEmpty }.sorted { ids[$0] < ids[$1] }.map {
-            LiveObservations.DataDifference(
-                node: ids[$0], capability: kind.capability, time: time, missing: missing[$0].sorted(),
-                surplus: surplus[$0].sorted(), count: counts[$0])
-        }
+        return nodes.indices.filter { !missing[$0].isEmpty || !surplus[$0].isEmpty }.map {
+            Self(
+                node: nodes[$0].id, capability: kind.capability, time: time, missing: missing[$0].sorted(),
+                surplus: surplus[$0].sorted(), count: nodes[$0].count)
+        }.sorted { $0.node < $1.node }
     }
 }

@@ -90,6 +90,16 @@ public struct Finding: Hashable, Sendable {
         self.calls = calls
     }
 
+    /// Creates a finding that another process has made.
+    package init(
+        reported rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String,
+        effect: String, evidence: [Evidence], remedy: String, commands: [String]
+    ) {
+        self.init(
+            rule, severity, place, since: since, summary: summary, effect: effect, evidence: evidence, remedy: remedy,
+            commands: commands)
+    }
+
     /// The same finding, as a broken invariant whose cause is unknown.
     var withoutCause: Finding {
         var finding = self

@@ -11,7 +11,7 @@ extension ObservedCluster {
         var spots: [String] = []
         if live.servers.isEmpty { spots.append("the whole cluster, because no server answers") }
         let unasked = running.filter { live.servers[$0] == nil && live.silences[$0] == nil }
-        if !unasked.isEmpty {
+        if !unasked.isEmpty, !live.hasAgents {
             spots.append("the data and sharing tags of \(names(unasked)); name each server with --mi")
         }
         let unlinked = live.missingLinks.keys.map { [$0.from, $0.to] }.filter(named.isDisjoint).joined()

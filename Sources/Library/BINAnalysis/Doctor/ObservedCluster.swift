@@ -316,7 +316,7 @@ public struct MissedChange: Hashable, Sendable {
 
 extension CaptureTime {
     /// Returns the number of seconds from `earlier` to this time.
-    func seconds(since earlier: CaptureTime) -> Double {
+    package func seconds(since earlier: CaptureTime) -> Double {
         Double(nanosecondsSinceEpoch &- earlier.nanosecondsSinceEpoch) / 1e9
     }
 

@@ -48,6 +48,8 @@ public struct ClusterPicture: Sendable {
     public var findings: [Finding] = []
     /// What a capture has shown, as sentences; nil for a live cluster.
     package var scope: String?
+    /// What was not observed in a live cluster, as phrases after "not checked".
+    package var blindSpots: [String] = []
 
     /// The sharing tags that are active on no node, because several nodes gave them up.
     var idleTags: Set<String> { Set(findings.filter { $0.rule == "tag-active-nowhere" }.compactMap(\.place.tag)) }
@@ -65,7 +67,10 @@ public struct ClusterPicture: Sendable {
         let reached = snapshot.map {
             Set($0.nodes.filter { $0.nextHop != nil }.map(\.node)).union(cluster.live.servers.keys)
         }
-        nodes = cluster.ids.compactMap { cluster.nodes[$0] }.map { node in
+        let isLive = snapshot != nil || cluster.live.isPassive
+        let guests = isLive ? Set(cluster.roles.filter { $0.value == .observer }.keys) : []
+        let ids = cluster.ids.filter { !guests.contains($0) }
+        nodes = ids.compactMap { cluster.nodes[$0] }.map { node in
             let isSeen = reached?.contains(node.id) ?? node.isRunning(at: cluster.end)
             return Node(
                 id: node.id, name: "\(node.id)",
@@ -75,11 +80,15 @@ public struct ClusterPicture: Sendable {
         // No PING is answered if packets get lost in one direction, so the links alone do not show it.
         let oneWay = Set(findings.filter { $0.rule == "one-way-link" }.compactMap(\.place.link))
         let running = Set(nodes.filter(\.isRunning).map(\.id))
-        let isLive = snapshot != nil || cluster.live.isPassive
         let unanswered = Set(cluster.unansweredLinks.map(\.pair))
         var pairs: Set<NodePair> = []
         if isLive {
-            for from in cluster.ids { for to in cluster.ids where from < to { pairs.insert(NodePair(from, to)) } }
+            // Two nodes that are out of reach may well reach each other.
+            for from in ids {
+                for to in ids where from < to && !running.isDisjoint(with: [from, to]) {
+                    pairs.insert(NodePair(from, to))
+                }
+            }
         } else {
             // A capture can have thousands of nodes, so only pairs that exchanged packets are visited.
             for pair in cluster.links.values.flatMap(\.keys) + Array(cluster.detours.keys)
@@ -107,8 +116,9 @@ public struct ClusterPicture: Sendable {
                 for (name, isActive) in report.tags { note(name, isActive ? id : nil) }
             }
             // A tag without a node reads as idle, but it may be active on a server that was not asked.
-            if snapshot == nil, !running.isSubset(of: cluster.live.servers.keys) {
-                tags.removeAll(where: \.nodes.isEmpty)
+            if snapshot == nil, !Set(ids).isSubset(of: cluster.live.servers.keys) {
+                let idle = idleTags
+                tags.removeAll { $0.nodes.isEmpty && !idle.contains(DiagnosticRule.tag(in: $0.name)) }
             }
             tags.sort { $0.name < $1.name }
         } else {

@@ -54,6 +54,9 @@ public actor GossipNode: Service, MemberNode {
             public var acceptsUnencrypted = false
         #endif
 
+        /// Receives the encrypted messages that are not packets, with the connection for their answer (AG-3).
+        package var takePayload: (@Sendable ([UInt8], PacketConnection) -> Void)?
+
         public init(member: GossipConfiguration) { self.member = member }
 
         /// Checks the configuration, and this host's clock.
@@ -232,7 +235,8 @@ public actor GossipNode: Service, MemberNode {
                 if seal != nil, isEncrypted || !configuration.acceptsUnencrypted {
                     let plain = try seal?.open(bytes, header, at: now) ?? []
                     guard let inner = try? PacketHeader(datagram: plain.span.bytes, framing: .v2_3) else {
-                        throw .malformed
+                        guard let take = configuration.takePayload, source.isStream else { throw .malformed }
+                        return take(plain, connection)
                     }
                     return try take(plain.span.bytes, inner, isEncrypted: true, from: source, at: now, on: connection)
                 }

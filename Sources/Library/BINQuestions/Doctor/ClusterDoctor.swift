@@ -41,6 +41,7 @@ public final class ClusterDoctor: Sendable {
     package let id: Int32
     let evidence: Evidence
     private let readsAll: Bool
+    private let sparesServers: Bool
     /// Why the records of a kind were not compared in the latest attempt.
     private let obstacles = SharedValue<[ClusterRecord.Kind: String]>([:])
     private var node: ClusterNode? { (source as? MemberSource)?.node }
@@ -59,11 +60,14 @@ public final class ClusterDoctor: Sendable {
     }
 
     /// Begins to observe one cluster of a live source that does not run yet.
-    /// - Parameter keeper: gets the records of all nodes, and their changes.
+    /// - Parameters:
+    ///   - sparesServers: whether to do without a copy rather than ask for a long list.
+    ///   - keeper: gets the records of all nodes, and their changes.
     package init(
         of cluster: Int32, in source: any ClusterSource, release: Release?, servers: Set<Int32> = [],
-        readsAll: Bool = false, keeper: LiveCopies.Keeper? = nil
+        readsAll: Bool = false, sparesServers: Bool = false, keeper: LiveCopies.Keeper? = nil
     ) {
+        self.sparesServers = sparesServers
         (id, self.source, self.readsAll) = (cluster, source, readsAll || keeper != nil)
         evidence = Evidence(of: cluster, in: source, release: release, servers: servers)
         copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper)
@@ -90,8 +94,10 @@ public final class ClusterDoctor: Sendable {
 
     /// What could not be observed, as phrases after "not checked".
     package func blindSpots(of cluster: ObservedCluster, beside findings: [Finding]) -> [String] {
-        evidence.state.act { $0.unidentified } + cluster.blindSpots(beside: findings)
-            + [evidence.blindSpot].compactMap { $0 }
+        // A console shows the present, and silent nodes show again after this time.
+        let period: Duration? = copies.keeper == nil ? nil : .seconds(LocalLinks.silenceLimit)
+        return evidence.state.act { $0.unidentified } + cluster.blindSpots(beside: findings)
+            + [evidence.blindSpot(within: period)].compactMap { $0 }
             + obstacles.act { $0.map { "the \($0)s one by one: \($1)" }.sorted() }
     }
 
@@ -122,12 +128,15 @@ public final class ClusterDoctor: Sendable {
     /// Gets the contacts and dialogs of each node, and compares them.
     public func compareData() async throws {
         var (wanted, reasons) = ([ClusterRecord.Kind: [SourceNode]](), [ClusterRecord.Kind: String]())
+        var refusals = reasons
         for kind in LiveCopies.kinds {
             let donors = donors(of: kind)
+            if sparesServers { refusals[kind] = await obstacle(toListing: kind, on: donors) }
+            guard refusals[kind] == nil else { continue }
             if donors.count > 1 { reasons[kind] = await obstacle(toListing: kind, on: donors) }
             if readsAll || (donors.count > 1 && reasons[kind] == nil) { wanted[kind] = donors }
         }
-        let (data, failures) = try await copies.read(wanted, from: source)
+        let (data, failures) = try await copies.read(wanted, from: source, refused: refusals)
         var differences: [LiveObservations.DataDifference] = []
         for kind in LiveCopies.kinds where reasons[kind] == nil {
             reasons[kind] = failures[kind]?.values.min()

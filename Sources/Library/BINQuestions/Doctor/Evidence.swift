@@ -21,7 +21,8 @@ final class Evidence: SourceObserver {
         var joinFailure: SessionError?
         var trafficObstacle: String?
         var hasPackets = false
-        var hasLostFrames = false
+        /// The latest time at which the capture lost frames.
+        var loss: ContinuousClock.Instant?
     }
 
     let state: SharedValue<State>
@@ -48,7 +49,8 @@ final class Evidence: SourceObserver {
     }
 
     /// The part of the traffic that could not be observed, as a phrase after "not checked".
-    var blindSpot: String? {
+    /// - Parameter period: how long lost frames count; nil for ever.
+    func blindSpot(within period: Duration?) -> String? {
         guard isPassive else { return nil }
         return state.act { state in
             if let reason = state.hasPackets
@@ -56,7 +58,8 @@ final class Evidence: SourceObserver {
             {
                 return "the traffic (silent nodes, releases, formats and limits), because \(reason)"
             }
-            return state.hasLostFrames ? "a part of the traffic, because the system dropped frames of the capture" : nil
+            guard let loss = state.loss, period.map({ .now - loss < $0 }) ?? true else { return nil }
+            return "a part of the traffic, because the system dropped frames of the capture"
         }
     }
 
@@ -81,7 +84,7 @@ final class Evidence: SourceObserver {
             case .noTraffic(let reason, let id) where id ?? cluster == cluster:
                 (state.trafficObstacle, state.hasPackets) = (reason, false)
             case .framesLost:
-                state.hasLostFrames = true
+                state.loss = .now
                 state.observer.local?.noteGap(at: .now)
             case .blocked(let bytes): state.observer.local?.noteBlocked(bytes, at: .now)
             case .probed(let id, _, let isRefused) where isPassive:

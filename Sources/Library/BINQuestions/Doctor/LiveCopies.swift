@@ -35,7 +35,7 @@ package final class LiveCopies: SourceObserver {
     }
 
     private static let heldLimit = 64 << 20
-    static let kinds: [ClusterRecord.Kind] = [.contact, .dialog]
+    package static let kinds: [ClusterRecord.Kind] = [.contact, .dialog]
 
     let keeper: Keeper?
     private let cluster: Int32
@@ -52,6 +52,8 @@ package final class LiveCopies: SourceObserver {
 
     /// Why the copies may be stale; nil if they are current.
     package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
+
+    package func gap(in kind: ClusterRecord.Kind) -> ClusterGap? { schedule.act { $0.gap(in: [kind]) } }
 
     /// Whether a reading would make the copies current.
     package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
@@ -106,9 +108,11 @@ package final class LiveCopies: SourceObserver {
     // MARK: Reading
 
     /// Reads the records of nodes anew.
+    /// - Parameter refused: why a kind is not read.
     /// - Returns: the copies, and the reason for each node whose copy is not complete.
     func read(
-        _ nodes: [ClusterRecord.Kind: [SourceNode]], from source: any ClusterSource
+        _ nodes: [ClusterRecord.Kind: [SourceNode]], from source: any ClusterSource,
+        refused: [ClusterRecord.Kind: String]
     ) async throws -> (data: ClusterData, failures: [ClusterRecord.Kind: [SourceNode: String]]) {
         state.act { if keeper == nil { $0.copies = NodeCopies(release: release) } }
         defer { state.act { $0.copies = nil } }
@@ -129,7 +133,8 @@ package final class LiveCopies: SourceObserver {
                 failures[kind, default: [:]][node] = reason
             }
             let failure = failures[kind]?.min { $0.key.name < $1.key.name }
-            schedule.act { $0.endReading(kind, failure: failure.map { ClusterGap($0.value, node: $0.key.id) }) }
+            let gap = refused[kind].map { ClusterGap($0) } ?? failure.map { ClusterGap($0.value, node: $0.key.id) }
+            schedule.act { $0.endReading(kind, failure: gap) }
             try Task.checkCancellation()
         }
         if nodes.values.joined().allSatisfy(\.isListed) {

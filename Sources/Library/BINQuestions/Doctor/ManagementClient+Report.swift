@@ -22,6 +22,10 @@ extension ServerReport {
     /// Returns nil if the server does not list the cluster.
     init?(of cluster: Int32, in clusters: [Int32: ClusterListing]) {
         guard let listing = clusters[cluster] else { return nil }
+        self.init(of: cluster, listing)
+    }
+
+    init(of cluster: Int32, _ listing: ClusterListing) {
         self.init(at: .now)
         links = listing.peers.mapValues { $0.isEnabled ? $0.link : "disabled" }
         urls = listing.peers.compactMapValues(\.url)

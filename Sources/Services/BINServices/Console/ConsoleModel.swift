@@ -1,5 +1,6 @@
 package import BINAnalysis
 package import BINCapture
+package import BINFormats
 import NIOPosix
 
 /// A cluster that a ``ConsoleSite`` shows.
@@ -15,6 +16,10 @@ package protocol ConsoleModel: Sendable {
     var rates: TrafficRates { get }
     /// The changes of the cluster. A capture has none.
     var events: EventLog { get }
+    /// The periods with findings. The findings of a capture have their own times.
+    var incidents: [Incident] { get }
+    /// The host whose view this is, and what it knows of the other hosts; nil unless an agent shows the cluster.
+    var view: JSONValue? { get }
     /// Returns the host names of the nodes whose URL has one, by node id.
     func hostNames() async throws -> [Int32: String]
     /// Returns the nodes, links and findings at a time; by default the latest ones.
@@ -28,6 +33,8 @@ package protocol ConsoleModel: Sendable {
 extension ConsoleModel {
     package var isStore: Bool { false }
     package var staleness: String? { nil }
+    package var incidents: [Incident] { [] }
+    package var view: JSONValue? { nil }
     package func hostNames() -> [Int32: String] { [:] }
 }
 

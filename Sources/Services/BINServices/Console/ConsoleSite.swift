@@ -121,7 +121,8 @@ package struct ConsoleSite: Sendable {
             "from": .seconds(period.lowerBound), "to": .seconds(period.upperBound),
             "nodes": .array(picture.nodes.map { $0.json(host: hosts[$0.id]) }),
             "links": .array(picture.links.map(\.json)),
-            "tags": .array(picture.tags.map(\.json)),
+            "tags": .array(picture.tags.map(\.json)), "incidents": .array(model.incidents.map(\.json)),
+            "view": model.view ?? .null,
         ]
     }
 
@@ -130,6 +131,7 @@ package struct ConsoleSite: Sendable {
         return [
             "time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json)),
             "scope": picture.scope.map { .string($0) } ?? .null,
+            "notChecked": .array(picture.blindSpots.map { .string($0) }),
         ]
     }
 

@@ -15,13 +15,15 @@ import NIOPosix
 
 /// A live cluster for the console, observed by a ``ClusterDoctor``.
 package final class LiveConsole: ConsoleModel {
-    private let doctor: ClusterDoctor
+    let doctor: ClusterDoctor
     private let history: SharedValue<MemberHistory>
     /// The packets that have left the memory; nil to forget them.
     private let file: HistoryFile?
     package let events: EventLog
     private let records = RecentAnswers<ClusterData>()
+    private let isUnattended: Bool
     private let hosts = HostDirectory()
+    private let pastIncidents = SharedValue<[Incident]>([])
 
     /// The pause between two looks at the nodes and findings.
     private static let pause = Duration.seconds(1)
@@ -42,10 +44,14 @@ package final class LiveConsole: ConsoleModel {
     ///   - release: the release of all nodes; nil to detect it.
     ///   - memory: the maximum number of bytes for the past.
     ///   - file: keeps the packets that leave the memory.
-    init(of source: any ClusterSource, release: Release?, memory: Int, history file: HistoryFile?) {
+    ///   - isUnattended: whether the console runs for good. It then asks for no long list, and reports less.
+    init(
+        of source: any ClusterSource, release: Release?, memory: Int, history file: HistoryFile?,
+        events: EventLog = EventLog(), isUnattended: Bool = false
+    ) {
         var past = MemberHistory(at: source.endpoint, release: release, memory: memory, since: .now)
         past.keepsForgotten = file != nil
-        let (history, events) = (SharedValue(past), EventLog())
+        let history = SharedValue(past)
         let keeper = LiveCopies.Keeper { packet, header, address in
             let isWanted = events.isWanted
             let changes = history.act { history in
@@ -57,16 +63,22 @@ package final class LiveConsole: ConsoleModel {
         } data: {
             history.act { $0.data(at: nil, now: .now) }
         }
-        (self.history, self.file, self.events) = (history, file, events)
-        doctor = ClusterDoctor(of: source.clusters.first ?? 1, in: source, release: release, keeper: keeper)
+        (self.history, self.file, self.events, self.isUnattended) = (history, file, events, isUnattended)
+        doctor = ClusterDoctor(
+            of: source.clusters.first ?? 1, in: source, release: release, sparesServers: isUnattended, keeper: keeper)
     }
 
     /// Returns the services that keep the console up to date.
-    /// - Parameter report: called when a part of the cluster cannot be observed, with a phrase after "not checked".
-    func jobs(report: @escaping @Sendable (String) -> Void) -> [Job] {
+    /// - Parameters:
+    ///   - complete: adds to each picture what other hosts know.
+    ///   - report: receives findings that appear or end, and what cannot be observed.
+    func jobs(
+        completing complete: @escaping @Sendable (inout ClusterPicture) -> Void = { _ in },
+        report: @escaping @Sendable (DiagnosisReport) -> Void
+    ) -> [Job] {
         let stream = doctor.events()
         return [
-            Job { try await self.fetchData(report) }, Job { try await self.observe() },
+            Job { try await self.fetchData() }, Job { try await self.observe(complete, report) },
             Job.once { if let stream { await self.reportEvents(stream) } },
             Job.once { if let file = self.file { try await self.save(to: file) } },
             Job {
@@ -79,23 +91,16 @@ package final class LiveConsole: ConsoleModel {
     }
 
     /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
-    private func fetchData(_ report: (String) -> Void) async throws {
-        var known: Set<Int32> { Set(history.act { $0.data(at: nil, now: .now) }.nodes.map(\.id)) }
+    private func fetchData() async throws {
+        var known: Set<Int32> { Set(latest.nodes.map(\.id)) }
         try await doctor.look(for: .seconds(1))
-        var (reported, last, asked) = (Set<String>(), ContinuousClock.now, known)
+        var (last, asked) = (ContinuousClock.now, known)
         while true {
             // Waits five seconds, unless the data must be read again earlier.
             for _ in 0..<10 {
                 try await Task.sleep(for: .milliseconds(500))
                 if doctor.copies.isDue, .now - last > doctor.copies.rest { break }
             }
-            let cluster = doctor.cluster
-            let spots = doctor.blindSpots(of: cluster, beside: cluster.findings())
-            for spot in spots where !reported.contains(spot) {
-                report(spot)
-                events.append("not_checked", [("text", .string("not checked: \(spot)"))], at: .now)
-            }
-            reported = Set(spots)
             let donors = [ClusterRecord.Kind.contact, .dialog].flatMap(doctor.donors)
             let running = Set(await doctor.picture.nodes.filter(\.isRunning).map(\.id))
             let holders = running.intersection(donors.compactMap(\.id))
@@ -111,8 +116,8 @@ package final class LiveConsole: ConsoleModel {
         }
     }
 
-    private func observe() async throws {
-        var watch = FindingWatch()
+    private func observe(_ complete: (inout ClusterPicture) -> Void, _ report: (DiagnosisReport) -> Void) async throws {
+        var (watch, spots) = (FindingWatch(), BlindSpotWatch(delay: isUnattended ? 30 : 3))
         var lastReason = staleness
         while true {
             if case let reason = staleness, reason != lastReason {
@@ -120,10 +125,19 @@ package final class LiveConsole: ConsoleModel {
                 events.append(report.name, report.values + [("text", .string(report.sentence))], at: .now)
                 lastReason = reason
             }
-            let picture = await doctor.picture
-            hosts.note(doctor.cluster, picture.nodes)
+            let cluster = doctor.cluster
+            var picture = await doctor.picture
+            picture.blindSpots = doctor.blindSpots(of: cluster, beside: picture.findings)
+            complete(&picture)
+            hosts.note(cluster, picture.nodes)
             history.act { $0.note(picture) }
+            pastIncidents.act { $0.note(picture.findings, at: picture.time) }
+            for spot in spots.update(picture.blindSpots, at: picture.time) {
+                report(.remark("not checked: \(spot)"))
+                events.append("not_checked", [("text", .string("not checked: \(spot)"))], at: .now)
+            }
             for event in watch.update(picture.findings, at: picture.time) {
+                report(.change(event))
                 switch event {
                 case .found(let finding): events.append("found", finding, at: picture.time)
                 case .over(let finding): events.append("over", finding, at: picture.time)
@@ -158,6 +172,9 @@ package final class LiveConsole: ConsoleModel {
 
     package var isLive: Bool { true }
     package var staleness: String? { doctor.copies.gap?.reason }
+    package var incidents: [Incident] { pastIncidents.act { $0 } }
+    /// The records at present.
+    var latest: ClusterData { history.act { $0.data(at: nil, now: .now) } }
     package var rates: TrafficRates { history.act { $0.rates } }
 
     package var period: ClosedRange<CaptureTime> {
@@ -168,10 +185,10 @@ package final class LiveConsole: ConsoleModel {
 
     package func hostNames() -> [Int32: String] { hosts.names }
 
-    package func picture(at time: CaptureTime?) async throws -> ClusterPicture { history.act { $0.picture(at: time) } }
+    package func picture(at time: CaptureTime?) -> ClusterPicture { history.act { $0.picture(at: time) } }
 
     package func data(at time: CaptureTime?) async throws -> any ConsoleData {
-        guard let time else { return history.act { $0.data(at: nil, now: .now) } }
+        guard let time else { return latest }
         return try await records.answer(at: time) { [history, file] time in
             // Works on a copy, so that the member can go on.
             let copy = history.act { $0 }

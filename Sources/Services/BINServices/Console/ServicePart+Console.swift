@@ -33,7 +33,7 @@ extension ServicePart {
         // Each part of the file has about 1 MB.
         let file = try options.history.map { try HistoryFile(path: $0, limit: 10_000) }
         let live = LiveConsole(of: source, release: options.release, memory: options.memory, history: file)
-        return console(live, access, live.jobs { complain("not checked: \($0)") })
+        return console(live, access, live.jobs(report: { if case .remark(let sentence) = $0 { complain(sentence) } }))
     }
 
     /// Shows the records in the store of a mirror.

@@ -3,9 +3,11 @@
 
 const id = name => document.getElementById(name);
 const state = { at: null, q: "", aor: null, callid: null };
-let cluster = { nodes: [], links: [], tags: [], from: 0, to: 0, live: false };
+let cluster = { nodes: [], links: [], tags: [], incidents: [], from: 0, to: 0, live: false };
 let counts = new Map();
 let findings = [];
+// Whether everything was checked.
+let isProved = true;
 // The store of a mirror has only the latest phones and calls. The style hides all other parts of the page.
 const isStore = document.body.classList.contains("store");
 
@@ -24,9 +26,22 @@ function fill(element, properties, children) {
     if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
     else element.setAttribute(name, value === true ? "" : value);
   }
-  element.append(...children.flat().filter(child => child !== null && child !== undefined && child !== ""));
+  element.append(...children.flat().filter(child => child !== null && child !== undefined && child !== "")
+    .map(child => typeof child !== "string" ? child : element.tagName === "PRE" ? child.split("\n").map(printable).join("\n") : printable(child)));
   return element;
 }
+
+// Escapes the characters that are invisible or change the direction of a text, as the command line does.
+const printable = words => words.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, character => ({ "\n": "\\n", "\r": "\\r", "\t": "\\t" })[character]
+  ?? [...new TextEncoder().encode(character)].map(byte => "\\x" + byte.toString(16).padStart(2, "0")).join(""));
+
+const isSelectedIn = element => !getSelection().isCollapsed && getSelection().containsNode(element, true);
+
+// Replaces the content of a part of the page, unless the reader has selected text there.
+function show(name, ...children) {
+  if (!isSelectedIn(id(name))) id(name).replaceChildren(...children);
+}
+
 const html = (name, properties = {}, ...children) => fill(document.createElement(name), properties, children);
 const svg = (name, properties = {}, ...children) =>
   fill(document.createElementNS("http://www.w3.org/2000/svg", name), properties, children);
@@ -83,7 +98,7 @@ async function get(path, parameters = {}) {
 
 function showStale(reason) {
   id("stale").hidden = !reason;
-  id("stale").textContent = reason ? `Phones and calls may be out of date: ${reason}.` : "";
+  id("stale").textContent = reason ? printable(`Phones and calls may be out of date: ${reason}.`) : "";
 }
 
 // Returns a function that runs `task`. Calls during a run cause one more run, so that a slider sends no crowd of requests.
@@ -112,10 +127,12 @@ const refresh = latest(async () => {
   const [nodes, diagnosis] = await Promise.all([get("nodes", { at }), get("findings", { at })]);
   cluster = nodes;
   findings = diagnosis.findings;
+  isProved = !diagnosis.notChecked.length;
   showTime();
   showMap();
   showSummary();
-  showFindings(diagnosis.scope);
+  showFindings(diagnosis);
+  showView();
   showTags();
   showNodes();
   showRates();
@@ -139,7 +156,8 @@ const refreshCounters = latest(async () => {
 const worst = test => ["critical", "warning", "notice"].find(severity => findings.some(f => f.severity === severity && test(f.where)));
 const nodeSeverity = number => worst(where => where.node === number);
 const nodeClass = node => nodeSeverity(node.id) ?? (node.running ? "fine" : "unknown");
-const absence = node => nodeSeverity(node.id) ? "does not run" : "not seen";
+// A live view cannot tell a dead node from one that is cut off.
+const absence = node => cluster.live ? "not reached" : nodeSeverity(node.id) ? "does not run" : "not seen";
 
 // Only findings give a link the colour of a fault. A link that is not up is otherwise grey.
 function linkClass(link) {
@@ -160,6 +178,22 @@ function allLinks() {
   return [...cluster.links, ...unlisted.map(nodes => ({ nodes, observed: false }))];
 }
 
+const noFault = () => isProved ? "No fault found" : "No fault in what was checked";
+
+// An agent shows the cluster as its own host sees it.
+function showView() {
+  const view = cluster.view;
+  id("view").hidden = !view;
+  if (view) id("view").textContent = printable("seen from " + (view.node === null ? view.host : nodeTitle(view.node)));
+}
+
+// Returns what the agent knows of a node's own agent.
+function agentState(node) {
+  const other = cluster.view.others.find(other => other.node === node.id);
+  if (!other || other.known) return other ? "answers" : "this one";
+  return html("span", { class: "dim", title: other.reason }, other.age === null ? "none" : `unknown for ${ago(other.age)}`);
+}
+
 function showSummary() {
   const running = cluster.nodes.filter(node => node.running).length;
   const states = allLinks().map(linkState);
@@ -167,7 +201,7 @@ function showSummary() {
     .filter(([count]) => count).map(([count, name]) => `${plural(count, "link")} ${name}`);
   const nodes = running === cluster.nodes.length ? plural(running, "node") : `${running} of ${plural(cluster.nodes.length, "node")}`;
   id("summary").replaceChildren(...!cluster.nodes.length ? ["nothing is known about this moment"] : [
-    html("b", { class: worst(() => true) ?? "fine" }, findings.length ? plural(findings.length, "finding") : "No fault found"),
+    html("b", { class: worst(() => true) ?? (isProved ? "fine" : "unknown") }, findings.length ? plural(findings.length, "finding") : noFault()),
     ["", nodes, ...links].join(" · "),
   ]);
 }
@@ -177,7 +211,7 @@ const isTag = (name, other) => name === other || name.replace(/\/\d+$/, "") === 
 
 function showTags() {
   id("duties").hidden = !cluster.tags.length;
-  id("tags").replaceChildren(...cluster.tags.map(tag => html("li", { class: "pill " + (worst(where => isTag(tag.name, where.tag)) ?? "") },
+  show("tags", ...cluster.tags.map(tag => html("li", { class: "pill " + (worst(where => isTag(tag.name, where.tag)) ?? "") },
     html("b", {}, tag.name), tag.nodes.length ? " is active on " + tag.nodes.map(nodeTitle).join(" and ") : " is active nowhere")));
 }
 
@@ -240,9 +274,10 @@ function atLeast(held) {
 
 function showNodes() {
   const names = [...new Set(cluster.nodes.flatMap(node => node.capabilities.map(c => c.name)))];
-  const head = ["Node", "Host", "Releases that fit", "Phones", "Calls"];
-  id("nodes").replaceChildren(
+  const head = ["Node", "Host", "Releases that fit", "Phones", "Calls"], hasAgents = cluster.view && state.at === null;
+  show("nodes", 
     html("thead", {}, html("tr", {}, head.map((title, index) => html("th", { scope: "col", class: index > 2 && "number" }, title)),
+      hasAgents ? html("th", { scope: "col" }, "Agent") : null,
       names.length ? html("th", { scope: "col" }, "Capabilities") : null)),
     html("tbody", {}, cluster.nodes.map(node => {
       const held = counts.get(node.id);
@@ -252,6 +287,7 @@ function showNodes() {
         html("td", {}, node.releases ?? html("span", { class: "dim" }, "any")),
         html("td", { class: "number" }, held ? atLeast(held) + number(held.contacts) : "–"),
         html("td", { class: "number" }, held ? atLeast(held) + number(held.dialogs) : "–"),
+        hasAgents ? html("td", {}, agentState(node)) : null,
         names.length ? html("td", {}, node.capabilities.map(capability => html("div", { class: capability.synced ? "" : "warn", title: capability.name },
           (capability.synced ? "✓ " : "… ") + (words[capability.name] ?? capability.name) + (capability.synced ? "" : ", not synced")))) : null);
     })));
@@ -260,7 +296,8 @@ function showNodes() {
 // MARK: Findings
 
 // `scope` is a sentence about what was observed. It may be missing.
-function showFindings(scope) {
+function showFindings({ scope, notChecked }) {
+  if (isSelectedIn(id("findings"))) return;
   // Keeps open what the reader opened.
   const open = new Set([...document.querySelectorAll("#findings details[open]")].map(details => details.dataset.key));
   id("findings").replaceChildren(...findings.map(finding => {
@@ -279,10 +316,11 @@ function showFindings(scope) {
   if (findings.length) {
     if (scope) id("findings").append(html("p", { class: "note" }, scope));
   } else if (cluster.nodes.length) {
-    id("findings").append(html("p", { class: "healthy" }, html("span", { class: "good", "aria-hidden": "true" }, "✓"), scope ?? "No fault found."));
+    id("findings").append(html("p", { class: "healthy" }, isProved ? html("span", { class: "good", "aria-hidden": "true" }, "✓") : null, scope ?? noFault() + "."));
   } else {
     id("findings").append(html("p", { class: "dim" }, "Nothing was observed until this moment."));
   }
+  id("findings").append(...notChecked.map(spot => html("p", { class: "note unchecked" }, `Not checked: ${spot}.`)));
 }
 
 // MARK: Counters
@@ -291,6 +329,7 @@ const counterRows = 12;
 
 // Shows the first counters. `describe` returns the name, the share of the bar, the words beside it, and its class.
 function showCounters(list, records, describe) {
+  if (isSelectedIn(list)) return;
   list.parentElement.hidden = !records.length;
   list.replaceChildren(...records.slice(0, counterRows).map(record => [record, ...describe(record)])
     .sort((a, b) => compare(a[1], b[1])).map(([record, name, share, words, kind]) => html("li", { class: kind },
@@ -342,7 +381,7 @@ function showRates(answer) {
   const length = Math.max(1, ...rates.capabilities.map(c => c.perSecond.length));
   const time = state.at ?? cluster.to;
   const index = Math.min(length - 1, Math.max(0, Math.floor((time - rates.start) / rates.interval)));
-  id("rates").replaceChildren(...rates.capabilities.map(({ capability, packets, perSecond }) => {
+  show("rates", ...rates.capabilities.map(({ capability, packets, perSecond }) => {
     const total = packets.reduce((sum, count) => sum + count, 0);
     const rate = perSecond[index] ?? 0;
     return html("li", { title: `${capability}: ${plural(total, "packet")}` }, html("span", {}, words[capability] ?? capability),
@@ -365,6 +404,10 @@ function showTime() {
   const slider = id("slider"), range = Math.max(1e-6, cluster.to - cluster.from);
   if (document.activeElement !== slider || state.at === null) slider.value = Math.round(1000 * (time - cluster.from) / range);
   slider.setAttribute("aria-valuetext", id("moment").textContent);
+  const incidents = cluster.live ? cluster.incidents : findings.filter(f => f.since).map(f => ({ ...f, from: f.since, to: f.since }));
+  const share = time => Math.max(0, Math.min(100, 100 * (time - cluster.from) / range));
+  id("incidents").replaceChildren(...incidents.filter(incident => incident.to >= cluster.from).map(({ from, to, severity }) =>
+    svg("rect", { class: severity, x: Math.min(99.4, share(from)) + "%", width: Math.max(.6, share(to) - share(from)) + "%", height: "100%" })));
 }
 
 function goTo(time) {
@@ -398,6 +441,8 @@ function remember() {
 
 const pageSize = 20;
 let wanted = pageSize;
+// The question that the results answer.
+let shown = null;
 const story = id("story");
 
 // Returns at least `wanted` records of a kind if there are so many, and whether these are all.
@@ -430,7 +475,8 @@ async function find() {
     const key = contact => JSON.stringify([contact.aor, contact.contact, contact.callid]), known = new Set(contacts.records.map(key));
     contacts.records.push(...exact.filter(contact => !known.has(key(contact))));
   }
-  if (q !== state.q) return;
+  if (q !== state.q || (isSelectedIn(id("results")) && shown === `${q} ${at} ${wanted}`)) return;
+  shown = `${q} ${at} ${wanted}`;
   // The story stands below its record, and outlives it.
   id("found").append(story);
   id("results").replaceChildren(
@@ -481,7 +527,9 @@ function dialogRow(dialog) {
 // Returns the properties of a record whose story can be opened.
 function choice(kind, value) {
   if (isStore) return {};
-  const onclick = () => {
+  const onclick = event => {
+    // Selecting text ends with a click.
+    if (isSelectedIn(event.currentTarget)) return;
     const isOpen = state[kind] === value;
     state.aor = state.callid = null;
     if (!isOpen) state[kind] = value;

@@ -1,6 +1,7 @@
 import BINMember
 package import BINMessages
 import BINMirror
+package import BINProvisioning
 import BINReplica
 import BINReports
 package import BINSources
@@ -22,6 +23,8 @@ package struct MirrorService: Sendable {
 
     /// The follower, which a member must serve for a restore.
     package let follower: LiveFollower
+    /// Whether the numbers of records are reported each second in which they change.
+    var reportsProgress = true
     private let start: Start
     private var mirror: ClusterMirror?
 
@@ -64,10 +67,13 @@ package struct MirrorService: Sendable {
             services: [
                 Job.once { try await service.mirror?.run() }, Job { await service.follower.recover(from: source) },
                 CurrencyReports(printer: output, problem: problem), Job { try await service.report(to: output) },
-            ], site: ClusterSite(of: nil, metrics: metrics, problem: problem).respond)
+            ], site: ClusterSite(of: nil, metrics: metrics, problem: problem).respond,
+            // Only a member has something to read again, but SIGHUP must not end any mirror.
+            reloads: [{}])
     }
 
-    @Sendable private func problem() -> String? {
+    /// Returns why the store may be stale; nil if it is current.
+    @Sendable func problem() -> String? {
         guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
         return mirror.problem(remedyForLoss: "start again with --restore or --replace")
     }
@@ -82,8 +88,16 @@ package struct MirrorService: Sendable {
             metrics.record(status, counts)
             lost.record(mirror?.lostContacts ?? 0)
             let next = (status, sequence, counts.counts.map(\.count))
-            if next != last { output.show(EventReport(status, counts)) }
+            if next != last, reportsProgress { output.show(EventReport(status, counts)) }
             last = next
         }
+    }
+}
+
+extension ScriptNames {
+    package init(_ settings: Provisioning) {
+        self.init(
+            branchFlags: settings.branchFlags ?? [], dialogFlags: settings.dialogFlags, sockets: settings.sockets,
+            dialogHashSize: settings.dialogHashSize)
     }
 }

@@ -40,6 +40,19 @@ struct Job: Service {
     }
 }
 
+/// A service that waits for something, and then runs others. A shutdown cancels the wait, but lets the others stop in turn.
+struct Stages<Value: Sendable>: Service {
+    let wait: @Sendable () async throws -> Value
+    let then: @Sendable (Value) async throws -> Void
+
+    func run() async throws {
+        let value: Value? = try await cancelWhenGracefulShutdown {
+            do { return try await wait() } catch  where Task.isCancelled { return nil }
+        }
+        if let value { try await then(value) }
+    }
+}
+
 /// The reason why a service cannot run, as a sentence.
 package struct ServiceFailure: Error, CustomStringConvertible {
     package let description: String

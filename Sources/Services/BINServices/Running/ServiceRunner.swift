@@ -13,7 +13,7 @@ import UnixSignals
 package struct ServiceRunner: Sendable {
     package let metrics: PrometheusRegistry
     private let http: HTTPListener.Configuration?
-    private let logger: Logger
+    let logger: Logger
     private let complain: @Sendable (String) -> Void
 
     /// The registry of this process. Metrics that are created before its first use are lost.
@@ -38,19 +38,26 @@ package struct ServiceRunner: Sendable {
         var services: [any Service] = []
         if let http { services.append(try await listen(http, for: parts, subject)) }
         services.append(ServiceManager { for part in parts { await part.check() } })
-        if case let reloads = parts.flatMap(\.reloads), !reloads.isEmpty {
+        // Without a terminal to lose, SIGHUP always means 'systemctl reload'.
+        if case let reloads = parts.flatMap(\.reloads), !reloads.isEmpty || environmentVariable("NOTIFY_SOCKET") != nil
+        {
             let signals = await UnixSignalsSequence(trapping: .sighup)
             services.append(Job { for await _ in signals { for reload in reloads { await reload() } } })
         }
+        try await Self.run(services + parts.flatMap(\.services), logger: logger, until: [.sigint, .sigterm])
+    }
+
+    /// Runs services until one of them ends. A part can call this for services that it creates late.
+    static func run(_ services: [any Service], logger: Logger, until signals: [UnixSignal] = []) async throws {
         let (ends, ended) = AsyncStream<Void>.makeStream()
-        services = (services + parts.flatMap(\.services)).map { InTurn(service: $0, ended: ended) }
+        var services: [any Service] = services.map { InTurn(service: $0, ended: ended) }
         services.append(Job { for await _ in ends { return } })
         let all = services.map {
             ServiceGroupConfiguration.ServiceConfiguration(
                 service: $0, successTerminationBehavior: .gracefullyShutdownGroup)
         }
         try await ServiceGroup(
-            configuration: .init(services: all, gracefulShutdownSignals: [.sigint, .sigterm], logger: logger)
+            configuration: .init(services: all, gracefulShutdownSignals: signals, logger: logger)
         ).run()
     }
 

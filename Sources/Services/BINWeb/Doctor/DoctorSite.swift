@@ -1,5 +1,5 @@
 public import BINAnalysis
-import BINCapture
+package import BINCapture
 import BINFormats
 import Metrics
 import NIOHTTP1
@@ -27,8 +27,11 @@ public final class DoctorSite: Sendable {
 
     /// Publishes the findings of the latest look at a cluster.
     public func update(_ findings: [Finding], of cluster: ObservedCluster) {
-        let nodes = cluster.runningNodes
-        state.withLock { $0 = State(findings: findings, time: cluster.end, nodes: nodes) }
+        update(findings, runningNodes: cluster.runningNodes, at: cluster.end)
+    }
+
+    package func update(_ findings: [Finding], runningNodes nodes: Int, at time: CaptureTime) {
+        state.withLock { $0 = State(findings: findings, time: time, nodes: nodes) }
         Gauge(label: "bin_doctor_nodes").record(nodes)
         // Rules without findings have the value 0, so that alerts end.
         for rule in DiagnosticRule.all {

@@ -1,5 +1,7 @@
 package import BINAnalysis
+import BINCapture
 package import BINFormats
+import ManagementProtocol
 
 extension Finding {
     package var json: JSONValue {
@@ -9,6 +11,40 @@ extension Finding {
             "evidence": .array(evidence.map(\.json)),
             "remedy": .string(([remedy] + commands).joined(separator: "\n")),
         ]
+    }
+
+    /// Reads the result of ``json``; nil without a rule or a known severity.
+    package init?(json: JSONValue) {
+        guard let rule = json["rule"]?.string, let severity = Severity(rawValue: json.text(of: "severity")) else {
+            return nil
+        }
+        let origin = json["where"] ?? .null
+        var place = Place(
+            node: origin["node"]?.int32, link: origin["link"]?.link, capability: origin["capability"]?.string,
+            tag: origin["tag"]?.string)
+        place.cluster = origin["cluster"]?.int32
+        let evidence = (json["evidence"]?.array ?? []).compactMap { item in
+            item["time"]?.time.map { Evidence($0, item["link"]?.link, item.text(of: "text")) }
+        }
+        let remedy = json.text(of: "remedy").split(separator: "\n").map(String.init)
+        self.init(
+            reported: rule, severity, place, since: json["since"]?.time, summary: json.text(of: "summary"),
+            effect: json.text(of: "effect"), evidence: evidence, remedy: remedy.first ?? "",
+            commands: Array(remedy.dropFirst()))
+    }
+}
+
+extension JSONValue {
+    fileprivate var link: NodePair? {
+        guard let ends = array?.compactMap(\.int32), ends.count == 2 else { return nil }
+        return NodePair(ends[0], ends[1])
+    }
+
+    fileprivate var time: CaptureTime? {
+        guard case .number(let digits) = self, let seconds = Double(digits), (0..<9e9).contains(seconds) else {
+            return nil
+        }
+        return CaptureTime(nanosecondsSinceEpoch: Int64((seconds * 1e6).rounded()) * 1000)
     }
 }
 

@@ -17,6 +17,12 @@ enum ClusterFile {
         return [home.map { "\($0)/opensips-bin.yaml" }, "/etc/opensips-bin/config.yaml"].compactMap { $0 }
     }
 
+    /// Returns the path of a file that a configuration file names. Relative paths begin at its folder.
+    static func resolve(_ name: String, from path: String?) -> String {
+        guard !name.hasPrefix("/"), let path, let slash = path.lastIndex(of: "/") else { return name }
+        return path[...slash] + name
+    }
+
     /// Returns the value of an environment variable whose name begins with `OPENSIPS_BIN_`; nil if it is not set.
     static func environment(_ name: String) -> String? {
         environmentVariable("OPENSIPS_BIN_\(name)")

@@ -167,9 +167,7 @@ struct MembershipArguments: ParsableArguments {
     func security() throws -> TLSArguments { try security(provisioning()) }
 
     private func security(_ cluster: Provisioning) throws -> TLSArguments {
-        // Relative paths in the file begin at its folder.
-        let folder = path.flatMap { path in path.lastIndex(of: "/").map { String(path[...$0]) } } ?? ""
-        func resolved(_ name: String?) -> String? { name.map { $0.hasPrefix("/") ? $0 : folder + $0 } }
+        func resolved(_ name: String?) -> String? { name.map { ClusterFile.resolve($0, from: path) } }
         var options = certificates
         if options.certificate == nil {
             options.certificate = resolved(cluster.certificate)

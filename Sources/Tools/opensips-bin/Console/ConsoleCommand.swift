@@ -93,7 +93,8 @@ struct ConsoleCommand: AsyncParsableCommand {
 
     func run() async throws {
         let access = try ConsoleAccess(token: tokenFile.map(token(in:)))
-        let runner = membership.log.runner(at: http ?? HostAndPort("127.0.0.1", 8080), certificates)
+        let runner = membership.log.runner(
+            at: http ?? HostAndPort("127.0.0.1", 8080), certificates, hasToken: tokenFile != nil)
         if let store = try store.map(StoreLocation.init(argument:)) {
             // A store that cannot be read is an error at once.
             try await store.read { _ = try $0.page(of: .contacts, StoreQuery(limit: 1, at: 0)) }

@@ -8,6 +8,7 @@ import BINServices
 import BINSources
 import BINWeb
 import BINWire
+import ManagementProtocol
 
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -24,7 +25,7 @@ struct DoctorCommand: AsyncParsableCommand {
             finding comes first. Consequences of another finding are left out.
 
             \(ServerArguments.discussion) It also watches the BIN traffic of this machine, and says on standard error what it \
-            could not check.
+            could not check. If an agent runs on this machine, the command without options asks that, and answers at once.
 
             A capture of half a minute is enough for most findings. It should have the traffic of the cluster and all \
             attempts to connect, also those to wrong ports:
@@ -55,7 +56,9 @@ struct DoctorCommand: AsyncParsableCommand {
     @OptionGroup(title: "Joining") var membership: MembershipArguments
 
     @Option(help: "The number of seconds for which to look at a live cluster.")
-    var seconds = 30
+    var seconds = usualSeconds
+
+    private static let usualSeconds = 30
 
     @Flag(help: "Go on looking at a live cluster, and print what appears and what is over.")
     var watch = false
@@ -108,6 +111,10 @@ struct DoctorCommand: AsyncParsableCommand {
             }
             return output.flush()
         }
+        if mayAskAgent, let state = try? await AgentArguments.usual().state(), state.view["node"]?.int32 != nil {
+            Terminal.complain("asked the agent of this machine; --local looks at the server instead")
+            return try show(state.findings, otherwise: state.healthySummary, state.blindSpots)
+        }
         let runner = membership.log.runner(at: http)
         let file = try? membership.provisioning()
         let guest = file?.node.flatMap { node in file?.url.map { (node, $0) } }
@@ -115,7 +122,9 @@ struct DoctorCommand: AsyncParsableCommand {
             let parts = try await choice.using { source in
                 let examination = Examination(of: source, release: try choice.release, ignoring: guest)
                 return [
-                    ServicePart.diagnosis(examination, firstLook: .seconds(seconds), runner.metrics) { show($0) },
+                    ServicePart.diagnosis(examination, firstLook: .seconds(seconds), runner.metrics) {
+                        $0.print(json: json)
+                    },
                     .source(source),
                 ]
             }
@@ -141,6 +150,17 @@ struct DoctorCommand: AsyncParsableCommand {
         if findings.isEmpty, let failure = examination.unidentified.first {
             throw CommandFailure("\(failure). The other servers show no fault")
         }
+        try show(findings, otherwise: results.healthySummary, results.blindSpots)
+    }
+
+    /// Whether the command line asks for nothing but the state of the local cluster.
+    private var mayAskAgent: Bool {
+        files.isEmpty && !watch && seconds == Self.usualSeconds && !servers.isRequested && !membership.isRequested
+            && membership.cluster == nil && membership.id == nil
+    }
+
+    private func show(_ findings: [Finding], otherwise summary: String, _ blindSpots: [String]) throws {
+        let output = OutputBuffer()
         for (index, finding) in findings.enumerated() {
             if json {
                 output.append(line: finding.json)
@@ -149,26 +169,9 @@ struct DoctorCommand: AsyncParsableCommand {
                 for line in finding.lines { output.append("\(line)\n") }
             }
         }
-        if findings.isEmpty, !json { output.append("\(results.healthySummary.printableLines)\n") }
+        if findings.isEmpty, !json { output.append("\(summary.printableLines)\n") }
         output.flush()
-        for spot in results.blindSpots { Terminal.complain(notChecked: spot) }
+        for spot in blindSpots { Terminal.complain(notChecked: spot) }
         if !findings.isEmpty { throw ExitCode(3) }
-    }
-
-    private func show(_ report: DiagnosisReport) {
-        switch report {
-        case .remark(let sentence): Terminal.complain(sentence)
-        case .healthy(let summary): if !json { Terminal.write("\(summary.printableLines)\n") }
-        case .change(.found(let finding)):
-            Terminal.write(
-                json
-                    ? JSONValue.object([("event", "found"), ("finding", finding.json)]).text + "\n"
-                    : "found: " + finding.lines.joined(separator: "\n") + "\n\n")
-        case .change(.over(let finding)):
-            Terminal.write(
-                json
-                    ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
-                    : "over: \(finding.rule): \(finding.summary.printable)\n\n")
-        }
     }
 }

@@ -1,6 +1,8 @@
 import BINAnalysis
 import BINCapture
 import BINFormats
+import BINServices
+import BINWeb
 import BINWire
 
 extension Finding {
@@ -40,5 +42,24 @@ extension Finding.Evidence {
         let start = "\(WallClock.local.text(time, decimals: 3, hasDate: false))  \(link.map { "\($0)  " } ?? "")"
         let text = Paragraphs.wrapped(text.printable, indent: 12 + start.count)
         return text.enumerated().map { ($0 == 0 ? start : String(repeating: " ", count: start.count)) + $1 }
+    }
+}
+
+extension DiagnosisReport {
+    func print(json: Bool) {
+        switch self {
+        case .remark(let sentence): Terminal.complain(sentence)
+        case .healthy(let summary): if !json { Terminal.write("\(summary.printableLines)\n") }
+        case .change(.found(let finding)):
+            Terminal.write(
+                json
+                    ? JSONValue.object([("event", "found"), ("finding", finding.json)]).text + "\n"
+                    : "found: " + finding.lines.joined(separator: "\n") + "\n\n")
+        case .change(.over(let finding)):
+            Terminal.write(
+                json
+                    ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
+                    : "over: \(finding.rule): \(finding.summary.printable)\n\n")
+        }
     }
 }

@@ -30,46 +30,13 @@ struct GossipKeyArguments: ParsableArguments {
     /// Sets the keys. Throws an error if anyone could take part without a key or certificate, unless `insecure` is set.
     func apply(to configuration: inout GossipNode.Configuration, insecure: Bool) throws {
         configuration.admitsStrangers = insecure
-        if keyFile != nil {
-            #if Sodium
-                configuration.keys = try keys()
-                configuration.acceptsUnencrypted = acceptUnencrypted
-            #else
-                throw ValidationError("this build cannot encrypt gossip: build it with --traits Sodium")
-            #endif
-        }
+        try keyFile.map(KeyFile.init)?.apply(to: &configuration, acceptsUnencrypted: acceptUnencrypted)
         do throws(GossipFault) { try configuration.check() } catch { throw ValidationError("\(error)") }
     }
 
-    #if Sodium
-        private func keys() throws -> GossipKeys {
-            let path = keyFile ?? ""
-            let bytes: [UInt8]
-            do { bytes = try WholeFile(path).contents(upTo: 1 << 20) } catch {
-                throw ValidationError("cannot read the key file \(path): \(error)")
-            }
-            do throws(GossipKeyError) {
-                return try GossipKeys(parsing: String(savedText: bytes) ?? String(decoding: bytes, as: UTF8.self))
-            } catch {
-                throw ValidationError("cannot use the key file \(path): \(error)")
-            }
-        }
-    #endif
-
     /// Returns the action that gives a node the keys of the file again; nil without a file.
     func reloading(_ node: GossipNode) -> ServicePart.Action? {
-        #if Sodium
-            guard let keyFile else { return nil }
-            return {
-                do {
-                    await node.use(try keys())
-                    Terminal.complain("\(keyFile): read again")
-                } catch {
-                    Terminal.complain("\(error); nothing is changed")
-                }
-            }
-        #else
-            return nil
-        #endif
+        guard let keyFile else { return nil }
+        return { await KeyFile(path: keyFile).reload(node) }
     }
 }

@@ -56,7 +56,7 @@ struct MirrorCommand: AsyncParsableCommand {
 
     @Option(
         help: """
-            The store: sqlite:FILE, redis://[[USER:]PASSWORD@]HOST:PORT[,HOST:PORT…], the same with rediss:// for TLS, or memory: to \
+            The store: FILE or sqlite:FILE, redis://[[USER:]PASSWORD@]HOST:PORT[,HOST:PORT…], the same with rediss:// for TLS, or memory: to \
             store nothing. The password can also be in the environment variable REDISCLI_AUTH, and that of Sentinels in \
             OPENSIPS_BIN_SENTINEL_AUTH.
             """)
@@ -104,11 +104,8 @@ struct MirrorCommand: AsyncParsableCommand {
             restore ? .restore : replace ? .replace : .sweep, release: settings.release, matchesCallID: matchCallID)
         // The printer sees the packets only to send them to Homer.
         let (source, running) = try await choice.open(for: mirror, printer, taps: hep != nil, runner.metrics)
-        let names = ScriptNames(
-            branchFlags: settings.branchFlags ?? [], dialogFlags: settings.dialogFlags, sockets: settings.sockets,
-            dialogHashSize: settings.dialogHashSize)
         let part = try await mirror.part(
-            of: source, to: StoreLocation(target: to), names: names, printer, runner.metrics)
+            of: source, to: StoreLocation(target: to), names: ScriptNames(settings), printer, runner.metrics)
         try await runner.run([part, running], serving: "nodes and metrics")
         guard let status = mirror.status else { return }
         Terminal.complain("\(status.written) records written, \(status.waiting) not written")

@@ -6,6 +6,11 @@ extension StoreLocation {
     /// Parses a store to write; nil for `memory:`, with which a mirror only prints the numbers of records.
     init?(target text: String) throws {
         guard text != "memory:" else { return nil }
+        // A mistyped scheme must not become the name of a new file.
+        guard text.contains(":") || text.isEmpty else {
+            self = .sqlite(path: text)
+            return
+        }
         do { try self.init(url: text) } catch { throw ValidationError("\(error)") }
     }
 

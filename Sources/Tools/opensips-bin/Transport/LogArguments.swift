@@ -25,9 +25,12 @@ struct LogArguments: ParsableArguments {
     var quietLogger: Logger { logger(default: .error) }
 
     /// Returns the runner of a service, which serves HTTP if there is an address.
-    func runner(at address: HostAndPort?, _ certificates: PageCertificates? = nil) -> ServiceRunner {
+    func runner(at address: HostAndPort?, _ certificates: PageCertificates? = nil, hasToken: Bool = false)
+        -> ServiceRunner
+    {
         let http = address.map { address in
             var configuration = HTTPListener.Configuration(address)
+            configuration.admitsAnyName = hasToken
             certificates?.apply(to: &configuration)
             return configuration
         }

@@ -38,6 +38,12 @@ public struct LiveClusterObserver: Sendable {
     /// The traffic of the server on this machine, if it is watched without a member.
     package var local: LocalLinks?
 
+    /// The differences that agents have found; nil without agents.
+    package var lastingDifferences: [LiveObservations.DataDifference]?
+
+    /// The nodes that the configuration names as members of this toolkit.
+    package var namedGuests: Set<Int32> = []
+
     /// The age at which a successor takes over, in seconds.
     private static let generation = 600.0
 
@@ -206,6 +212,12 @@ public struct LiveClusterObserver: Sendable {
         noteLinks(noteListedNodes())
     }
 
+    /// Forgets what another agent has told of a server.
+    package mutating func forgetServer(_ id: Int32) {
+        (live.servers[id], live.silences[id]) = (nil, nil)
+        noteLinks(noteListedNodes())
+    }
+
     /// Records that a node refuses connections. For some seconds, the word of servers that call it up does not count (CL-88).
     package mutating func noteRefusal(by id: Int32, at time: CaptureTime) { refusals[id] = time }
 
@@ -253,6 +265,14 @@ public struct LiveClusterObserver: Sendable {
         live.missingLinks = missing
     }
 
+    /// The nodes on loopback addresses in a cluster of several machines. Other machines cannot reach them, so they are no servers.
+    private var rowsOfGuests: [Int32] {
+        let areLocal = live.servers.values.flatMap(\.urls).map {
+            ($0.key, IPAddress($0.value.host)?.isLoopback == true)
+        }
+        return areLocal.contains { !$0.1 } ? areLocal.filter(\.1).map(\.0) : []
+    }
+
     // MARK: Result
 
     /// Returns the cluster as observed so far.
@@ -283,6 +303,9 @@ public struct LiveClusterObserver: Sendable {
         cluster.prematureRemovals = packets.registrations?.removals ?? []
         cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
         cluster.live = live
+        cluster.live.differences += lastingDifferences ?? []
+        cluster.live.hasAgents = lastingDifferences != nil
+        for id in namedGuests.union(rowsOfGuests) where cluster.roles[id] != .server { cluster.roles[id] = .observer }
         for id in Set(live.servers.keys).union(live.silences.keys) { cluster.roles[id] = .server }
         if let local, live.servers[local.node] != nil { cluster.live.stalls = local.stalls(at: now) }
         return cluster

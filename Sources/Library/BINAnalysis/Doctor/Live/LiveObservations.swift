@@ -38,6 +38,8 @@ public struct LiveObservations: Sendable {
         public var surplus: [String]
         /// The number of records on the node.
         public var count: Int
+        /// Whether repeated comparisons have shown the difference.
+        package var isLasting = false
     }
 
     /// The links that the first node of a pair does not use, although the second runs.
@@ -53,6 +55,8 @@ public struct LiveObservations: Sendable {
     public var servers: [Int32: ServerReport] = [:]
     /// Whether no member observes, so that the servers alone tell about nodes and links.
     var isPassive = false
+    /// Whether agents pass on the reports of other servers, and say which ones they lack.
+    var hasAgents = false
     /// The nodes to which no server with a management interface has a route, each with the time of the first report.
     var unreached: [Int32: CaptureTime] = [:]
     /// The named servers whose management interface fails, by node id.

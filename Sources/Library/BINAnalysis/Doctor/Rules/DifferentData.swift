@@ -26,10 +26,17 @@ extension DiagnosticRule {
                 difference.missing.isEmpty ? nil : "missing: \(difference.missing.listed(atMost: 3))",
                 difference.surplus.isEmpty ? nil : "only there: \(difference.surplus.listed(atMost: 3))",
             ].compactMap { $0 }
-            return finding(
+            var result = finding(
                 difference.node, difference.capability, at: difference.time,
                 "\([lacks, keeps].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty,
                 hasSurplus: !difference.surplus.isEmpty, evidence, in: cluster)
+            guard difference.isLasting, difference.capability == CapabilityName.contacts else { return result }
+            // Whichever side is right, one of them may fail to reach a registered phone.
+            result.severity = .critical
+            if difference.missing.count + difference.surplus.count >= difference.count {
+                result.effect += " In a federation, give the agents of each site their own sip-address."
+            }
+            return result
         }
         return compared + differentCounts(in: cluster)
     }

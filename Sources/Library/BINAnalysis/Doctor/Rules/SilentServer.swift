@@ -1,4 +1,4 @@
-import BINCapture
+package import BINCapture
 
 extension DiagnosticRule {
     static let silentServer = DiagnosticRule(
@@ -22,5 +22,18 @@ extension DiagnosticRule {
                 evidence: [evidence], remedy: "Look at node \(id). If it works, correct the address or the login:",
                 commands: ["systemctl status opensips"])
         }
+    }
+}
+
+extension Finding {
+    /// Creates the finding of a service that has never reached its server, and so does not know its node id.
+    package init(noServerSince time: CaptureTime, _ reason: String) {
+        self.init(
+            DiagnosticRule.silentServer.name, .critical, Place(), since: time,
+            summary: "The server of this machine cannot be asked, so the state of the cluster is unknown.",
+            effect: "If the server has stopped or hangs, phones cannot register here.",
+            evidence: [Evidence(time, nil, reason)],
+            remedy: "Look at the server. If it works, name its management interface as 'mi' in the configuration file:",
+            commands: ["systemctl status opensips"])
     }
 }

@@ -1,0 +1,137 @@
+import BINFormats
+import BINReplica
+import ManagementProtocol
+
+// A message is the magic, one line of JSON, and the packets of a search (AG-4).
+
+extension AgentMessage {
+    private typealias Members = [(name: String, value: JSONValue)]
+
+    private static let magic = Array("AGNT".utf8)
+    private static let version: Int32 = 1
+
+    /// Returns the bytes of the message. A report loses its last findings if it is too long.
+    package func encoded() throws(AgentFault) -> [UInt8] {
+        let (type, members) = fields
+        let head: Members = [
+            ("version", .of(Self.version)), ("type", .string(type)), ("answer", .bool(content.isAnswer)),
+            ("number", .of(number)), ("node", .of(node)),
+        ]
+        var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
+        if case .found(let found) = content { bytes += found.packets }
+        guard bytes.count > Self.sizeLimit else { return bytes }
+        guard case .report(var report) = content, !report.findings.isEmpty else { throw .tooLong }
+        report.findings.removeLast((report.findings.count + 1) / 2)
+        return try AgentMessage(.report(report), number: number, node: node).encoded()
+    }
+
+    private var fields: (type: String, Members) {
+        switch content {
+        case .askReport: ("ask-report", [])
+        case .report(let report): ("report", report.members)
+        case .compare(let kind, let questions):
+            ("compare", [("kind", .string(kind.rawValue)), ("ranges", .array(questions.map(\.json)))])
+        case .compared(let answers): ("compared", [("ranges", .array(answers.map(\.json)))])
+        case .search(let search):
+            (
+                "search",
+                [
+                    ("kind", .string(search.kind.rawValue)), ("text", .string(search.text)),
+                    ("user", .bool(search.isUser)), ("after", .of(hash: search.after)), ("limit", .of(search.limit)),
+                ]
+            )
+        case .found(let found): ("found", [("next", .of(hash: found.next)), ("complete", .bool(found.isComplete))])
+        case .refusal(let reason): ("refusal", [("reason", .string(reason))])
+        case .unknown: ("", [])
+        }
+    }
+
+    package init(decoding bytes: [UInt8]) throws(AgentFault) {
+        guard bytes.count <= Self.sizeLimit else { throw .tooLong }
+        guard bytes.starts(with: Self.magic), let end = bytes.firstIndex(of: UInt8(ascii: "\n")),
+            let object = try? JSONParser.parse(Array(bytes[Self.magic.count..<end])),
+            let version = object["version"]?.int32, let number = object["number"]?.int32,
+            let node = object["node"]?.int32
+        else { throw .malformed }
+        let known = version == Self.version ? try Self.content(of: object, bytes[end...].dropFirst()) : nil
+        self.init(known ?? .unknown(isAnswer: object["answer"] == .bool(true)), number: number, node: node)
+    }
+
+    /// Returns nil for an unknown type or kind of records.
+    private static func content(of object: JSONValue, _ rest: ArraySlice<UInt8>) throws(AgentFault) -> Content? {
+        let kind = ClusterRecord.Kind(rawValue: object.text(of: "kind")).flatMap { $0.subject == nil ? nil : $0 }
+        let ranges = object["ranges"]?.array ?? []
+        guard ranges.count <= DigestWalk.questionLimit else { throw .malformed }
+        switch object.text(of: "type") {
+        case "ask-report": return .askReport
+        case "report": return .report(HostReport(object))
+        case "compare":
+            let questions = try ranges.map(RecordDigest.Question.init)
+            return kind.map { .compare($0, questions) }
+        case "compared": return .compared(try ranges.map(RecordDigest.Answer.init))
+        case "search":
+            guard let limit = object["limit"]?.int32.map(Int.init), RecordSearch.limits.contains(limit) else {
+                throw .malformed
+            }
+            return kind.map {
+                .search(
+                    RecordSearch(
+                        $0, text: object.text(of: "text"), isUser: object["user"] == .bool(true),
+                        after: object["after"]?.hash, limit: limit))
+            }
+        case "found":
+            var found = FoundRecords()
+            (found.packets, found.next) = (Array(rest), object["next"]?.hash)
+            found.isComplete = object["complete"] == .bool(true)
+            return .found(found)
+        case "refusal": return .refusal(String(object.text(of: "reason").unicodeScalars.prefix(1000)))
+        default: return nil
+        }
+    }
+}
+
+extension RecordDigest.Question {
+    fileprivate var json: JSONValue { [.of(hash: range.first), .of(range.depth), .of(hash: sum)] }
+
+    fileprivate init(_ value: JSONValue) throws(AgentFault) {
+        guard let parts = value.array, parts.count == 3, let first = parts[0].hash, let depth = parts[1].int32,
+            (0...16).contains(depth), first << (4 * depth) == 0, let sum = parts[2].hash
+        else { throw .malformed }
+        self.init(range: RecordDigest.Range(first: first, depth: Int(depth)), sum: sum)
+    }
+}
+
+extension RecordDigest.Answer {
+    fileprivate var json: JSONValue {
+        switch self {
+        case .equal: .null
+        case .parts(let sums): ["parts": .array(sums.map { .of(hash: $0) })]
+        case .entries(let entries): ["records": .array(entries.map { [.of(hash: $0.hash), .string($0.name)] })]
+        }
+    }
+
+    fileprivate init(_ value: JSONValue) throws(AgentFault) {
+        if value == .null {
+            self = .equal
+        } else if let sums = value["parts"]?.array?.compactMap(\.hash), sums.count == 16 {
+            self = .parts(sums)
+        } else if let records = value["records"]?.array, records.count <= RecordDigest.entryLimit {
+            self = .entries(
+                try records.map { (record) throws(AgentFault) in
+                    guard let parts = record.array, parts.count == 2, let hash = parts[0].hash,
+                        let name = parts[1].string
+                    else { throw .malformed }
+                    return RecordDigest.Entry(hash: hash, name: name)
+                })
+        } else {
+            throw .malformed
+        }
+    }
+}
+
+extension JSONValue {
+    /// Returns a hash as hexadecimal digits, because many readers of JSON round large numbers.
+    fileprivate static func of(hash: UInt64?) -> JSONValue { hash.map { .string(String($0, radix: 16)) } ?? .null }
+
+    fileprivate var hash: UInt64? { string.flatMap { UInt64($0, radix: 16) } }
+}

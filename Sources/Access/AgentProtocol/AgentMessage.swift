@@ -1,0 +1,86 @@
+package import BINMessages
+package import BINReplica
+
+/// A request of one agent to another, or its answer (Spec/extensions/agent.md).
+package struct AgentMessage: Equatable, Sendable {
+    package enum Content: Equatable, Sendable {
+        case askReport
+        case report(HostReport)
+        case compare(ClusterRecord.Kind, [RecordDigest.Question])
+        case compared([RecordDigest.Answer])
+        case search(RecordSearch)
+        case found(FoundRecords)
+        /// The reason why a request is not answered, as a phrase after "because".
+        case refusal(String)
+        /// A message of a later version.
+        case unknown(isAnswer: Bool)
+
+        package var isAnswer: Bool {
+            switch self {
+            case .askReport, .compare, .search: false
+            case .report, .compared, .found, .refusal: true
+            case .unknown(let isAnswer): isAnswer
+            }
+        }
+    }
+
+    /// The largest message, in bytes. It leaves room for the encryption within one packet.
+    package static let sizeLimit = 60_000
+
+    /// A random number, which the answer repeats.
+    package var number: Int32
+    /// The node that is asked, also in the answer.
+    package var node: Int32
+    package var content: Content
+
+    package init(_ content: Content, number: Int32, node: Int32) {
+        (self.content, self.number, self.node) = (content, number, node)
+    }
+}
+
+/// A page of the records that match a text, in an order that is the same on all hosts (AG-13).
+package struct RecordSearch: Hashable, Sendable {
+    package var kind: ClusterRecord.Kind
+    /// A part of a name; empty for all records.
+    package var text: String
+    /// Whether the text is the whole name of a user.
+    package var isUser: Bool
+    /// The position at which the previous page ended.
+    package var after: UInt64?
+    /// The largest number of addresses of record or Call-IDs.
+    package var limit: Int
+
+    package static let limits = 1...1000
+
+    package init(_ kind: ClusterRecord.Kind, text: String, isUser: Bool = false, after: UInt64? = nil, limit: Int) {
+        (self.kind, self.text, self.isUser, self.after, self.limit) = (kind, text, isUser, after, limit)
+    }
+}
+
+/// The answer to a ``RecordSearch``.
+package struct FoundRecords: Hashable, Sendable {
+    /// The release whose layouts the packets have, whatever the servers run (AG-14).
+    package static let release = Release(4, 0, 1)
+
+    /// The records as the packets of a sync.
+    package var packets: [UInt8] = []
+    /// The position of the last record, if more may follow.
+    package var next: UInt64?
+    /// Whether the server certainly has no other matching record up to there.
+    package var isComplete = false
+
+    package init() {}
+}
+
+/// The reason why a message of an agent cannot be used, as a phrase after "because".
+package enum AgentFault: Error, Hashable, Sendable, CustomStringConvertible {
+    case malformed
+    case tooLong
+
+    package var description: String {
+        switch self {
+        case .malformed: "an agent has sent a message that cannot be read"
+        case .tooLong: "a message is longer than \(AgentMessage.sizeLimit) bytes"
+        }
+    }
+}

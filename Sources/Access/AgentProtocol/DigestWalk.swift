@@ -1,0 +1,55 @@
+/// Finds the records on which this node and another one disagree. It descends only into ranges with different sums.
+///
+/// Send ``questions``, and pass the answers to ``take(_:)``, until no question is left.
+package struct DigestWalk: Sendable {
+    /// A record that only one of the two nodes has.
+    package struct Difference: Hashable, Sendable {
+        package let entry: RecordDigest.Entry
+        /// Whether this node is the one that has it.
+        package let isOwn: Bool
+    }
+
+    /// The largest number of questions in a message.
+    static let questionLimit = 32
+    /// The numbers of differences and of messages after which a walk ends. The same data give the same part.
+    package static let differenceLimit = 50_000
+    private static let messageLimit = 4096
+
+    package private(set) var differences: [Difference] = []
+    private let own: RecordDigest
+    /// The ranges that are still to compare, the next one last.
+    private var open = [RecordDigest.Range.all]
+    private var messages = 0
+
+    package init(_ own: RecordDigest) { self.own = own }
+
+    package var questions: [RecordDigest.Question] {
+        guard differences.count < Self.differenceLimit, messages < Self.messageLimit else { return [] }
+        return open.suffix(Self.questionLimit).reversed().map { .init(range: $0, sum: own.sum(of: $0)) }
+    }
+
+    /// Takes the answers to the first ``questions``.
+    package mutating func take(_ answers: [RecordDigest.Answer]) throws(AgentFault) {
+        let asked = questions.prefix(answers.count).map(\.range)
+        guard !answers.isEmpty, asked.count == answers.count else { throw .malformed }
+        messages += 1
+        open.removeLast(asked.count)
+        for (range, answer) in zip(asked, answers) {
+            switch answer {
+            case .equal: break
+            case .parts(let sums):
+                guard sums.count == 16, range.depth < 16 else { throw .malformed }
+                open += zip(range.parts, sums).filter { own.sum(of: $0) != $1 }.map(\.0)
+            case .entries(let others):
+                guard others.allSatisfy({ (range.first...range.last).contains($0.hash) }) else { throw .malformed }
+                let entries = own.entries(in: range)
+                let (mine, theirs) = (Set(entries.map(\.hash)), Set(others.map(\.hash)))
+                differences += entries.filter { !theirs.contains($0.hash) }.prefix(Self.differenceLimit).map {
+                    Difference(entry: $0, isOwn: true)
+                }
+                differences += others.filter { !mine.contains($0.hash) }.map { Difference(entry: $0, isOwn: false) }
+            }
+            guard differences.count < Self.differenceLimit else { return }
+        }
+    }
+}

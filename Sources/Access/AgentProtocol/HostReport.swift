@@ -1,0 +1,87 @@
+package import BINFormats
+package import BINMessages
+import BINWire
+package import ManagementProtocol
+
+/// What an agent knows at first hand (AG-7).
+package struct HostReport: Equatable, Sendable {
+    /// The name of the machine.
+    package var host = ""
+    /// The site of the server. Only servers of one site have the same contacts.
+    package var site = ""
+    package var release: Release?
+    /// The cluster as the server lists it; nil if the server does not answer.
+    package var listing: ClusterListing?
+    /// Why the server does not answer.
+    package var failure = ""
+    /// The numbers of records in the agent's copy; nil while the copy is stale.
+    package var contacts: Int?
+    package var dialogs: Int?
+    /// The findings of the agent, as `doctor --json` prints them.
+    package var findings: [JSONValue] = []
+
+    /// The largest number of nodes, capabilities, tags and findings that are read.
+    private static let limit = 256
+
+    package init() {}
+
+    var members: [(name: String, value: JSONValue)] {
+        [
+            ("host", .string(host)), ("site", .string(site)), ("release", release.map { .string("\($0)") } ?? .null),
+            ("cluster", listing.map(Self.json) ?? .null), ("failure", .string(failure)),
+            ("contacts", contacts.map { .of($0) } ?? .null), ("dialogs", dialogs.map { .of($0) } ?? .null),
+            ("findings", .array(findings)),
+        ]
+    }
+
+    init(_ object: JSONValue) {
+        (host, site, failure) = (object.text(of: "host"), object.text(of: "site"), object.text(of: "failure"))
+        release = Release(object.text(of: "release"))
+        if case .object? = object["cluster"] { listing = object["cluster"].map(Self.listing) }
+        (contacts, dialogs) = (object["contacts"]?.int32.map(Int.init), object["dialogs"]?.int32.map(Int.init))
+        findings = Self.list("findings", in: object)
+    }
+
+    private static func list(_ name: String, in object: JSONValue) -> [JSONValue] {
+        Array((object[name]?.array ?? []).prefix(limit))
+    }
+
+    private static func json(_ listing: ClusterListing) -> JSONValue {
+        func flags(_ values: [String: Bool]) -> JSONValue {
+            .object(values.sorted { $0.key < $1.key }.map { ($0, .bool($1)) })
+        }
+        let peers = listing.peers.sorted { $0.key < $1.key }.map { id, peer -> JSONValue in
+            [
+                "node": .of(id), "url": peer.url.map { .string("\($0)") } ?? .null, "link": .string(peer.link),
+                "enabled": .bool(peer.isEnabled), "reachable": .bool(peer.isReachable),
+            ]
+        }
+        let links = listing.neighbours.sorted { $0.key < $1.key }.map { id, others -> JSONValue in
+            ["node": .of(id), "neighbours": .array(others.sorted().map { .of($0) })]
+        }
+        return [
+            "peers": .array(peers), "links": .array(links), "capabilities": flags(listing.capabilities),
+            "tags": flags(listing.tags),
+        ]
+    }
+
+    private static func listing(_ object: JSONValue) -> ClusterListing {
+        func flags(_ name: String) -> [String: Bool] {
+            guard case .object(let members)? = object[name] else { return [:] }
+            return Dictionary(members.prefix(limit).map { ($0, $1 == .bool(true)) }) { first, _ in first }
+        }
+        var listing = ClusterListing()
+        for item in list("peers", in: object) {
+            guard let id = item["node"]?.int32 else { continue }
+            listing.peers[id] = ClusterListing.Peer(
+                url: try? BINEndpoint(parsing: item.text(of: "url")), link: item.text(of: "link"),
+                isEnabled: item["enabled"] == .bool(true), isReachable: item["reachable"] == .bool(true))
+        }
+        for item in list("links", in: object) {
+            guard let id = item["node"]?.int32 else { continue }
+            listing.neighbours[id] = Set(list("neighbours", in: item).compactMap(\.int32))
+        }
+        (listing.capabilities, listing.tags) = (flags("capabilities"), flags("tags"))
+        return listing
+    }
+}

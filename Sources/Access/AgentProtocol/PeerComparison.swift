@@ -1,0 +1,49 @@
+/// The comparisons of one kind of records with one other node. It does no I/O and reads no clock.
+///
+/// Nodes are read at different moments, and each lets records expire by its own clock. So a difference counts only if every
+/// comparison has shown it for ``settling``. It then lasts until a comparison lacks it.
+package struct PeerComparison: Sendable {
+    package static let settling = Duration.seconds(8)
+    /// How long differences outlive the latest comparison. Phones register again or expire meanwhile.
+    private static let memory = Duration.seconds(600)
+
+    /// Why the result is not proved at present, as a phrase after "because"; nil if it is.
+    package private(set) var obstacle: String? = PeerComparison.unsettled
+    /// The time of the latest comparison; nil if there was none, or its result is forgotten.
+    package private(set) var latest: Duration?
+    /// The differences of the latest comparison, each with the time of the first one that showed it.
+    private var firstSeen: [DigestWalk.Difference: Duration] = [:]
+    /// The time of the first comparison since the latest failure.
+    private var start: Duration?
+
+    /// The ``obstacle`` until enough comparisons have been made.
+    static let unsettled = "their comparison has just begun"
+
+    package init() {}
+
+    /// The differences that count.
+    package var lasting: [DigestWalk.Difference] {
+        firstSeen.filter { (latest ?? $1) - $1 >= Self.settling }.map(\.key)
+    }
+
+    /// Returns whether the latest comparison has shown a difference, even one that does not count yet.
+    package func has(_ difference: DigestWalk.Difference) -> Bool { firstSeen[difference] != nil }
+
+    /// - Parameter now: the time on a clock that is never set.
+    package mutating func note(_ differences: [DigestWalk.Difference], at now: Duration) {
+        firstSeen = Dictionary(differences.map { ($0, firstSeen[$0] ?? now) }) { first, _ in first }
+        (latest, start) = (now, start ?? now)
+        if differences.isEmpty || now - (start ?? now) >= Self.settling {
+            obstacle = nil
+        } else if obstacle != nil {
+            obstacle = Self.unsettled
+        }
+    }
+
+    package mutating func noteFailure(_ reason: String, at now: Duration) {
+        (obstacle, start) = (reason, nil)
+        let kept = now - (latest ?? now) < Self.memory ? Set(lasting) : []
+        firstSeen = firstSeen.filter { kept.contains($0.key) }
+        if kept.isEmpty { latest = nil }
+    }
+}

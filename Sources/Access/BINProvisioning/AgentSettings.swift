@@ -1,0 +1,51 @@
+package import BINWire
+
+/// The key `agent` of a configuration file.
+package struct AgentSettings: Hashable, Sendable {
+    /// The address of the page and the API.
+    package var http: HostAndPort?
+    package var keyFile: String?
+    package var tokenFile: String?
+    /// The address at which other agents reach this one.
+    package var url: BINEndpoint?
+    /// The addresses of agents that the server's list of nodes does not lead to.
+    package var neighbours: [BINEndpoint] = []
+
+    package static let defaultHTTP = HostAndPort("127.0.0.1", 5580)
+    package static let defaultPort = 5581
+
+    package init() {}
+
+    init(_ item: YAMLValue) throws(ProvisioningError) {
+        enum Key: String, CaseIterable {
+            case http, listen, neighbours
+            case keyFile = "key-file"
+            case tokenFile = "token-file"
+        }
+        try item.forEach(Key.self, of: "agent") { (key, value) throws(ProvisioningError) in
+            switch key {
+            case .http:
+                guard let address = HostAndPort(httpAddress: try value.text()) else {
+                    throw value.error("http needs an address or a port, such as 127.0.0.1:5580 or 5580")
+                }
+                http = address
+            case .listen: url = try value.url()
+            case .neighbours: neighbours = try value.list { (item) throws(ProvisioningError) in try item.url() }
+            case .keyFile: keyFile = value.isNull ? nil : try value.text()
+            case .tokenFile: tokenFile = value.isNull ? nil : try value.text()
+            }
+        }
+    }
+}
+
+extension HostAndPort {
+    /// Parses an HTTP address such as `http://10.0.0.1:8080`, `10.0.0.1:8080`, or `8080` for a port of this machine.
+    package init?(httpAddress text: String) {
+        var text = text[...]
+        if text.hasPrefix("http://") { text = text.dropFirst(7) }
+        if text.hasSuffix("/") { text = text.dropLast() }
+        if !text.contains(":") { text = "127.0.0.1:\(text)" }
+        guard let address = try? HostAndPort(parsing: String(text), defaultPort: 80) else { return nil }
+        self = address
+    }
+}

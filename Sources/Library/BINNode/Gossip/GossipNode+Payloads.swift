@@ -1,0 +1,31 @@
+import BINGossip
+package import BINMember
+import BINMessages
+package import BINTransport
+package import BINWire
+
+// Messages of other protocols, which use the connections and the keys of the gossip (AG-3). A node without keys sends none.
+
+extension GossipNode {
+    package func send(payload: [UInt8], to node: Int32, at url: BINEndpoint) {
+        guard let packet = sealed(payload, for: node) else { return }
+        connections.offer(packet, to: url) { client in tasks.start { try? await client.run() } }
+    }
+
+    package func send(payload: [UInt8], answering connection: PacketConnection) async {
+        if let packet = sealed(payload, for: configuration.member.node) { try? await connection.send(packet) }
+    }
+
+    /// Gives up the connection to a node that does not answer. After a cut, TCP would wait long before it tries again.
+    package nonisolated func disconnect(from url: BINEndpoint) { connections.close(url) }
+
+    private func sealed(_ payload: [UInt8], for node: Int32) -> [UInt8]? {
+        #if Sodium
+            let own = configuration.member
+            return try? seal?.seal(
+                payload, Routing(cluster: own.cluster, source: own.node, destination: node), at: clock.now)
+        #else
+            return nil
+        #endif
+    }
+}

@@ -1,0 +1,29 @@
+package import BINAnalysis
+import BINCapture
+import BINMember
+package import BINMessages
+package import ManagementProtocol
+
+// The evidence that the agents of other hosts pass on. It counts as that of a management interface.
+
+extension ClusterDoctor {
+    package func note(_ listing: ClusterListing, release: Release?, of node: Int32) {
+        var report = ServerReport(of: id, listing)
+        report.release = release
+        evidence.state.act { $0.observer.note(report, of: node) }
+    }
+
+    package func noteSilence(of node: Int32, reason: String) {
+        evidence.state.act { $0.observer.noteSilence(of: node, reason: reason, at: .now) }
+    }
+
+    package func forget(_ node: Int32) { evidence.state.act { $0.observer.forgetServer(node) } }
+
+    /// Notes that a node is a member of this toolkit. Nothing else tells it from a dead server while it does not run.
+    package func ignoreGuest(_ node: Int32) { evidence.state.act { _ = $0.observer.namedGuests.insert(node) } }
+
+    /// Replaces the results of the agents' comparisons.
+    package func note(lasting differences: [LiveObservations.DataDifference]) {
+        evidence.state.act { $0.observer.lastingDifferences = differences }
+    }
+}

@@ -1,0 +1,128 @@
+import AgentProtocol
+import BINAnalysis
+import BINCapture
+import BINMessages
+import BINReplica
+import BINWire
+import ManagementProtocol
+
+// The records of one node in the forms in which agents exchange them. Each function looks at all records.
+
+extension ClusterData.Node {
+    /// Returns the valid contacts or the answered calls, as a `Survey` compares them.
+    func entries(of kind: ClusterRecord.Kind) -> [RecordDigest.Entry] {
+        guard kind == .contact else {
+            return dialogs.handles.compactMap(dialogs.dialog).filter(\.isAnswered).map {
+                RecordDigest.Entry(identity: ClusterRecord.dialog($0).id.parts, name: $0.callID)
+            }
+        }
+        return contacts.registered(at: CaptureTime.now.secondsSinceEpoch).compactMap { handle in
+            contacts.copy(of: handle).map {
+                RecordDigest.Entry(identity: ClusterRecord.contact($0).id.parts, name: $0.aor.name)
+            }
+        }
+    }
+}
+
+extension ClusterRecord {
+    /// The place of a contact or dialog in the pages of a search (AG-13). Those of one user or call share it.
+    var position: UInt64 { RecordDigest.hash(of: Array(id.parts.prefix(kind == .contact ? 2 : 1))) }
+}
+
+extension ClusterData {
+    /// The number of bytes of records in one answer.
+    private static let pageBytes = AgentMessage.sizeLimit - 5000
+
+    /// Returns a page of the matching records of the only node.
+    func page(_ search: RecordSearch) throws -> FoundRecords {
+        guard let node = nodes.first else { return FoundRecords() }
+        let (release, isContact) = (FoundRecords.release, search.kind == .contact)
+        var contents = try ChunkContents(for: release)
+        var packer = try SyncPacker(
+            search.kind.capability, dataVersion: (isContact ? contents.contactVersion : contents.dialogVersion) ?? 0,
+            for: release, routing: Routing(cluster: 1, source: node.id, destination: .max))
+        var (found, bytes, last) = (FoundRecords(), 0, UInt64?.none)
+        found.isComplete = true
+        for (count, (position, records)) in matches(search, on: node).enumerated() {
+            let chunks = records().flatMap { contents.chunks(of: $0) }
+            let size = chunks.reduce(0) { $0 + ($1?.count ?? 0) + 8 }
+            if last != nil, count == search.limit || bytes + size > Self.pageBytes {
+                found.next = last
+                break
+            }
+            last = position
+            for chunk in chunks {
+                guard let chunk, bytes + chunk.count + 8 <= Self.pageBytes else {
+                    found.isComplete = false
+                    continue
+                }
+                bytes += chunk.count + 8
+                try packer.add(chunk) { found.packets += $0.array }
+            }
+        }
+        try packer.end { found.packets += $0.array }
+        return found
+    }
+
+    /// Returns the matching records after the start of the page, by their position. Only those of the page are copied.
+    private func matches(_ search: RecordSearch, on node: Node) -> [(position: UInt64, records: () -> [ClusterRecord])]
+    {
+        let (word, store, seconds) = (SearchedText(search.text), node.contacts, time.secondsSinceEpoch)
+        func group(_ records: [ClusterRecord]) -> [(position: UInt64, records: () -> [ClusterRecord])] {
+            Dictionary(grouping: records, by: \.position).map { position, records in (position, { records }) }
+        }
+        var groups: [(position: UInt64, records: () -> [ClusterRecord])] = []
+        if search.kind == .dialog {
+            groups = group(
+                dialogs(containing: search.text, after: nil, limit: .max).elements.map { .dialog($0.dialog) })
+        } else if search.isUser {
+            groups = group(contacts(of: search.text).map { .contact($0.contact) })
+        } else {
+            for listed in store.addresses(after: nil, limit: .max, containing: word, at: seconds) {
+                guard let name = store.name(of: listed.aor), let table = store.domain(of: listed.aor) else { continue }
+                // A contact matches by its own texts, so that it does on each node that has it.
+                func records() -> [ClusterRecord] {
+                    store.contacts(of: listed.aor).compactMap(store.copy).filter { contact in
+                        contact.isValid(at: seconds)
+                            && word.map { [name, contact.uri, contact.callID].contains(where: $0.isFound) } ?? true
+                    }.map(ClusterRecord.contact)
+                }
+                groups.append((RecordDigest.hash(of: [table, name]), records))
+            }
+        }
+        return groups.filter { group in search.after.map { group.position > $0 } ?? true }
+            .sorted { $0.position < $1.position }
+    }
+}
+
+extension ChunkContents {
+    /// Returns the chunks of a record; nil for one that cannot be written.
+    fileprivate mutating func chunks(of record: ClusterRecord) -> [[UInt8]?] {
+        switch record {
+        case .contact(let contact):
+            [try? content(of: AoRRecord(contact.aor, label: contact.sentID.recordLabel)), try? content(of: contact)]
+        case .dialog(let dialog):
+            [
+                try? content(
+                    of: dialog.state, texts: dialog.texts, variables: dialog.variables, profiles: dialog.profileRecords)
+            ]
+        case .profile, .pipe: []
+        }
+    }
+}
+
+extension ClusterData.Node {
+    /// Reads the answer of a node to a search; nil if it is damaged.
+    init?(_ id: Int32, _ found: FoundRecords) {
+        var (copy, splitter, position) = (ExactCopy(release: FoundRecords.release), StreamSplitter(), 0)
+        let bytes = found.packets.span.bytes
+        while position < bytes.byteCount {
+            guard let frame = try? splitter.next(in: bytes, at: &position), let start = frame.chunkOffset else {
+                return nil
+            }
+            copy.apply(bytes.extracting(start..<start + frame.header.length), frame.header, from: id)
+        }
+        guard copy.loss == nil else { return nil }
+        self.init(id: id, name: "\(id)", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)
+    }
+}

@@ -1,0 +1,154 @@
+import AgentProtocol
+import BINAnalysis
+import BINCapture
+import BINFormats
+import BINQuestions
+import BINReplica
+import BINWeb
+import BINWire
+
+/// What an agent knows of the other hosts. It does no I/O, and its times are those of a clock that is never set.
+struct HostTable: Sendable {
+    struct Host: Sendable {
+        var url: BINEndpoint
+        var report = HostReport()
+        /// The time of the latest report.
+        var heard: Duration?
+        /// Why the latest request had no answer.
+        var failure = "its agent has not answered yet"
+        /// Whether the report is recent enough to count.
+        var isKnown = false
+        var comparisons: [ClusterRecord.Kind: PeerComparison] = [:]
+    }
+
+    private(set) var hosts: [Int32: Host] = [:]
+    /// Why a server has no entry in ``hosts``, as a phrase after "because".
+    var absence: String
+    /// The times since which findings about tags have lasted, by their summaries.
+    private var tagFindings: [String: Duration] = [:]
+
+    /// The age at which a report ceases to count. One request may fail within it.
+    private static let reportLifetime = Duration.seconds(8)
+    /// The age at which reports show a tag that has just moved on both servers, or on neither.
+    private static let tagDelay = Duration.seconds(6)
+
+    init(absence: String) { self.absence = absence }
+
+    /// The agents that answer.
+    var peers: [AgentLink.Peer] {
+        hosts.filter(\.value.isKnown).map { AgentLink.Peer(node: $0, url: $1.url) }.sorted { $0.node < $1.node }
+    }
+
+    // MARK: Reports
+
+    mutating func note(_ report: HostReport, of peer: AgentLink.Peer, at now: Duration) {
+        var host = hosts[peer.node] ?? Host(url: peer.url)
+        (host.url, host.report, host.heard, host.isKnown) = (peer.url, report, now, true)
+        hosts[peer.node] = host
+    }
+
+    mutating func noteFailure(_ reason: String, of peer: AgentLink.Peer) {
+        hosts[peer.node, default: Host(url: peer.url)].failure = reason
+    }
+
+    /// Returns the nodes whose report has ceased to count.
+    mutating func expire(at now: Duration) -> [Int32] {
+        let old = hosts.filter { $1.isKnown && now - ($1.heard ?? now) > Self.reportLifetime }.keys.sorted()
+        for id in old { hosts[id]?.isKnown = false }
+        return old
+    }
+
+    /// Forgets the hosts out of reach that are no longer a part of the cluster.
+    mutating func keep(_ nodes: Set<Int32>) { hosts = hosts.filter { $1.isKnown || nodes.contains($0) } }
+
+    // MARK: Comparisons
+
+    mutating func compare(_ kind: ClusterRecord.Kind, with node: Int32, _ change: (inout PeerComparison) -> Void) {
+        guard let index = hosts.index(forKey: node) else { return }
+        change(&hosts.values[index].comparisons[kind, default: PeerComparison()])
+    }
+
+    mutating func endComparison(of kind: ClusterRecord.Kind, with node: Int32) { hosts[node]?.comparisons[kind] = nil }
+
+    /// Returns the nodes whose records differ from those of most others.
+    ///
+    /// A node agrees with this one about each record that their comparison does not name. So the pairs tell all holders.
+    func differences(of kind: ClusterRecord.Kind, from own: (id: Int32, count: Int), at time: CaptureTime)
+        -> [LiveObservations.DataDifference]
+    {
+        let others = hosts.compactMap { id, host in
+            host.comparisons[kind].flatMap { $0.latest == nil ? nil : (id: id, report: host.report, comparison: $0) }
+        }
+        let records = Set(others.flatMap(\.comparison.lasting)).map { difference in
+            (
+                difference.entry.name,
+                [difference.isOwn] + others.map { $0.comparison.has(difference) != difference.isOwn }
+            )
+        }
+        let nodes = [own] + others.map { ($0.id, (kind == .contact ? $0.report.contacts : $0.report.dialogs) ?? 0) }
+        return LiveObservations.DataDifference.outliers(of: kind, among: nodes, records, at: time).map {
+            var difference = $0
+            difference.isLasting = true
+            return difference
+        }
+    }
+
+    // MARK: The whole cluster
+
+    /// Leaves out the findings about tags that have not lasted, because the reports of hosts differ in age.
+    mutating func settle(_ findings: [Finding], at now: Duration) -> [Finding] {
+        let summaries = findings.filter { $0.place.tag != nil }.map(\.summary)
+        tagFindings = Dictionary(summaries.map { ($0, tagFindings[$0] ?? now) }) { first, _ in first }
+        return findings.filter { finding in tagFindings[finding.summary].map { now - $0 >= Self.tagDelay } ?? true }
+    }
+
+    /// Adds the findings that only other agents can make, and what no agent has checked.
+    func complete(_ picture: inout ClusterPicture, seenFrom own: Int32) {
+        for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown {
+            for finding in host.report.findings.compactMap(Finding.init(json:))
+            where !picture.findings.contains(where: { $0.rule == finding.rule && $0.place == finding.place }) {
+                picture.findings.append(finding)
+            }
+        }
+        picture.findings.sort { $0.severity > $1.severity }
+        let stalled = picture.findings.filter { $0.rule == "stalled-link" }.compactMap(\.place.link)
+        for index in picture.links.indices where stalled.contains(picture.links[index].pair) {
+            picture.links[index].state = .down
+        }
+        var gaps: [Gap: [Int32]] = [:]
+        for id in picture.nodes.map(\.id) where id != own {
+            for gap in self.gaps(at: id) { gaps[gap, default: []].append(id) }
+        }
+        picture.blindSpots += gaps.map { gap, ids in
+            let nodes = "node\(ids.count > 1 ? "s" : "") \(ids.map(String.init).listed)"
+            return "the \(gap.subject) of \(nodes), because \(gap.reason)"
+        }.sorted()
+    }
+
+    private struct Gap: Hashable {
+        let subject: String
+        let reason: String
+    }
+
+    private func gaps(at id: Int32) -> [Gap] {
+        guard let host = hosts[id], host.isKnown else {
+            return [Gap(subject: "data and sharing tags", reason: hosts[id]?.failure ?? absence)]
+        }
+        let (phones, calls) = (host.comparisons[.contact]?.obstacle, host.comparisons[.dialog]?.obstacle)
+        let reasons = phones == calls ? [("phones and calls", phones)] : [("phones", phones), ("calls", calls)]
+        return reasons.compactMap { subject, reason in reason.map { Gap(subject: subject, reason: $0) } }
+    }
+
+    /// Returns the state of the agent of each node, for the API.
+    func json(of nodes: [Int32], at now: Duration) -> [JSONValue] {
+        nodes.map { id in
+            let host = hosts[id]
+            let name = host.flatMap { $0.report.host.isEmpty ? nil : $0.report.host }
+            return [
+                "node": .of(id), "host": name.map { .string($0) } ?? .null, "known": .bool(host?.isKnown == true),
+                "age": host?.heard.map { .of((now - $0).components.seconds) } ?? .null,
+                "reason": host?.isKnown == true ? .null : .string(host?.failure ?? absence),
+            ]
+        }
+    }
+}

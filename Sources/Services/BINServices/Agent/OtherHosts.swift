@@ -1,0 +1,144 @@
+import AgentProtocol
+import BINAnalysis
+import BINCapture
+import BINGossip
+import BINManagement
+import BINMember
+import BINMessages
+import BINNode
+import BINQuestions
+import BINReplica
+import BINWire
+import ManagementProtocol
+
+/// Keeps a ``HostTable`` up to date: asks the other agents for their reports, and compares the records with theirs.
+final class OtherHosts: Sendable {
+    let table: SharedValue<HostTable>
+    private let own: OwnHost
+    private let link = SharedValue<AgentLink?>(nil)
+    private let start = ContinuousClock.now
+
+    /// - Parameter absence: why no other agent is known until ``jobs(over:port:)`` is called.
+    init(beside own: OwnHost, absence: String) {
+        (self.own, table) = (own, SharedValue(HostTable(absence: absence)))
+        own.console.doctor.note(lasting: [])
+    }
+
+    var uptime: Duration { .now - start }
+    private var doctor: ClusterDoctor { own.console.doctor }
+
+    /// Returns the work with other agents, apart from the gossip itself.
+    /// - Parameter port: the port at which the agents of the listed nodes are expected.
+    func jobs(over link: AgentLink, port: Int) -> [Job] {
+        self.link.act { $0 = link }
+        table.act { $0.absence = "no agent with this key is found at port \(port) there" }
+        return [
+            Job { [own] in await link.serve(own.answer) },
+            Job {
+                while true {
+                    try await self.askForReports(over: link, port: port)
+                    try await Task.sleep(for: .seconds(2))
+                }
+            },
+            Job {
+                while true {
+                    let duration = try await ContinuousClock().measure { try await self.compare(over: link) }
+                    try await Task.sleep(for: min(max(.seconds(3), duration * 4), .seconds(30)))
+                }
+            },
+        ]
+    }
+
+    /// Returns the answers of all agents in reach to a search.
+    func search(_ search: RecordSearch) async throws -> [(node: Int32, found: FoundRecords)] {
+        guard let link = link.act({ $0 }) else { return [] }
+        return try await table.act { $0.peers }.concurrentMap { peer in
+            guard case .found(let found)? = try? await link.ask(peer, .search(search), within: .seconds(3)) else {
+                return (peer.node, FoundRecords())
+            }
+            return (peer.node, found)
+        }
+    }
+
+    // MARK: Reports
+
+    private func askForReports(over link: AgentLink, port: Int) async throws {
+        let listed = own.report.listing?.peers
+        for (id, peer) in listed ?? [:] {
+            if let url = peer.url { await link.gossip.suggest(id, at: BINEndpoint(host: url.host, port: port)) }
+        }
+        let members = await link.gossip.members.filter { $0.node != own.node }
+        _ = try await members.concurrentMap { member in
+            guard let url = member.url else { return }
+            await self.ask(AgentLink.Peer(node: member.node, url: url), hasLeft: member.status == .left, over: link)
+        }
+        for id in table.act({ [uptime] in $0.expire(at: uptime) }) { doctor.forget(id) }
+        if let listed { table.act { $0.keep(Set(listed.keys)) } }
+    }
+
+    private func ask(_ peer: AgentLink.Peer, hasLeft: Bool, over link: AgentLink) async {
+        guard !hasLeft else { return table.act { $0.noteFailure("its agent was stopped", of: peer) } }
+        do {
+            guard case .report(let report) = try await link.ask(peer, .askReport, within: .seconds(2)) else {
+                throw AgentFault.malformed
+            }
+            table.act { [uptime] table in
+                table.note(report, of: peer, at: uptime)
+                // Until the first comparison, the records count as not checked.
+                for kind in LiveCopies.kinds where isShared(kind, with: report) {
+                    table.compare(kind, with: peer.node) { _ in }
+                }
+            }
+            if let listing = report.listing {
+                doctor.note(listing, release: report.release, of: peer.node)
+            } else {
+                doctor.noteSilence(of: peer.node, reason: report.failure)
+            }
+        } catch {
+            table.act { $0.noteFailure("\(error)", of: peer) }
+        }
+    }
+
+    // MARK: Comparisons
+
+    /// Returns whether another server must have the same records as this one. A silent server may.
+    private func isShared(_ kind: ClusterRecord.Kind, with other: HostReport) -> Bool {
+        let reports = [own.report, other]
+        return (kind != .contact || reports[0].site == other.site)
+            && reports.allSatisfy { $0.listing.map { $0.capabilities[kind.capability] != nil } ?? true }
+    }
+
+    private func compare(over link: AgentLink) async throws {
+        for kind in LiveCopies.kinds {
+            _ = try await Array(table.act { $0.hosts }).concurrentMap { id, host in
+                guard self.isShared(kind, with: host.report) else {
+                    return self.table.act { $0.endComparison(of: kind, with: id) }
+                }
+                await self.compare(kind, with: id, host, over: link)
+            }
+        }
+        let (known, report) = (table.act { $0 }, own.report)
+        doctor.note(
+            lasting: known.differences(of: .contact, from: (own.node, report.contacts ?? 0), at: .now)
+                + known.differences(of: .dialog, from: (own.node, report.dialogs ?? 0), at: .now))
+    }
+
+    private func compare(_ kind: ClusterRecord.Kind, with id: Int32, _ host: HostTable.Host, over link: AgentLink) async
+    {
+        do {
+            guard host.isKnown else { throw AgentLink.Failure(description: host.failure) }
+            var walk = DigestWalk(try await own.digest(of: kind))
+            while case let questions = walk.questions, !questions.isEmpty {
+                let peer = AgentLink.Peer(node: id, url: host.url)
+                guard
+                    case .compared(let answers) = try await link.ask(
+                        peer, .compare(kind, questions), within: .seconds(5))
+                else { throw AgentFault.malformed }
+                try walk.take(answers)
+            }
+            table.act { [uptime] in $0.compare(kind, with: id) { $0.note(walk.differences, at: uptime) } }
+        } catch {
+            table.act { [uptime] in $0.compare(kind, with: id) { $0.noteFailure("\(error)", at: uptime) } }
+        }
+    }
+}

@@ -1,0 +1,49 @@
+import BINAnalysis
+import BINFormats
+import BINHTTPClient
+import BINWeb
+import BINWire
+import ManagementProtocol
+import NIOHTTP1
+
+/// The state of a cluster, as the API of an agent tells it.
+struct AgentState: Sendable {
+    /// The answer to `/v1/nodes`.
+    let cluster: JSONValue
+    let view: JSONValue
+    let counts: [JSONValue]
+    let findings: [Finding]
+    let blindSpots: [String]
+
+    init(from call: HTTPCall) async throws {
+        func get(_ name: String) async throws -> JSONValue {
+            let answer: (status: HTTPResponseStatus, body: [UInt8])
+            do { answer = try await call.ask(.GET, "/v1/\(name)") } catch {
+                throw CommandFailure(
+                    "no agent answers at http://\(call.server) (\(error)): 'systemctl enable --now opensips-bin' starts one"
+                )
+            }
+            guard answer.status != .unauthorized else {
+                throw CommandFailure(
+                    "the agent at http://\(call.server) needs its token: name the file with --token-file")
+            }
+            guard answer.status == .ok, let object = try? JSONParser.parse(answer.body),
+                name != "nodes" || object["view"]?["others"] != nil
+            else { throw CommandFailure("the program at http://\(call.server) is not an agent") }
+            return object
+        }
+        cluster = try await get("nodes")
+        view = cluster["view"] ?? .null
+        let diagnosis = try await get("findings")
+        findings = (diagnosis["findings"]?.array ?? []).compactMap(Finding.init(json:))
+        blindSpots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
+        counts = try await get("counts")["nodes"]?.array ?? []
+    }
+
+    func list(_ name: String) -> [JSONValue] { cluster[name]?.array ?? [] }
+
+    var healthySummary: String {
+        (blindSpots.isEmpty ? "Nothing is wrong: " : "Nothing is wrong in what was checked: ")
+            + list("nodes").count { $0["running"] == .bool(true) }.counted("node") + "."
+    }
+}

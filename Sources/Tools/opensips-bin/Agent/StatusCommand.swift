@@ -1,0 +1,84 @@
+import ArgumentParser
+import BINAnalysis
+import BINFormats
+import BINWeb
+import BINWire
+import ManagementProtocol
+
+struct StatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status",
+        abstract: "Show the whole cluster on one screen, as the agent of this machine knows it.",
+        discussion: """
+            opensips-bin status
+
+            Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, and what \
+            was not checked. 'opensips-bin doctor' adds evidence and remedies.
+
+            With --json it prints one object with state (healthy, unproved or faulty), view, nodes, links, tags, counts, \
+            findings and notChecked. /openapi.json of the agent describes them.
+
+            Exit status: 0 healthy, 1 the agent does not answer, 2 wrong usage, 3 there is a warning or a critical finding, \
+            4 there is none, but a part of the cluster was not checked.
+            """)
+
+    @OptionGroup var agent: AgentArguments
+
+    @Flag(help: "Print one JSON object.")
+    var json = false
+
+    func run() async throws {
+        let state = try await agent.state()
+        let (verdict, status): (String, Int32) =
+            state.findings.contains { $0.severity > .notice }
+            ? ("faulty", 3) : state.blindSpots.isEmpty ? ("healthy", 0) : ("unproved", 4)
+        let output = OutputBuffer()
+        if json {
+            output.append(
+                line: [
+                    "state": .string(verdict), "view": state.view, "nodes": .array(state.list("nodes")),
+                    "links": .array(state.list("links")), "tags": .array(state.list("tags")),
+                    "counts": .array(state.counts), "findings": .array(state.findings.map(\.json)),
+                    "notChecked": .array(state.blindSpots.map { .string($0) }),
+                ])
+        } else {
+            write(state, verdict, to: output)
+        }
+        output.flush()
+        if status != 0 { throw ExitCode(status) }
+    }
+
+    private func write(_ state: AgentState, _ verdict: String, to output: OutputBuffer) {
+        let (view, nodes) = (state.view, state.list("nodes"))
+        let place = view["node"]?.int32.map { "cluster \(view.plain("cluster")), seen from node \($0)" } ?? "seen"
+        output.append("\(verdict): \(place) on \(view.plain("host").printable)\n")
+        for finding in state.findings {
+            output.append("\(finding.severity.rawValue)  \(finding.rule.printable)  \(finding.summary.printable)\n")
+        }
+        var table = TextTable(["node", "host", "release", "agent", "phones", "calls", "links", "tags"])
+        for node in nodes { table.append(row(of: node, in: state)) }
+        if !nodes.isEmpty {
+            output.append("\n")
+            table.write(to: output)
+        }
+        if !state.blindSpots.isEmpty { output.append("\n") }
+        for spot in state.blindSpots { output.append("not checked: \(spot.printable)\n") }
+    }
+
+    private func row(of node: JSONValue, in state: AgentState) -> [String] {
+        let id = node["id"] ?? .null
+        func includes(_ object: JSONValue) -> Bool { object["nodes"]?.array?.contains(id) == true }
+        let (links, count) = (state.list("links").filter(includes), state.counts.first { $0["node"] == id })
+        let other = state.view["others"]?.array?.first { $0["node"] == id }
+        let absence = other?["age"]?.integer.map { "unknown for \($0) s" } ?? "none"
+        let broken = links.filter { $0["state"] != "up" }.flatMap { $0["nodes"]?.array ?? [] }.filter { $0 != id }
+        return [
+            node.plain("name"), [node.plain("host"), node.plain("address")].first { !$0.isEmpty } ?? "",
+            node.plain("releases"), other == nil ? "this one" : other?["known"] == .bool(true) ? "answers" : absence,
+            count?.plain("contacts") ?? "?", count?.plain("dialogs") ?? "?",
+            node["running"] != .bool(true)
+                ? "not reached" : broken.isEmpty ? "\(links.count) up" : "none to \(broken.map(\.text).listed)",
+            state.list("tags").filter(includes).map { $0.plain("name") }.joined(separator: ", "),
+        ]
+    }
+}

@@ -1,0 +1,71 @@
+import BINFormats
+import BINMessages
+import BINReplica
+import BINWire
+import ManagementProtocol
+import Testing
+
+@testable import AgentProtocol
+
+@Suite struct AgentMessageTests {
+    private func decode(_ members: String, version: Int = 1, then rest: String = "") throws -> AgentMessage.Content {
+        try AgentMessage(
+            decoding: Array(("AGNT{\"version\":\(version),\"number\":7,\"node\":2,\(members)}\n" + rest).utf8)
+        )
+        .content
+    }
+
+    @Test func `the messages of version 1 are read`() throws {
+        #expect(try decode(#""type":"ask-report","later":1"#) == .askReport)
+        #expect(
+            try decode(#""type":"compare","kind":"contact","ranges":[["a000000000000000",1,"ff"]]"#)
+                == .compare(.contact, [.init(range: .init(first: 0xA << 60, depth: 1), sum: 255)]))
+        #expect(
+            try decode(#""type":"compared","ranges":[null,{"records":[["1f","alice"]]}]"#)
+                == .compared([.equal, .entries([.init(hash: 31, name: "alice")])]))
+        #expect(
+            try decode(#""type":"search","kind":"dialog","text":"a","user":false,"after":"10","limit":5"#)
+                == .search(RecordSearch(.dialog, text: "a", after: 16, limit: 5)))
+        var found = FoundRecords()
+        (found.packets, found.next, found.isComplete) = ([10, 80], 16, true)
+        #expect(try decode(#""type":"found","next":"10","complete":true"#, then: "\nP") == .found(found))
+        var (report, listing) = (HostReport(), ClusterListing())
+        listing.peers[1] = .init(
+            url: BINEndpoint(host: "sip1", port: 5555), link: "Up", isEnabled: true, isReachable: true)
+        (listing.neighbours, listing.capabilities, listing.tags) = (
+            [2: [1]], ["usrloc-contact-repl": true], ["vip": false]
+        )
+        (report.host, report.release, report.listing, report.contacts) = ("sip2", Release(3, 6, 8), listing, 12)
+        let text = """
+            "type":"report","host":"sip2","site":"","release":"3.6.8","failure":"","contacts":12,"dialogs":null,"findings":[],\
+            "cluster":{"peers":[{"node":1,"url":"bin:sip1:5555","link":"Up","enabled":true,"reachable":true}],\
+            "links":[{"node":2,"neighbours":[1]}],"capabilities":{"usrloc-contact-repl":true},"tags":{"vip":false}}
+            """
+        #expect(try decode(text) == .report(report))
+        let message = AgentMessage(.report(report), number: 7, node: 2)
+        #expect(try AgentMessage(decoding: message.encoded()) == message)
+    }
+
+    @Test func `later types, kinds and versions are unknown, not errors`() throws {
+        #expect(try decode(#""type":"later","answer":true"#) == .unknown(isAnswer: true))
+        #expect(try decode(#""type":"compare","kind":"gateway""#) == .unknown(isAnswer: false))
+        #expect(try decode(#""type":"ask-report""#, version: 2) == .unknown(isAnswer: false))
+    }
+
+    @Test(arguments: [
+        #""type":"compare","kind":"contact","ranges":[["1",0,"0"]]"#,
+        #""type":"compare","kind":"contact","ranges":[["0",17,"0"]]"#, #""type":"compared","ranges":[{"parts":["1"]}]"#,
+        #""type":"search","kind":"contact","limit":0"#, #""type":"#,
+    ])
+    func `impossible values are refused`(members: String) {
+        #expect(throws: AgentFault.malformed) { try decode(members) }
+    }
+
+    @Test func `a long report keeps its first findings`() throws {
+        var report = HostReport()
+        report.findings = (0..<200).map { ["summary": .string("\($0)" + String(repeating: "x", count: 1000))] }
+        let bytes = try AgentMessage(.report(report), number: 1, node: 1).encoded()
+        report.findings.removeLast(150)
+        #expect(try AgentMessage(decoding: bytes).content == .report(report))
+    }
+}

@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""Tests one agent beside each of three busy servers. The arguments are those of busy.py. Run it as root, with nft."""
+
+import json
+import os
+import random
+import signal
+import sqlite3
+import sys
+import time
+import urllib.request
+from pathlib import Path
+
+import busy
+import library
+import live
+import rounds
+from live import address, wait
+from phones import Phones
+
+NODES = rounds.NODES
+
+
+def get(node, path):
+    with urllib.request.urlopen(f"http://{address(node)}:5580{path}", timeout=10) as answer:
+        return json.load(answer)
+
+
+def status(cluster, node):
+    tool = cluster.launch("status", "--json", "--http", f"{address(node)}:5580")
+    tool.finish()
+    return json.loads(tool.text(tool.output) or '{"state": "absent"}')
+
+
+def wait_for_health(cluster, nodes=NODES):
+    for node in nodes:
+        try:
+            wait(f"agent {node} is healthy", lambda node=node: status(cluster, node)["state"] == "healthy", 90)
+        except AssertionError as error:
+            state = status(cluster, node)
+            raise AssertionError(f"{error}: {state.get('findings')}, not checked: {state.get('notChecked')}") from None
+
+
+def start(cluster, node, settings=""):
+    config = Path(cluster.directory, f"agent{node}.yaml")
+    config.write_text(f"id: {live.MEMBER}\nmi: http://{address(node)}:8888/mi\n{settings}"
+                      f"agent: {{http: '{address(node)}:5580', key-file: key}}\n")
+    return cluster.launch("agent", "--json", "--config", str(config), "--state", f"{cluster.directory}/state{node}")
+
+
+def prepare(cluster, settings=""):
+    busy.Server.auto_sync = False
+    cluster.restart()
+    cluster.settle()
+    cluster.phones = Phones()
+    Path(cluster.directory, "key").write_text(os.urandom(32).hex())
+    library.traffic(cluster.phones, random.Random(1), 2, NODES)
+    agents = [start(cluster, node, settings if node == 1 else "") for node in NODES]
+    wait_for_health(cluster)
+    return agents
+
+
+def a_busy_cluster_has_no_finding_and_no_sync(cluster):
+    agents = prepare(cluster, f"mirror: {cluster.directory}/mirror.db\n")
+    syncs, logs = [server.syncs() for server in cluster.servers], [agent.text(agent.errors) for agent in agents]
+    library.traffic(cluster.phones, random.Random(2), 30, NODES)
+    for node in (2, 1, 3):
+        cluster.servers[node - 1].ask("clusterer_shtag_set_active", tag="vip/1")
+        library.traffic(cluster.phones, random.Random(node), 4, NODES)
+    wait_for_health(cluster)
+    assert not any(agent.events("found") for agent in agents), [agent.events("found") for agent in agents]
+    lines = [agent.text(agent.errors).removeprefix(log) for agent, log in zip(agents, logs, strict=True)]
+    assert not any(lines), f"an agent logs although nothing happens: {lines}"
+    calls = get(2, "/v1/dialogs?limit=1000")["dialogs"]
+    assert calls and {call["callid"] for call in calls} <= cluster.servers[0].calls()
+    assert all(call["nodes"] == list(NODES) for call in calls), calls
+    with sqlite3.connect(f"{cluster.directory}/mirror.db") as store:
+        assert {row[0] for row in store.execute("select username from location")} == cluster.servers[0].users()
+
+    agents[1].process.send_signal(signal.SIGSTOP)
+    library.traffic(cluster.phones, random.Random(3), 15, NODES)
+    state = status(cluster, 1)
+    assert state["state"] == "unproved" and not state["view"]["others"][0]["known"], state
+    agents[1].process.send_signal(signal.SIGCONT)
+    wait_for_health(cluster)
+    agents[2].process.kill()
+    start(cluster, 3)
+    wait_for_health(cluster)
+    assert syncs == [server.syncs() for server in cluster.servers], "the servers synced"
+    assert agents[0].stop() == 0
+
+
+def a_difference_is_critical_until_the_data_are_equal(cluster):
+    prepare(cluster)
+    first, *others = cluster.servers
+    rules = "".join(f"ip {end}addr {address(2)} tcp {port}port 5555 tcp flags & rst == 0 reject with tcp reset;"
+                    for end in "sd" for port in "sd")
+    with library.filtered(rules):
+        time.sleep(1)
+        others[0].register("missed")
+        time.sleep(3)
+    cluster.settle()
+    assert "missed" not in first.users()
+
+    def is_reported(node):
+        findings = get(node, "/v1/findings")["findings"]
+        return [(f["rule"], f["severity"], "missed" in str(f["evidence"])) for f in findings] == [("different-data", "critical", True)]
+
+    try:
+        wait("each agent reports the phone", lambda: all(map(is_reported, NODES)), 90)
+    except AssertionError as error:
+        raise AssertionError(f"{error}: {[get(node, '/v1/findings') for node in NODES]}") from None
+    contact, = get(1, "/v1/contacts/missed")["contacts"]
+    assert (contact["nodes"], contact["missing"]) == ([2], [1, 3]), contact
+    time.sleep(15)
+    assert all(map(is_reported, NODES)), "the finding has ended"
+    others[0].register("missed")
+    wait_for_health(cluster)
+
+
+def a_server_that_stops_is_reported_and_found_again(cluster):
+    prepare(cluster)
+    cluster.servers[2].kill()
+    wait("each agent has a critical finding", lambda: all(status(cluster, node)["state"] == "faulty" for node in NODES), 60)
+    cluster.servers[2].start(seed=False)
+    cluster.settle()
+    wait_for_health(cluster)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("agents skipped: capturing and cutting links need root")
+    else:
+        sys.exit(live.main(rounds.Cluster, [
+            a_busy_cluster_has_no_finding_and_no_sync, a_difference_is_critical_until_the_data_are_equal,
+            a_server_that_stops_is_reported_and_found_again]))

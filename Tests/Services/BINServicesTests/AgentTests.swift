@@ -1,0 +1,106 @@
+import BINAnalysis
+import BINCapture
+import BINFormats
+import BINMessages
+import BINReplica
+import BINWeb
+import BINWire
+import Testing
+
+@testable import AgentProtocol
+@testable import BINServices
+
+@Suite struct AgentTests {
+    private func peer(_ node: Int32) -> AgentLink.Peer {
+        .init(node: node, url: BINEndpoint(host: "sip\(node)", port: 1))
+    }
+
+    private func finding(_ rule: String, _ place: Finding.Place, _ severity: Finding.Severity = .critical) -> Finding {
+        Finding(
+            reported: rule, severity, place, since: CaptureTime(nanosecondsSinceEpoch: 1_500_000_000), summary: rule,
+            effect: "e", evidence: [.init(CaptureTime(nanosecondsSinceEpoch: 0), NodePair(1, 2), "t")], remedy: "r",
+            commands: ["a", "b"])
+    }
+
+    private func data(_ node: Int32, _ users: some Sequence<String>) -> ClusterData {
+        var copy = ExactCopy(release: .newest)
+        for user in users { copy.insert(.contact(Contact(AddressOfRecord(user), uri: "sip:\(user)", expires: 0))) }
+        return ClusterData(
+            [.init(id: node, name: "", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)], at: .now)
+    }
+
+    @Test func `each agent derives the same outliers from its own comparisons`() throws {
+        let users: [Int32: [String]] = [1: ["all", "only1"], 2: ["all", "not1"], 3: ["all", "not1"]]
+        let digests = users.mapValues { RecordDigest(data(1, $0).nodes[0].entries(of: .contact)) }
+        for (own, digest) in digests {
+            var table = HostTable(absence: "")
+            for (id, other) in digests where id != own {
+                var walk = DigestWalk(digest)
+                while !walk.questions.isEmpty { try walk.take(other.answers(to: walk.questions)) }
+                table.note(HostReport(), of: peer(id), at: .zero)
+                for second in [0, 10] {
+                    table.compare(.contact, with: id) { $0.note(walk.differences, at: .seconds(second)) }
+                }
+            }
+            let found = table.differences(of: .contact, from: (own, 2), at: .now)
+            #expect(found.map(\.node) == [1] && found.first?.missing == ["not1"] && found.first?.surplus == ["only1"])
+        }
+    }
+
+    @Test func `the findings of a host count only while it answers`() {
+        var (table, report) = (HostTable(absence: "it has no agent"), HostReport())
+        let stall = finding("stalled-link", .init(link: NodePair(2, 3)))
+        report.findings = [stall.json, finding("clocks-differ", .init(node: 3), .warning).json]
+        table.note(report, of: peer(2), at: .zero)
+        var own = ClusterPicture(at: .now)
+        own.findings = [finding("clocks-differ", .init(node: 3), .warning)]
+        var picture = own
+        table.complete(&picture, seenFrom: 1)
+        #expect(picture.findings == [stall] + own.findings)
+        table.noteFailure("it is silent", of: peer(2))
+        #expect(table.expire(at: .seconds(5)) == [] && table.expire(at: .seconds(9)) == [2])
+        picture = own
+        table.complete(&picture, seenFrom: 1)
+        #expect(picture.findings == own.findings)
+        #expect(
+            table.json(of: [2, 3], at: .seconds(30)).map(\.text) == [
+                #"{"node":2,"host":null,"known":false,"age":30,"reason":"it is silent"}"#,
+                #"{"node":3,"host":null,"known":false,"age":null,"reason":"it has no agent"}"#,
+            ])
+    }
+
+    @Test func `a tag that has just moved is no finding`() {
+        var table = HostTable(absence: "")
+        let (twice, down) = (finding("tag-active-twice", .init(tag: "vip")), finding("node-down", .init(node: 3)))
+        #expect(table.settle([twice, down], at: .seconds(0)) == [down])
+        #expect(table.settle([], at: .seconds(4)) == [])
+        #expect(table.settle([twice], at: .seconds(7)) == [])
+        #expect(table.settle([twice], at: .seconds(13)) == [twice])
+    }
+
+    @Test(arguments: [7, 1000]) func `the pages of a search have each match once`(limit: Int) throws {
+        let users = (0..<(limit == 7 ? 60 : 1200)).map { "\($0 % 2 == 0 ? "even" : "odd")\($0)" }
+        let all = data(2, users)
+        var (search, found, pages) = (RecordSearch(.contact, text: "EVEN", limit: limit), [String](), 0)
+        repeat {
+            let page = try all.page(search)
+            #expect(page.isComplete && (try? AgentMessage(.found(page), number: 1, node: 2).encoded()) != nil)
+            let node = try #require(ClusterData.Node(2, page))
+            found += node.entries(of: .contact).map(\.name)
+            (search.after, pages) = (page.next, pages + 1)
+        } while search.after != nil && pages < 100
+        #expect(found.sorted() == users.filter { $0.hasPrefix("even") }.sorted() && pages > 1)
+    }
+
+    @Test func `findings that follow each other are one incident`() {
+        var incidents: [Incident] = []
+        for (second, severity) in [
+            (0, Finding.Severity.notice), (1, .warning), (5, .critical), (6, .warning), (30, .warning),
+        ] {
+            incidents.note(
+                [finding("r", .init(), severity)], at: CaptureTime(nanosecondsSinceEpoch: Int64(second) * 1_000_000_000)
+            )
+        }
+        #expect(incidents.map { $0.json["severity"] } == ["critical", "warning"])
+    }
+}

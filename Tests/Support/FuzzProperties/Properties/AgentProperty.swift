@@ -1,0 +1,41 @@
+import AgentProtocol
+import BINWire
+
+extension FuzzProperty {
+    /// A message of an agent keeps its value, and no questions or answers make a comparison trap or go on for ever.
+    static let agent = FuzzProperty(
+        "agent", largestInput: 2000, inputs: PlainInputs(examples: agentExamples)
+    ) { input throws(Violation) in
+        guard let message = try? AgentMessage(decoding: input.array) else { return }
+        let again = try? AgentMessage(decoding: message.encoded())
+        try require(again == message, "the message changes when it is written again")
+        switch message.content {
+        case .compare(_, let questions):
+            let answers = agentRecords.answers(to: questions)
+            try require(
+                answers.isEmpty == questions.isEmpty && answers.count <= questions.count, "wrong number of answers")
+            try require((try? AgentMessage(.compared(answers), number: 1, node: 1).encoded()) != nil, "too long")
+        case .compared(let answers):
+            var (walk, comparison, step) = (DigestWalk(agentRecords), PeerComparison(), 0)
+            while step < 20, case let count = walk.questions.count, count > 0 {
+                guard (try? walk.take(Array(answers.prefix(count)))) != nil else { break }
+                comparison.note(walk.differences, at: .seconds(step))
+                try require(Set(comparison.lasting).isSubset(of: walk.differences), "an ended difference counts")
+                step += 1
+            }
+        default: break
+        }
+    }
+
+    private static let agentRecords = RecordDigest((0..<100).map { .init(identity: ["\($0)"], name: "user\($0)") })
+
+    private static let agentExamples: [[UInt8]] = [
+        #""type":"ask-report""#, #""type":"refusal","reason":"why""#, #""type":"found","next":"10","complete":true"#,
+        #""type":"compare","kind":"contact","ranges":[["0",0,"1"],["a000000000000000",1,"ff"]]"#,
+        #""type":"compared","ranges":[{"records":[["1f","alice"]]},null]"#,
+        #""type":"compared","ranges":[{"parts":[\#(Array(repeating: #""1""#, count: 16).joined(separator: ","))]}]"#,
+        #""type":"search","kind":"dialog","text":"a","user":true,"after":"10","limit":5"#,
+        #""type":"report","host":"h","release":"3.6.8","contacts":1,"findings":[{"rule":"r"}],"cluster":{"tags":{"v":true},"#
+            + #""peers":[{"node":1,"url":"bin:h:1","link":"Up","enabled":true}],"links":[{"node":2,"neighbours":[1]}]}"#,
+    ].map { Array("AGNT{\"version\":1,\"number\":7,\"node\":2,\($0)}\n".utf8) }
+}
