@@ -172,3 +172,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: 1}
             exp_annotations: {summary: "Members of the gossip in cluster 1 are down: 1."}
+
+  - name: a host whose agent does not answer
+    interval: 15s
+    input_series:
+      - {series: 'bin_agent_hosts_unknown{instance="a"}', values: "2x40"}
+      - {series: 'bin_agent_hosts_unknown{instance="b"}', values: "1x8 0x32"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BINHostUnknown}
+      - eval_time: 6m
+        alertname: BINHostUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: "a has had no answer from the agents of 2 servers for five minutes."
+              description: "Their data are not compared. 'opensips-bin status' names the servers and the reason."

@@ -26,6 +26,14 @@ groups:
           summary: "The doctor found {{ $labels.rule }}."
           description: "'opensips-bin doctor --explain {{ $labels.rule }}' shows the effect and the remedy."
 
+      - alert: BINHostUnknown
+        expr: bin_agent_hosts_unknown > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has had no answer from the agents of {{ $value }} servers for five minutes."
+          description: "Their data are not compared. 'opensips-bin status' names the servers and the reason."
+
       - alert: BINPacketsRefused
         expr: sum by (instance, reason) (rate(bin_node_packets_refused_total[5m])) > 0
         for: 10m

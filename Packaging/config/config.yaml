@@ -4,6 +4,11 @@
 # The id of the cluster, as in the table clusterer.
 cluster: 1
 
+# The agent: 'systemctl enable --now opensips-bin'. It uses /etc/opensips-bin/gossip.keys and /etc/opensips-bin/token if they exist.
+#agent:
+#  http: 0.0.0.0:5580               # needs the token
+#mirror: /var/lib/opensips-bin/mirror.db
+
 # This machine as a member of the cluster. No server may have its id, and servers with a database need a row for it. If several
 # services run at the same time, give each its own, such as OPTIONS="--id 10 --listen bin:10.0.0.9:5556" in /etc/default.
 #id: 9
