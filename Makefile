@@ -8,7 +8,7 @@ DEBUGGING := -debug-info-format $(DEBUG_INFO)
 FLAGS := --traits TLS,SQLite,Redis,Sodium $(DEBUGGING)
 # Otherwise SwiftPM passes the traits in a random order, and compiles everything again after a file was added.
 export SWIFT_DETERMINISTIC_HASHING := 1
-CAPTURE := Tests/Corpus/captures/4.0.1/usrloc.pcap
+CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
 SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Examples/Package.swift Examples/Sources Examples/Demo \
     Bindings/Sources \
     Fuzz/Package.swift Fuzz/Sources
@@ -30,7 +30,7 @@ SECONDS := 10
 help: ## this list
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1\t\2/' | expand -t 26
 
-demo: ## inspect and diagnose CAPTURE=FILE, or the traffic of two real servers; builds only what that needs
+demo: ## diagnose CAPTURE=FILE, or a fault in the traffic of real servers; builds only what that needs
 	@./.ci/setup zlib1g-dev
 	@$(SWIFT) build $(DEBUGGING) --product demo
 	@echo; $$($(SWIFT) build --show-bin-path)/demo $(CAPTURE)
@@ -96,6 +96,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/currency.py $(OPENSIPS)
 	@./Tests/LiveTests/records.py $(OPENSIPS)
 	@./Tests/LiveTests/stores.py $(OPENSIPS)
+	@./Tests/LiveTests/agents.py $(OPENSIPS)
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 	@./Tests/LiveTests/failover.py $(OPENSIPS)
 	@./Tests/LiveTests/bindings.py $(OPENSIPS)
