@@ -270,6 +270,10 @@ extension ClusterMember {
     mutating func takePong(_ pong: Pong, _ index: Int) {
         let number = changeLink(index, listed: pong.nodes) { $0.pong(at: $1) }
         guard let number else { return }
+        // The answers to earlier requests were lost in a cut, and the pauses between them have grown meanwhile.
+        if configuration.followsRecords, table[index].requestDueAt < .max, table[index].requestPause > 500_000_000 {
+            table[index].requestDueAt = now.nanoseconds
+        }
         if table[index].linksBack { table[index].life = SignsOfLife(hadLink: true) }
         let patience = configuration.timing.pingInterval.wholeNanoseconds.multiplied(by: 3)
         if configuration.comesUp, !table[index].linksBack, table[index].oneWaySince.adding(patience) <= now.nanoseconds

@@ -91,6 +91,9 @@ extension ClusterMember {
         }
     }
 
+    /// Returns whether this node's link to another one is up.
+    package func hasLink(to id: Int32) -> Bool { table.index(of: id).map { table[$0].link.state == .up } ?? false }
+
     /// Sends a PING at once, because the answers to earlier ones may be lost.
     package mutating func pingSilentNode(_ id: Int32, at now: Instant) {
         self.now = now

@@ -25,23 +25,26 @@ extension ClusterNode {
     /// Replaces the connections with silent nodes as soon as the network works. After a cut, TCP would wait about as long
     /// again before it repeats a segment, and so would the TCP of a server.
     ///
-    /// If the network fails again just then, the node learns late that its connection has ended, and opens another one only
-    /// for its next packet. So it gets frequent PINGs for a while.
+    /// A server opens a new connection only for its next packet, and can lose that one. So it gets frequent PINGs for a while.
     func renewConnections() async {
-        var closedAt: [Int32: ContinuousClock.Instant] = [:]
+        var renewed: [Int32: (url: BINEndpoint, time: ContinuousClock.Instant)] = [:]
+        func isSilent(_ node: Int32) -> Bool { member.silentNodes(at: clock.now).contains { $0.node == node } }
         while !isStopped, (try? await Task.sleep(for: .milliseconds(200))) != nil {
-            closedAt = closedAt.filter { .now - $0.value < .seconds(20) }
-            for (node, url) in member.silentNodes(at: clock.now) {
-                guard await connections.client(to: url)?.renewIfStalled() == .working, inbox.unreadBytes == 0,
-                    member.silentNodes(at: clock.now).contains(where: { $0.node == node })
-                else { continue }
-                if let incoming = senderConnections.removeValue(forKey: node) {
-                    (lastConnection, closedAt[node]) = (nil, .now)
+            renewed = renewed.filter { .now - $1.time < .seconds(20) }
+            var urls = renewed.filter { !member.hasLink(to: $0.key) }.mapValues(\.url)
+            for (node, url) in member.silentNodes(at: clock.now) { urls[node] = url }
+            for (node, url) in urls {
+                guard await connections.client(to: url)?.renewIfStalled() == .working, inbox.unreadBytes == 0 else {
+                    continue
+                }
+                if isSilent(node), let incoming = senderConnections.removeValue(forKey: node) {
+                    (lastConnection, renewed[node]) = (nil, (url, .now))
                     for connection in incoming { connection.close() }
                     // The node must see the end before it answers.
                     try? await Task.sleep(for: .milliseconds(50))
                 }
-                if closedAt[node] != nil { act { $0.pingSilentNode(node, at: $1) } }
+                guard renewed[node] != nil, isSilent(node) || !member.hasLink(to: node) else { continue }
+                act { $0.pingSilentNode(node, at: $1) }
             }
         }
     }
