@@ -138,7 +138,10 @@ package final class LiveCopies: SourceObserver {
             try Task.checkCancellation()
         }
         if nodes.values.joined().allSatisfy(\.isListed) {
-            state.act { $0.rest = max((.now - start) * 20, failures.isEmpty ? .zero : Self.retryPause) }
+            // A short list that took long has waited for something else, such as a pause of this process.
+            let count = data.nodes.map { $0.contacts.count + $0.dialogs.count }.max() ?? 0
+            let (share, limit) = ((.now - start) * 20, Duration.seconds(10) + .milliseconds(50) * count)
+            state.act { $0.rest = failures.isEmpty ? min(share, limit) : max(share, Self.retryPause) }
         } else {
             // Changes from the last moment may still be on their way.
             try await Task.sleep(for: Survey.settling)
