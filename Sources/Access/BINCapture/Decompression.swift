@@ -17,8 +17,8 @@ enum Compression: String {
 
 /// Decompresses an input while it is read. The input may consist of several compressed members.
 struct Decompression: ~Copyable, Sendable {
-    /// Beyond ``freeBytes``, an input may grow by this factor, which is more than gzip can reach. This bounds the time.
-    private static let largestRatio: UInt64 = 1100
+    /// Beyond ``freeBytes``, an input may grow by this factor, which only empty frames exceed. This bounds the time.
+    private static let largestRatio: UInt64 = 500
     private static let freeBytes: UInt64 = 64 << 20
 
     private let format: Compression

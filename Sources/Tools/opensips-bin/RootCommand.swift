@@ -97,11 +97,15 @@ struct RootCommand: AsyncParsableCommand {
             switch exitCode(for: error) {
             case .validationFailure:
                 // The help of every command promises status 2 for wrong usage.
-                Terminal.write(withoutLogins(fullMessage(for: error)).printableLines + "\n", to: 2)
+                let message = ParserText.withoutFarSuggestion(fullMessage(for: error))
+                Terminal.write(withoutLogins(message).printableLines + "\n", to: 2)
                 endProcess(2)
             case .failure where !(error is ExitCode):
                 Terminal.complain(withoutLogins(message(for: error)))
                 endProcess(1)
+            case .success where arguments.contains(where: ["help", "--help", "-h"].contains):
+                let wide = fullMessage(for: error, columns: 10_000)
+                Terminal.write(ParserText.keepingExamples(fullMessage(for: error), of: wide) + "\n")
             default:
                 endIfOutputIsLost()
                 exit(withError: error)

@@ -119,7 +119,7 @@ import Testing
         let magic: [UInt8] = [0x28, 0xB5, 0x2F, 0xFD, 0]
         let blocks = block(0, 28, Sample.sectionHeader(bigEndian: false)) + (0..<200).flatMap { _ in large }
         let grown = #expect(throws: CaptureSet.Failure.self) { try journal([magic + [0x38] + blocks]) }
-        #expect(grown?.description.contains("grow more than 1100 times") == true)
+        #expect(grown?.description.contains("grow more than 500 times") == true)
         let wide = #expect(throws: CaptureSet.Failure.self) { try journal([magic + [0xA0] + blocks]) }
         #expect(wide?.description.contains("need more than 128 MB of memory") == true)
     }

@@ -88,4 +88,18 @@ private struct CommandDefinition: Decodable {
             }
         }
     }
+
+    @Test func `the examples of a help can be copied`() async throws {
+        let lines = try await Tool.run(["help", "failover", "run"]).lines
+        #expect(lines.contains { $0.hasPrefix("    - {id: 1, bin:") && $0.hasSuffix("member-port: 5556}") })
+        #expect(lines.contains { $0.hasPrefix("The file lists the servers") && $0.count <= 80 })
+        #expect(try await Tool.run(["help", "contact"]).status == 2)
+    }
+
+    @Test func `only a similar option is suggested`() async throws {
+        for arguments in [["contacts", "--user"], ["contacts", "--csv"], ["console", "--port"], ["watch", "--aor"]] {
+            #expect(try await !Tool.run(arguments).errors.contains("Did you mean"), "\(arguments)")
+        }
+        #expect(try await Tool.run(["contacts", "--jsno"]).errors.contains("Did you mean '--json'?"))
+    }
 }
