@@ -27,6 +27,7 @@ def get(node, path):
 
 
 def status(cluster, node):
+    time.sleep(0.5)
     tool = cluster.launch("status", "--json", "--http", f"{address(node)}:5580")
     tool.finish()
     return json.loads(tool.text(tool.output) or '{"state": "absent"}')
@@ -104,7 +105,8 @@ def a_difference_is_critical_until_the_data_are_equal(cluster):
 
     def is_reported(node):
         findings = get(node, "/v1/findings")["findings"]
-        return [(f["rule"], f["severity"], "missed" in str(f["evidence"])) for f in findings] == [("different-data", "critical", True)]
+        found = [(f["rule"], f["severity"], "missed" in str(f["evidence"])) for f in findings]
+        return found == [("different-data", "critical", True)]
 
     try:
         wait("each agent reports the phone", lambda: all(map(is_reported, NODES)), 90)
@@ -121,7 +123,8 @@ def a_difference_is_critical_until_the_data_are_equal(cluster):
 def a_server_that_stops_is_reported_and_found_again(cluster):
     prepare(cluster)
     cluster.servers[2].kill()
-    wait("each agent has a critical finding", lambda: all(status(cluster, node)["state"] == "faulty" for node in NODES), 60)
+    wait("each agent has a critical finding",
+         lambda: all(status(cluster, node)["state"] == "faulty" for node in NODES), 60)
     cluster.servers[2].start(seed=False)
     cluster.settle()
     wait_for_health(cluster)
