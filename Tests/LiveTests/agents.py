@@ -62,7 +62,8 @@ def prepare(cluster, settings=""):
 
 
 def a_busy_cluster_has_no_finding_and_no_sync(cluster):
-    agents = prepare(cluster, f"mirror: {cluster.directory}/mirror.db\n")
+    sockets = f"sockets: ['udp:{address(1)}:5060 tag sip']\n"
+    agents = prepare(cluster, f"mirror: {cluster.directory}/mirror.db\n{sockets}")
     syncs, logs = [server.syncs() for server in cluster.servers], [agent.text(agent.errors) for agent in agents]
     library.traffic(cluster.phones, random.Random(2), 30, NODES)
     for node in (2, 1, 3):
@@ -120,6 +121,18 @@ def a_difference_is_critical_until_the_data_are_equal(cluster):
     wait_for_health(cluster)
 
 
+def a_contact_that_the_server_drops_is_found(cluster):
+    prepare(cluster)
+    first, second, _ = cluster.servers
+    second.ask("clusterer_set_cap_status", cluster_id=1, capability=live.CAPABILITY, status=0)
+    first.register("dropped")
+    time.sleep(0.1)
+    # The capture shows the packet, and no request of the agent is likely to see the state in between.
+    second.ask("clusterer_set_cap_status", cluster_id=1, capability=live.CAPABILITY, status=1)
+    wait("the agent agrees with its server",
+         lambda: (2 in get(1, "/v1/contacts/dropped")["contacts"][0]["nodes"]) == ("dropped" in second.users()), 90)
+
+
 def a_server_that_stops_is_reported_and_found_again(cluster):
     prepare(cluster)
     cluster.servers[2].kill()
@@ -136,4 +149,4 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(rounds.Cluster, [
             a_busy_cluster_has_no_finding_and_no_sync, a_difference_is_critical_until_the_data_are_equal,
-            a_server_that_stops_is_reported_and_found_again]))
+            a_contact_that_the_server_drops_is_found, a_server_that_stops_is_reported_and_found_again]))

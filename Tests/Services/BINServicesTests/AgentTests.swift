@@ -1,13 +1,15 @@
-import BINAnalysis
 import BINCapture
 import BINFormats
+import BINManagement
 import BINMessages
 import BINReplica
 import BINWeb
 import BINWire
+import ManagementProtocol
 import Testing
 
 @testable import AgentProtocol
+@testable import BINAnalysis
 @testable import BINServices
 
 @Suite struct AgentTests {
@@ -55,18 +57,49 @@ import Testing
         var own = ClusterPicture(at: .now)
         own.findings = [finding("clocks-differ", .init(node: 3), .warning)]
         var picture = own
-        table.complete(&picture, seenFrom: 1)
+        table.complete(&picture, seenFrom: 1) { _ in nil }
         #expect(picture.findings == [stall] + own.findings)
         table.noteFailure("it is silent", of: peer(2))
         #expect(table.expire(at: .seconds(5)) == [] && table.expire(at: .seconds(9)) == [2])
         picture = own
-        table.complete(&picture, seenFrom: 1)
-        #expect(picture.findings == own.findings)
+        table.complete(&picture, seenFrom: 1) { _ in nil }
+        #expect(picture.findings == own.findings && table.omission == "no agent answers for node 2")
         #expect(
             table.json(of: [2, 3], at: .seconds(30)).map(\.text) == [
                 #"{"node":2,"host":null,"known":false,"age":30,"reason":"it is silent"}"#,
                 #"{"node":3,"host":null,"known":false,"age":null,"reason":"it has no agent"}"#,
             ])
+    }
+
+    @Test func `a copy that becomes stale is not checked at once`() {
+        var (table, report) = (HostTable(absence: ""), HostReport())
+        func spots(ownDoubt: String? = nil) -> [String] {
+            table.note(report, of: peer(2), at: .zero)
+            var picture = ClusterPicture(at: .now)
+            picture.nodes = [.init(id: 2, name: "2", releases: .all, isRunning: true)]
+            table.complete(&picture, seenFrom: 1) { _ in ownDoubt }
+            return picture.blindSpots
+        }
+        (report.listing, report.contacts) = (ClusterListing(), 0)
+        table.note(report, of: peer(2), at: .zero)
+        table.compare(.contact, with: 2) { $0.note([], at: .zero) }
+        #expect(spots() == [] && spots(ownDoubt: "of a gap") == ["the phones of node 2, because of a gap"])
+        report.contacts = nil
+        #expect(spots() == ["the phones of node 2, because the copy of node 2 may be stale"])
+    }
+
+    @Test(arguments: [false, true]) func `only a lasting difference is reported beside its cause`(isLasting: Bool) {
+        let (now, waits) = (CaptureTime.now, finding("not-synced", .init(node: 2), .warning))
+        var cluster = ObservedCluster(period: now...now)
+        cluster.nodes[2] = ObservedCluster.Node(id: 2)
+        cluster.live.differences = [
+            .init(
+                node: 2, capability: "usrloc-contact-repl", time: now, missing: ["alice"], surplus: [], count: 1,
+                isLasting: isLasting)
+        ]
+        let cause = DiagnosticRule("not-synced", consequences: ["different-data"], explanation: "") { _ in [waits] }
+        let rules = cluster.findings(by: [cause, .differentData]).map(\.rule)
+        #expect(rules == (isLasting ? ["different-data", "not-synced"] : ["not-synced"]))
     }
 
     @Test func `a tag that has just moved is no finding`() {

@@ -74,7 +74,7 @@ extension ObservedCluster {
                     return (explains || cause.rule.consequences.contains(rule.name))
                         && (nodes.isEmpty || isEverywhere || !nodes.isDisjoint(with: others))
                 }
-                if !isConsequence { found.append((rule, finding)) }
+                if !isConsequence || finding.outlastsCause { found.append((rule, finding)) }
             }
         }
         // Keeps the order of the rules among findings of the same severity.

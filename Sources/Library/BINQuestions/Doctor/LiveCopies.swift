@@ -1,5 +1,6 @@
 package import BINAnalysis
 package import BINCapture
+import BINManagement
 import BINMember
 import BINMessages
 package import BINReplica
@@ -27,6 +28,11 @@ package final class LiveCopies: SourceObserver {
         var held: [(bytes: [UInt8], header: PacketHeader, address: IPAddress)]?
         var heldBytes = 0
         var rest = Duration.zero
+        /// The kinds that the latest reading could not read.
+        var unread: Set<ClusterRecord.Kind> = []
+        /// The server whose traffic is read.
+        var local: Int32?
+        var shortfall = ContactShortfall()
 
         mutating func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress, _ keeper: Keeper?) {
             keeper?.take(bytes, header, address)
@@ -53,7 +59,12 @@ package final class LiveCopies: SourceObserver {
     /// Why the copies may be stale; nil if they are current.
     package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
 
-    package func gap(in kind: ClusterRecord.Kind) -> ClusterGap? { schedule.act { $0.gap(in: [kind]) } }
+    /// Returns why the copies of a kind may be stale, and whether the cause has passed; nil if they are current.
+    package func staleness(of kind: ClusterRecord.Kind) -> String? {
+        let (gap, isDue) = schedule.act { ($0.gap(in: [kind]), $0.due.contains(kind)) }
+        guard let gap, isDue, !state.act({ $0.unread.contains(kind) }) else { return gap?.reason }
+        return "it waits for a new list after a gap (\(gap.reason))"
+    }
 
     /// Whether a reading would make the copies current.
     package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
@@ -97,8 +108,22 @@ package final class LiveCopies: SourceObserver {
         switch event {
         case .gap, .unproved: schedule.note(event)
         case .tick: schedule.tick()
+        case .local(let id, _): state.act { $0.local = id }
+        case .server(let server, let contacts?): if let id = server.id { compare(contacts, withCopyOf: id) }
         default: break
         }
+    }
+
+    /// Checks the copy of the local server by the server's own count. Its traffic does not show what it has dropped.
+    private func compare(_ count: Int, withCopyOf id: Int32) {
+        guard let keeper, state.act({ $0.local }) == id else { return }
+        guard staleness(of: .contact) == nil, let copy = keeper.data().nodes.first(where: { $0.id == id })?.contacts
+        else { return state.act { $0.shortfall = ContactShortfall() } }
+        // A listed contact can expire a second later than on the server.
+        let valid = copy.count > count ? copy.registeredCount(at: CaptureTime.now.secondsSinceEpoch + 2) : copy.count
+        guard let lacking = state.act({ $0.shortfall.note(server: count, copy: valid) }) else { return }
+        let reason = "node \(id) has dropped \(lacking.counted("contact")) that it received; check its free memory"
+        schedule.act { $0.note(ClusterGap(reason, node: id), in: [.contact]) }
     }
 
     private func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress) {
@@ -134,6 +159,7 @@ package final class LiveCopies: SourceObserver {
             }
             let failure = failures[kind]?.min { $0.key.name < $1.key.name }
             let gap = refused[kind].map { ClusterGap($0) } ?? failure.map { ClusterGap($0.value, node: $0.key.id) }
+            state.act { if gap == nil { $0.unread.remove(kind) } else { $0.unread.insert(kind) } }
             schedule.act { $0.endReading(kind, failure: gap) }
             try Task.checkCancellation()
         }

@@ -25,7 +25,11 @@ final class AgentConsole: ConsoleModel {
     var period: ClosedRange<CaptureTime> { live?.period ?? start...max(start, .now) }
     var rates: TrafficRates { live?.rates ?? TrafficRates() }
     var incidents: [Incident] { live?.incidents ?? [] }
-    var staleness: String? { live.map(\.staleness) ?? "the agent waits for its server" }
+
+    var staleness: String? {
+        guard case .running(let own, let others) = state.act({ $0 }) else { return "the agent waits for its server" }
+        return own.console.staleness ?? others.table.act { $0.omission }
+    }
 
     /// Why the agent knows nothing of its server at present; nil if the server answers.
     var problem: String? {

@@ -140,7 +140,7 @@ package struct AgentService: Sendable {
         var services: [any Service] = live.jobs { picture in
             picture.findings = others.table.act { $0.settle(picture.findings, at: others.uptime) }
             own.note(picture.findings)
-            others.table.act { $0 }.complete(&picture, seenFrom: own.node)
+            others.table.act { $0 }.complete(&picture, seenFrom: own.node, doubt: own.doubt)
             picture.blindSpots += unwatched
             if others.uptime < .seconds(LocalLinks.silenceLimit + 5) {
                 picture.blindSpots.append("silent nodes, because the agent has just started")

@@ -4,6 +4,7 @@ import BINCapture
 import BINFormats
 import BINMember
 import BINReplica
+import NIOHTTP1
 import NIOPosix
 
 /// The latest records of all servers whose agents answer. Each agent searches its own.
@@ -32,8 +33,11 @@ struct ClusterWideData: ConsoleData {
     func pipeCounters() -> [PipeRecord] { own.console.latest.pipes }
 
     private func page(_ kind: ClusterRecord.Kind, _ query: ConsoleQuery) async throws -> ConsolePage {
-        try await page(
-            RecordSearch(kind, text: query.text, after: query.after.flatMap { UInt64($0) }, limit: query.limit))
+        let after = query.after.flatMap { UInt64($0) }
+        guard after != nil || query.after?.isEmpty != false else {
+            throw ConsoleProblem(.badRequest, "'after' must be the value of 'next' in an earlier answer")
+        }
+        return try await page(RecordSearch(kind, text: query.text, after: after, limit: query.limit))
     }
 
     private func page(_ search: RecordSearch) async throws -> ConsolePage {

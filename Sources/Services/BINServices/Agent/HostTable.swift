@@ -39,6 +39,12 @@ struct HostTable: Sendable {
         hosts.filter(\.value.isKnown).map { AgentLink.Peer(node: $0, url: $1.url) }.sorted { $0.node < $1.node }
     }
 
+    /// Why searches lack the records of hosts whose agents have fallen silent; nil if all answer.
+    var omission: String? {
+        let ids = hosts.filter { !$1.isKnown }.keys.sorted().map(String.init)
+        return ids.isEmpty ? nil : "no agent answers for node\(ids.count > 1 ? "s" : "") \(ids.listed)"
+    }
+
     // MARK: Reports
 
     mutating func note(_ report: HostReport, of peer: AgentLink.Peer, at now: Duration) {
@@ -85,7 +91,7 @@ struct HostTable: Sendable {
                 [difference.isOwn] + others.map { $0.comparison.has(difference) != difference.isOwn }
             )
         }
-        let nodes = [own] + others.map { ($0.id, (kind == .contact ? $0.report.contacts : $0.report.dialogs) ?? 0) }
+        let nodes = [own] + others.map { ($0.id, $0.report.count(of: kind) ?? 0) }
         return LiveObservations.DataDifference.outliers(of: kind, among: nodes, records, at: time).map {
             var difference = $0
             difference.isLasting = true
@@ -103,7 +109,8 @@ struct HostTable: Sendable {
     }
 
     /// Adds the findings that only other agents can make, and what no agent has checked.
-    func complete(_ picture: inout ClusterPicture, seenFrom own: Int32) {
+    /// - Parameter doubt: why this agent's copy of a kind may be wrong at present.
+    func complete(_ picture: inout ClusterPicture, seenFrom own: Int32, doubt: (ClusterRecord.Kind) -> String?) {
         for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown {
             for finding in host.report.findings.compactMap(Finding.init(json:))
             where !picture.findings.contains(where: { $0.rule == finding.rule && $0.place == finding.place }) {
@@ -117,7 +124,7 @@ struct HostTable: Sendable {
         }
         var gaps: [Gap: [Int32]] = [:]
         for id in picture.nodes.map(\.id) where id != own {
-            for gap in self.gaps(at: id) { gaps[gap, default: []].append(id) }
+            for gap in self.gaps(at: id, doubt) { gaps[gap, default: []].append(id) }
         }
         picture.blindSpots += gaps.map { gap, ids in
             let nodes = "node\(ids.count > 1 ? "s" : "") \(ids.map(String.init).listed)"
@@ -130,11 +137,17 @@ struct HostTable: Sendable {
         let reason: String
     }
 
-    private func gaps(at id: Int32) -> [Gap] {
+    private func gaps(at id: Int32, _ doubt: (ClusterRecord.Kind) -> String?) -> [Gap] {
         guard let host = hosts[id], host.isKnown else {
             return [Gap(subject: "data and sharing tags", reason: hosts[id]?.failure ?? absence)]
         }
-        let (phones, calls) = (host.comparisons[.contact]?.obstacle, host.comparisons[.dialog]?.obstacle)
+        // A copy that has become stale counts at once, and not only at the next comparison.
+        func obstacle(to kind: ClusterRecord.Kind) -> String? {
+            guard let comparison = host.comparisons[kind] else { return nil }
+            let isCurrent = host.report.listing != nil && host.report.count(of: kind) != nil
+            return comparison.obstacle ?? doubt(kind) ?? (isCurrent ? nil : "the copy of node \(id) may be stale")
+        }
+        let (phones, calls) = (obstacle(to: .contact), obstacle(to: .dialog))
         let reasons = phones == calls ? [("phones and calls", phones)] : [("phones", phones), ("calls", calls)]
         return reasons.compactMap { subject, reason in reason.map { Gap(subject: subject, reason: $0) } }
     }
@@ -151,4 +164,8 @@ struct HostTable: Sendable {
             ]
         }
     }
+}
+
+extension HostReport {
+    fileprivate func count(of kind: ClusterRecord.Kind) -> Int? { kind == .contact ? contacts : dialogs }
 }

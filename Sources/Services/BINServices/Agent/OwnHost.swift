@@ -56,26 +56,28 @@ final class OwnHost: SourceObserver {
 
     /// Notes the findings that this agent has made itself. Passing on those of others would keep them alive for ever.
     func note(_ findings: [Finding]) {
-        let (objects, records) = (findings.map(\.json), records)
-        known.act { report in
-            report.findings = objects
-            report.contacts = staleness(of: .contact) == nil ? records?.contacts.count : nil
-            report.dialogs = staleness(of: .dialog) == nil ? records?.dialogs.count : nil
-        }
+        let (objects, records, now) = (findings.map(\.json), records, CaptureTime.now.secondsSinceEpoch)
+        let contacts = doubt(about: .contact) == nil ? records?.contacts.registeredCount(at: now) : nil
+        let dialogs = doubt(about: .dialog) == nil ? records?.dialogs.count : nil
+        known.act { ($0.findings, $0.contacts, $0.dialogs) = (objects, contacts, dialogs) }
     }
 
     var report: HostReport { known.act { $0 } }
 
     private var records: ClusterData.Node? { console.latest.nodes.first { $0.id == node } }
 
-    private func staleness(of kind: Kind) -> String? { console.doctor.copies.gap(in: kind)?.reason }
+    /// Returns why the copy of a kind is not known to be right, as a phrase after "because"; nil if it is current.
+    func doubt(about kind: ClusterRecord.Kind) -> String? {
+        let reason = console.doctor.copies.staleness(of: kind) ?? (records == nil ? "it has not been read" : nil)
+        return reason.map { "the copy of node \(node) may be stale: \($0)" }
+    }
 
     /// Returns the digest of the server's records. Throws an error unless the copy is current.
     func digest(of kind: ClusterRecord.Kind) async throws -> RecordDigest {
         let records = records
-        if let reason = staleness(of: kind) ?? (records == nil ? "it has not been read" : nil) {
+        if let reason = doubt(about: kind) {
             digests.act { $0[kind] = nil }
-            throw AgentLink.Failure(description: "the copy of node \(node) may be stale: \(reason)")
+            throw AgentLink.Failure(description: reason)
         }
         if let (digest, time) = digests.act({ $0[kind] }), .now - time < Self.digestLifetime { return digest }
         let time = ContinuousClock.now
@@ -85,7 +87,7 @@ final class OwnHost: SourceObserver {
     }
 
     func search(_ search: RecordSearch) async throws -> FoundRecords {
-        let (data, isCurrent) = (console.latest.only([node]), staleness(of: search.kind) == nil)
+        let (data, isCurrent) = (console.latest.only([node]), doubt(about: search.kind) == nil)
         var found = try await NIOThreadPool.singleton.runIfActive { try data.page(search) }
         found.isComplete = found.isComplete && isCurrent
         return found

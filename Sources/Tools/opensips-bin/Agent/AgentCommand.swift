@@ -37,7 +37,8 @@ struct AgentRunCommand: AsyncParsableCommand {
             Prints each finding that appears or ends. With --json each line has an event, found or over, and a finding; a \
             mirror adds its events.
 
-            Exit status: 0 ended by a signal, 1 cannot listen on an address or use a file, 2 wrong usage.
+            Exit status: 0 ended by a signal, 1 cannot listen on an address or write to a file, 2 wrong usage, or a wrong \
+            file of settings or keys.
             """)
 
     private static let example = """

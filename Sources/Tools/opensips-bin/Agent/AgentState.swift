@@ -19,9 +19,9 @@ struct AgentState: Sendable {
         func get(_ name: String) async throws -> JSONValue {
             let answer: (status: HTTPResponseStatus, body: [UInt8])
             do { answer = try await call.ask(.GET, "/v1/\(name)") } catch {
-                throw CommandFailure(
-                    "no agent answers at http://\(call.server) (\(error)): 'systemctl enable --now opensips-bin' starts one"
-                )
+                let advice =
+                    error as? HTTPCallError == .refused ? ": 'systemctl enable --now opensips-bin' starts one" : ""
+                throw CommandFailure("no agent answers at http://\(call.server) (\(error))\(advice)")
             }
             guard answer.status != .unauthorized else {
                 throw CommandFailure(

@@ -70,7 +70,7 @@ struct StatusCommand: AsyncParsableCommand {
         func includes(_ object: JSONValue) -> Bool { object["nodes"]?.array?.contains(id) == true }
         let (links, count) = (state.list("links").filter(includes), state.counts.first { $0["node"] == id })
         let other = state.view["others"]?.array?.first { $0["node"] == id }
-        let absence = other?["age"]?.integer.map { "unknown for \($0) s" } ?? "none"
+        let absence = other?["age"]?.integer.map { "unknown for \($0) s" } ?? "unknown"
         let broken = links.filter { $0["state"] != "up" }.flatMap { $0["nodes"]?.array ?? [] }.filter { $0 != id }
         return [
             node.plain("name"), [node.plain("host"), node.plain("address")].first { !$0.isEmpty } ?? "",

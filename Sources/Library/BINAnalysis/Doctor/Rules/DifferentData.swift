@@ -32,7 +32,10 @@ extension DiagnosticRule {
                 hasSurplus: !difference.surplus.isEmpty, evidence, in: cluster)
             guard difference.isLasting, difference.capability == CapabilityName.contacts else { return result }
             // Whichever side is right, one of them may fail to reach a registered phone.
-            result.severity = .critical
+            (result.severity, result.outlastsCause) = (.critical, true)
+            if !difference.missing.isEmpty {
+                result.effect += " If they have left instead, the other nodes missed that, and a sync brings them back."
+            }
             if difference.missing.count + difference.surplus.count >= difference.count {
                 result.effect += " In a federation, give the agents of each site their own sip-address."
             }

@@ -1,0 +1,21 @@
+/// Notices that a server lacks contacts which its traffic has shown, as when its memory is full. It does no I/O.
+///
+/// A server also counts expired contacts for up to a minute, so a surplus proves nothing.
+package struct ContactShortfall: Sendable {
+    private var counts: [(server: Int, copy: Int)] = []
+
+    /// The number of counts that are compared. The two sides are counted at different moments, while contacts come and go.
+    private static let window = 5
+
+    package init() {}
+
+    /// Notes the server's count, and that of the valid contacts in its current copy.
+    /// - Returns: how many contacts the server has lacked in all of the latest counts; nil for none.
+    package mutating func note(server: Int, copy: Int) -> Int? {
+        counts = counts.suffix(Self.window - 1) + [(server, copy)]
+        guard counts.count == Self.window, let most = counts.map(\.server).max(), let least = counts.map(\.copy).min(),
+            least > most
+        else { return nil }
+        return least - max(most, 0)
+    }
+}
