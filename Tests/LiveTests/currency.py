@@ -186,6 +186,7 @@ def frames_are_lost_while_the_only_peer_dies(cluster):
     local.process.send_signal(signal.SIGSTOP)
     for _ in range(400):
         phones.register(1, "filler")
+        time.sleep(0.02)  # The buffer of a capture covers six seconds.
     cluster.servers[1].kill()
     time.sleep(0.3)
     local.process.send_signal(signal.SIGCONT)

@@ -163,7 +163,8 @@ def rounds(cluster, is_member):
             cluster.settle()
         elif fault == "pause":
             with paused(copy.tool):
-                traffic(seconds)
+                # The longest pause overflows the buffer of a capture.
+                traffic(seconds if is_member or seconds < 5 else 8)
         else:
             # A subnet has the management interfaces, too, so the rule names the port.
             action = "reject with tcp reset" if fault == "reset" else "drop"

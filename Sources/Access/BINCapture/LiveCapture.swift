@@ -4,7 +4,13 @@ import LibC
 
 @safe private struct PCAPLibrary {
     typealias Handle = OpaquePointer
-    let openLive: @convention(c) (UnsafePointer<CChar>, CInt, CInt, CInt, UnsafeMutablePointer<CChar>) -> Handle?
+    typealias Setter = @convention(c) (Handle, CInt) -> CInt
+    let create: @convention(c) (UnsafePointer<CChar>, UnsafeMutablePointer<CChar>) -> Handle?
+    let setSnapLength: Setter
+    let setTimeout: Setter
+    let setBufferSize: Setter
+    let activate: @convention(c) (Handle) -> CInt
+    let statusText: @convention(c) (CInt) -> UnsafePointer<CChar>?
     let setNonBlocking: @convention(c) (Handle, CInt, UnsafeMutablePointer<CChar>) -> CInt
     let descriptor: @convention(c) (Handle) -> CInt
     let dataLink: @convention(c) (Handle) -> CInt
@@ -23,7 +29,12 @@ import LibC
         let library = try SharedLibrary(
             ["libpcap.so.1", "libpcap.so.0.8", "libpcap.so", "libpcap.dylib", "libpcap.A.dylib"], package: "libpcap0.8")
         // Each address is cast to the function type that pcap.h declares for its name.
-        unsafe openLive = try library.function("pcap_open_live")
+        unsafe create = try library.function("pcap_create")
+        unsafe setSnapLength = try library.function("pcap_set_snaplen")
+        unsafe setTimeout = try library.function("pcap_set_timeout")
+        unsafe setBufferSize = try library.function("pcap_set_buffer_size")
+        unsafe activate = try library.function("pcap_activate")
+        unsafe statusText = try library.function("pcap_statustostr")
         unsafe setNonBlocking = try library.function("pcap_setnonblock")
         unsafe descriptor = try library.function("pcap_get_selectable_fd")
         unsafe dataLink = try library.function("pcap_datalink")
@@ -49,6 +60,9 @@ import LibC
 
     /// The maximum number of captured bytes per frame; loopback frames have up to 64 KiB.
     private static let snapLength: CInt = 262_144
+    /// The size of the system's buffer in bytes. On Linux, each tenth of a second with traffic takes a block of the snap
+    /// length, however few frames it has. So this covers a pause of six seconds, and libpcap's default less than one.
+    private static let bufferSize: CInt = 16 << 20
     /// The size of libpcap's error texts in bytes (`PCAP_ERRBUF_SIZE`).
     private static let errorTextSize = 256
 
@@ -59,9 +73,20 @@ import LibC
         guard let library = try? PCAPLibrary() else { throw .libpcapMissing }
         var text = [CChar](repeating: 0, count: LiveCapture.errorTextSize)
         // libpcap writes a text of at most PCAP_ERRBUF_SIZE bytes, with a final zero.
-        let opened = unsafe library.openLive(interface, LiveCapture.snapLength, 0, 100, &text)
-        guard let handle = unsafe opened else {
+        guard let handle = unsafe library.create(interface, &text) else {
             throw .liveCapture(interface: interface, reason: LiveCapture.string(text))
+        }
+        // These fail only after the activation.
+        _ = unsafe library.setSnapLength(handle, LiveCapture.snapLength)
+        _ = unsafe library.setTimeout(handle, 100)
+        _ = unsafe library.setBufferSize(handle, LiveCapture.bufferSize)
+        if case let status = unsafe library.activate(handle), status < 0 {
+            // The text of a status is a constant of libpcap. That of -1 says nothing.
+            let cause = status == -1 ? nil : unsafe library.statusText(status).map { unsafe String(cString: $0) }
+            let detail = unsafe LiveCapture.errorText(library, handle)
+            unsafe library.close(handle)
+            throw .liveCapture(
+                interface: interface, reason: cause.map { detail.isEmpty ? $0 : "\($0) (\(detail))" } ?? detail)
         }
         // The capture is non-blocking, because the timeout of libpcap may never expire on a silent interface.
         guard unsafe library.setNonBlocking(handle, 1, &text) == 0 else {

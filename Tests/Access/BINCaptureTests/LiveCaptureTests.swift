@@ -45,6 +45,19 @@ import Testing
         #expect(abs(age) < 60e9)
     }
 
+    @Test(.enabled(if: ProcessInfo.processInfo.environment["BIN_LIVE_CAPTURE"] != nil))
+    func `a pause of two seconds loses no frame`() async throws {
+        var capture = try LiveCapture(interface: "any", filter: "udp port 45556")
+        for _ in 0..<16 {
+            try send([1], port: 45_556)
+            try await Task.sleep(for: .milliseconds(130))
+        }
+        var count = 0
+        for _ in 0..<100 where count < 16 { if try capture.next(timeoutMilliseconds: 100) != nil { count += 1 } }
+        #expect(count == 16)
+        #expect(capture.droppedFrames == 0)
+    }
+
     private func send(_ bytes: [UInt8], port: UInt16) throws {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/bin/bash")
