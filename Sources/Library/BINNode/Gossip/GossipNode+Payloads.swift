@@ -1,5 +1,5 @@
 import BINGossip
-package import BINMember
+import BINMember
 import BINMessages
 package import BINTransport
 package import BINWire

@@ -75,7 +75,7 @@ package struct MirrorService: Sendable {
     /// Returns why the store may be stale; nil if it is current.
     @Sendable func problem() -> String? {
         guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
-        return mirror.problem(remedyForLoss: "start again with --restore or --replace")
+        return mirror.problem(remedyForLoss: "start 'opensips-bin mirror' again with --restore or --replace")
     }
 
     private func report(to output: any EventOutput) async throws {
