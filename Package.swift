@@ -89,7 +89,7 @@ let access = [
 
 let library = [
     module("Library/BINMember", ["ClusterProtocol", "BINReplica", "BINTransport"]),
-    module("Library/BINSources", ["BINMember", "BINManagement"]),
+    module("Library/BINSources", ["BINMember", "BINManagement", "AgentProtocol"]),
     module("Library/OpenSIPSBIN", ["BINSources"]),
     module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
@@ -113,7 +113,7 @@ let services = [
     module("Services/BINHTTP", ["BINWeb"]),
     module(
         "Services/BINServices",
-        ["BINWeb", "BINMirror", "BINProvisioning", "AgentProtocol", .signals, .subprocess, .system],
+        ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
         embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
 ]
 

@@ -33,6 +33,15 @@ def status(cluster, node):
     return json.loads(tool.text(tool.output) or '{"state": "absent"}')
 
 
+def ask(cluster, node, *arguments, status=0):
+    """Returns the objects that a command without a source prints beside an agent."""
+    tool = cluster.launch(*arguments, "--json", "--config", f"{cluster.directory}/agent{node}.yaml")
+    tool.finish()
+    errors = tool.text(tool.errors)
+    assert tool.process.returncode == status and "asked the agent" in errors, (arguments, errors)
+    return [json.loads(line) for line in tool.text(tool.output).splitlines()]
+
+
 def wait_for_health(cluster, nodes=NODES):
     for node in nodes:
         try:
@@ -76,6 +85,10 @@ def a_busy_cluster_has_no_finding_and_no_sync(cluster):
     calls = get(2, "/v1/dialogs?limit=1000")["dialogs"]
     assert calls and {call["callid"] for call in calls} <= cluster.servers[0].calls()
     assert all(call["nodes"] == list(NODES) for call in calls), calls
+    assert {call["callid"] for call in ask(cluster, 2, "dialogs")} == cluster.servers[0].calls()
+    assert {contact["aor"] for contact in ask(cluster, 2, "contacts")} == cluster.servers[0].users()
+    assert ask(cluster, 2, "diff") == []
+    assert [tag["node"] for tag in ask(cluster, 2, "tag") if tag["tag"] == "vip"] == [3]
     with sqlite3.connect(f"{cluster.directory}/mirror.db") as store:
         assert {row[0] for row in store.execute("select username from location")} == cluster.servers[0].users()
 
@@ -115,6 +128,8 @@ def a_difference_is_critical_until_the_data_are_equal(cluster):
         raise AssertionError(f"{error}: {[get(node, '/v1/findings') for node in NODES]}") from None
     contact, = get(1, "/v1/contacts/missed")["contacts"]
     assert (contact["nodes"], contact["missing"]) == ([2], [1, 3]), contact
+    assert [contact["on"] for contact in ask(cluster, 1, "contacts", "--aor", "missed")] == [[2]]
+    assert [(item["aor"], item["onlyOn"]) for item in ask(cluster, 3, "diff", status=3)] == [("missed", "node 2")]
     time.sleep(15)
     assert all(map(is_reported, NODES)), "the finding has ended"
     others[0].register("missed")

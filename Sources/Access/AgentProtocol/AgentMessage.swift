@@ -1,5 +1,6 @@
 package import BINMessages
 package import BINReplica
+import BINWire
 
 /// A request of one agent to another, or its answer (Spec/extensions/agent.md).
 package struct AgentMessage: Equatable, Sendable {
@@ -26,6 +27,9 @@ package struct AgentMessage: Equatable, Sendable {
 
     /// The largest message, in bytes. It leaves room for the encryption within one packet.
     package static let sizeLimit = 60_000
+
+    /// The path at which an agent takes the requests of commands (AG-15).
+    package static let path = "/v1/agents"
 
     /// A random number, which the answer repeats.
     package var number: Int32
@@ -70,6 +74,19 @@ package struct FoundRecords: Hashable, Sendable {
     package var isComplete = false
 
     package init() {}
+
+    /// Returns the records of the packets, which a node has sent; nil if they are damaged.
+    package func replica(of node: Int32) -> Replica? {
+        var (copy, splitter, position) = (ExactCopy(release: Self.release), StreamSplitter(), 0)
+        let bytes = packets.span.bytes
+        while position < bytes.byteCount {
+            guard let frame = try? splitter.next(in: bytes, at: &position), let start = frame.chunkOffset else {
+                return nil
+            }
+            copy.apply(bytes.extracting(start..<start + frame.header.length), frame.header, from: node)
+        }
+        return copy.loss == nil ? copy.replica : nil
+    }
 }
 
 /// The reason why a message of an agent cannot be used, as a phrase after "because".

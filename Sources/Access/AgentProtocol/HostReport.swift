@@ -1,5 +1,6 @@
 package import BINFormats
 package import BINMessages
+package import BINReplica
 import BINWire
 package import ManagementProtocol
 
@@ -24,6 +25,11 @@ package struct HostReport: Equatable, Sendable {
     private static let limit = 256
 
     package init() {}
+
+    /// Returns the number of contacts or dialogs; nil unless the server answers, and the copy is current.
+    package func count(of kind: ClusterRecord.Kind) -> Int? {
+        listing == nil ? nil : kind == .contact ? contacts : dialogs
+    }
 
     var members: [(name: String, value: JSONValue)] {
         [

@@ -125,8 +125,9 @@ extension Dialog {
     /// The fields of a listed dialog whose values are unknown, by their names in the specification.
     package var unlistedFields: Set<String> {
         var fields = Self.neverListed
-        if listing?.hasContext != true { fields.formUnion(["vars", "profiles"]) }
-        if listing?.hasUserFlags != true { fields.insert("userFlags") }
+        // An agent does not tell which of its dialogs come from a list, so only a value proves that a field is known.
+        if !(listing?.hasContext ?? !(variables.isEmpty && links.isEmpty)) { fields.formUnion(["vars", "profiles"]) }
+        if !(listing?.hasUserFlags ?? (state.userFlags != 0)) { fields.insert("userFlags") }
         if isUndecided {
             let callee = state.callee
             let texts = [

@@ -77,7 +77,7 @@ private final class TopologyWatch: SourceObserver {
         var interpreter: Interpreter
         var description = PacketDescription()
         var snapshot: ClusterSnapshot?
-        var servers: [Server] = []
+        var servers: [Answer] = []
         var failed: Set<Int32> = []
         var ownURLs: [Int32: String] = [:]
         var obstacle: String?
@@ -102,7 +102,10 @@ private final class TopologyWatch: SourceObserver {
         state.act { state in
             switch event {
             case .member(let snapshot): state.snapshot = snapshot
-            case .server(let server, _): state.servers.append(server)
+            case .server(let server, _):
+                state.servers.append(Answer(id: server.id, release: server.release, clusters: server.clusters))
+            case .reported(let listing, let release, let id, let cluster):
+                state.servers.append(Answer(id: id, release: release, clusters: [cluster: listing]))
             case .silent((let id?, _), _): state.failed.insert(id)
             case .local(let id, let listening) where listening.count == 1: state.ownURLs[id] = "\(listening[0])"
             case .noTraffic(let reason, nil): state.obstacle = reason
@@ -129,7 +132,14 @@ private final class TopologyWatch: SourceObserver {
     }
 }
 
-extension [Server] {
+/// What a server lists of its clusters.
+private struct Answer {
+    let id: Int32?
+    let release: Release?
+    let clusters: [Int32: ClusterListing]
+}
+
+extension [Answer] {
     fileprivate func unasked(in cluster: Int32) -> Set<Int32> {
         Set(flatMap { ($0.clusters[cluster]?.peers ?? [:]).filter(\.value.isEnabled).keys }).subtracting(
             compactMap(\.id))

@@ -5,6 +5,7 @@ package import BINMessages
 package import BINReplica
 package import BINWire
 package import ClusterProtocol
+package import ManagementProtocol
 import Synchronization
 
 /// Learns from a ``ClusterSource`` what happens in a cluster. Calls come from any thread, and must return soon.
@@ -71,6 +72,8 @@ package enum SourceEvent: Sendable {
     case member(ClusterSnapshot)
     /// A server has answered. The number of its contacts is known only with ``Interests/health``.
     case server(Server, contacts: Int?)
+    /// The agent of a server has passed on what that lists of one cluster.
+    case reported(ClusterListing, Release?, of: Int32, cluster: Int32)
     case silent(ServerGroup.Interface, ManagementError)
     /// The server whose traffic is read, and the addresses at which it listens.
     case local(Int32, [BINEndpoint])

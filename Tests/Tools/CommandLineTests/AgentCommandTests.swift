@@ -125,6 +125,14 @@ import Testing
                     await hosts[0].get("/v1/findings").text.contains("the phones of node 2, because")
                 })
 
+            let tags = try await hosts[0].run("tag", "--json")
+            #expect(
+                tags.output.contains(#""tag":"vip","node":2"#) && tags.errors.contains("asked the agent"), "\(tags)")
+            let diff = try await hosts[0].run("diff")
+            #expect(diff.status == 1 && diff.errors.contains("node 2, because its agent has no current"), "\(diff)")
+            let contacts = try await hosts[0].run("contacts")
+            #expect(contacts.output.contains("alice@x") && !contacts.errors.contains("agent"), "\(contacts)")
+
             #expect(try await agents[1].interrupt() == 0)
             #expect(await happens { await hosts[0].knows(2) == false })
             #expect(await happens { await !hosts[0].get("/v1/nodes").text.contains("vip/50") })

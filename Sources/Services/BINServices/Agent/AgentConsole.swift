@@ -5,6 +5,7 @@ import BINFormats
 import BINMember
 import BINQuestions
 import BINReplica
+import BINWeb
 import NIOHTTP1
 
 /// The cluster as an agent shows it. Until the agent has found its server, that is the only finding.
@@ -46,8 +47,24 @@ final class AgentConsole: ConsoleModel {
         let nodes = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
         return [
             "host": .string(OwnHost.name), "node": .of(own.node), "cluster": .of(own.console.doctor.id),
+            "otherClusters": .array(own.otherClusters.map { .of($0) }),
             "others": .array(others.table.act { $0.json(of: nodes, at: others.uptime) }),
         ]
+    }
+
+    /// Answers the request of a command to this agent or to another one (AG-15).
+    func pass(_ request: HTTPRequest) async -> HTTPResponse {
+        guard request.method == .POST, var message = try? AgentMessage(decoding: request.body),
+            !message.content.isAnswer
+        else { return .text(.badRequest, "this path takes the request of an agent, with POST") }
+        switch (state.act { $0 }, message.content) {
+        case (.waiting, _): message.content = .refusal("the agent waits for its server")
+        case (.running(let own, _), let asked) where own.node == message.node: message.content = await own.answer(asked)
+        case (_, .unknown): message.content = .refusal("the agent has an earlier version")
+        case (.running(_, let others), let asked): message.content = await others.pass(asked, to: message.node)
+        }
+        guard let bytes = try? message.encoded() else { return .text(.badGateway, "\(AgentFault.tooLong)") }
+        return HTTPResponse(status: .ok, type: "application/octet-stream", body: .bytes(bytes))
     }
 
     func hostNames() -> [Int32: String] { live?.hostNames() ?? [:] }

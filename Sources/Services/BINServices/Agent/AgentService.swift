@@ -73,6 +73,9 @@ package struct AgentService: Sendable {
                 if let refusal = access.refusal(of: request) { return refusal }
                 Self.measure(model, doctor, hasPeers: prepareGossip != nil)
                 return await doctor.respond(request)
+            case AgentMessage.path:
+                if let refusal = access.refusal(of: request) { return refusal }
+                return await model.pass(request)
             default: return await console.respond(request)
             }
         }
@@ -136,7 +139,7 @@ package struct AgentService: Sendable {
                 ? "this agent has no key to talk to others"
                 : "the address of this host is unknown; name it as 'listen' of 'agent'")
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
-        let unwatched = source.clusters.dropFirst().map { "cluster \($0), because an agent watches only one" }
+        let unwatched = own.otherClusters.map { "cluster \($0), because an agent watches only one" }
         var services: [any Service] = live.jobs { picture in
             picture.findings = others.table.act { $0.settle(picture.findings, at: others.uptime) }
             own.note(picture.findings)

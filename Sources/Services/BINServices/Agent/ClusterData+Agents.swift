@@ -114,15 +114,7 @@ extension ChunkContents {
 extension ClusterData.Node {
     /// Reads the answer of a node to a search; nil if it is damaged.
     init?(_ id: Int32, _ found: FoundRecords) {
-        var (copy, splitter, position) = (ExactCopy(release: FoundRecords.release), StreamSplitter(), 0)
-        let bytes = found.packets.span.bytes
-        while position < bytes.byteCount {
-            guard let frame = try? splitter.next(in: bytes, at: &position), let start = frame.chunkOffset else {
-                return nil
-            }
-            copy.apply(bytes.extracting(start..<start + frame.header.length), frame.header, from: id)
-        }
-        guard copy.loss == nil else { return nil }
-        self.init(id: id, name: "\(id)", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)
+        guard let replica = found.replica(of: id) else { return nil }
+        self.init(id: id, name: "\(id)", contacts: replica.contacts, dialogs: replica.dialogs)
     }
 }

@@ -144,7 +144,7 @@ struct HostTable: Sendable {
         // A copy that has become stale counts at once, and not only at the next comparison.
         func obstacle(to kind: ClusterRecord.Kind) -> String? {
             guard let comparison = host.comparisons[kind] else { return nil }
-            let isCurrent = host.report.listing != nil && host.report.count(of: kind) != nil
+            let isCurrent = host.report.count(of: kind) != nil
             return comparison.obstacle ?? doubt(kind) ?? (isCurrent ? nil : "the copy of node \(id) may be stale")
         }
         let (phones, calls) = (obstacle(to: .contact), obstacle(to: .dialog))
@@ -164,8 +164,4 @@ struct HostTable: Sendable {
             ]
         }
     }
-}
-
-extension HostReport {
-    fileprivate func count(of kind: ClusterRecord.Kind) -> Int? { kind == .contact ? contacts : dialogs }
 }

@@ -60,6 +60,15 @@ final class OtherHosts: Sendable {
         }
     }
 
+    /// Returns the answer of another agent to the request of a command.
+    func pass(_ request: AgentMessage.Content, to node: Int32) async -> AgentMessage.Content {
+        let known = table.act { $0 }
+        guard let link = link.act({ $0 }), let peer = known.peers.first(where: { $0.node == node }) else {
+            return .refusal(known.hosts[node]?.failure ?? known.absence)
+        }
+        do { return try await link.ask(peer, request, within: .seconds(4)) } catch { return .refusal("\(error)") }
+    }
+
     // MARK: Reports
 
     private func askForReports(over link: AgentLink, port: Int) async throws {

@@ -19,6 +19,8 @@ final class OwnHost: SourceObserver {
 
     let node: Int32
     let console: LiveConsole
+    /// The clusters of the server that the agent does not watch.
+    let otherClusters: [Int32]
     private let known: SharedValue<HostReport>
     private let digests = SharedValue<[Kind: (digest: RecordDigest, time: ContinuousClock.Instant)]>([:])
 
@@ -33,6 +35,7 @@ final class OwnHost: SourceObserver {
     }()
 
     init(_ node: Int32, site: String, _ console: LiveConsole) {
+        otherClusters = Array(console.doctor.source.clusters.dropFirst())
         var report = HostReport()
         (report.host, report.site) = (Self.name, site)
         (self.node, self.console, known) = (node, console, SharedValue(report))

@@ -22,8 +22,12 @@ struct AgentArguments: ParsableArguments {
     @Option(help: "A file with the token that each request needs.")
     var tokenFile: String?
 
-    /// Returns the arguments of a command line without these options.
-    static func usual() throws -> AgentArguments { try parse([]) }
+    /// Returns the arguments of a command line that has none of these options but the file.
+    static func usual(file: String?) throws -> AgentArguments {
+        var arguments = try parse([])
+        arguments.file = file
+        return arguments
+    }
 
     /// Returns the configuration file with the options applied, and with complete paths.
     func settings() throws -> Provisioning {

@@ -8,6 +8,7 @@ import NIOHTTP1
 
 /// The state of a cluster, as the API of an agent tells it.
 struct AgentState: Sendable {
+    let call: HTTPCall
     /// The answer to `/v1/nodes`.
     let cluster: JSONValue
     let view: JSONValue
@@ -32,6 +33,7 @@ struct AgentState: Sendable {
             else { throw CommandFailure("the program at http://\(call.server) is not an agent") }
             return object
         }
+        self.call = call
         cluster = try await get("nodes")
         view = cluster["view"] ?? .null
         let diagnosis = try await get("findings")

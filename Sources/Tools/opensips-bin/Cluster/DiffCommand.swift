@@ -16,10 +16,11 @@ struct DiffCommand: AsyncParsableCommand {
             opensips-bin diff --from 1=bin:127.0.0.1:5555 --from 2=bin:127.0.0.2:5555 --id 9 --listen bin:127.0.0.9:5599
 
             --mi asks the servers without joining. With --from, or with the nodes of the configuration file, the command joins.
+            \(ServerArguments.agentDiscussion)
 
             Contacts are the same if AoR, contact URI and Call-ID are equal. Those that differ are read again, and left out if \
             they changed meanwhile or have expired. What each node sets itself is not compared: sock, lastModified, the flag \
-            memoryOnly, and contactId before 2.4.3 and from 3.4.10, 3.5.3 and 3.6 on. With --mi, kv is not compared, and expires \
+            memoryOnly, and contactId before 2.4.3 and from 3.4.10, 3.5.3 and 3.6 on. With --mi or agents, kv is not compared, and expires \
             may differ by three seconds.
 
             Exit status: 0 no difference, 1 a node could not be asked, 2 wrong usage, 3 differences were printed.
@@ -51,11 +52,6 @@ struct DiffCommand: AsyncParsableCommand {
 
     mutating func validate() throws {
         membership.neighbours += [first.take(), second.take()].compactMap { $0 }
-
-        guard try choice.namedNodes > 1 else {
-            throw ValidationError(
-                "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
-        }
         try choice.check()
     }
 
@@ -64,7 +60,9 @@ struct DiffCommand: AsyncParsableCommand {
             let nodes = try await source.namedNodes(for: .contact)
             guard nodes.count > 1 else { return }
             try await source.warnOfLongList(of: .contact, on: nodes, instead: "contacts --aor USER@DOMAIN")
-            let ignored = ignore + nodes.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }
+            // An agent knows the key/values only of contacts that have changed since its list.
+            let unknown: [ContactComparison.Field] = source is AgentSource ? [.keyValues] : []
+            let ignored = ignore + unknown + nodes.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }
             let fields = ContactComparison.Field.allCases.filter { !ignored.contains($0) }
             let survey = try await source.run { try await source.survey(.contact, on: nodes, comparing: fields) }
             print(survey, nodes.map(\.phrase))

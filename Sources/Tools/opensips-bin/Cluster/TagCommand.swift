@@ -24,6 +24,7 @@ struct TagListCommand: AsyncParsableCommand {
             opensips-bin tag --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555
 
             \(ServerArguments.discussion) A server knows only whether a tag is active on itself.
+            \(ServerArguments.agentDiscussion)
 
             With --from: nodes announce their tags once to each new node. For a complete list, use an --id that was not used since the \
             tags last moved. Tags that are active nowhere are not listed.

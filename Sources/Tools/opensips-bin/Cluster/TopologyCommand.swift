@@ -15,6 +15,7 @@ struct TopologyCommand: AsyncParsableCommand {
             opensips-bin topology --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.2:5599 --dot | dot -Tsvg
 
             \(ServerArguments.discussion) The links are those that servers call up; doctor checks that they deliver.
+            \(ServerArguments.agentDiscussion)
 
             From a capture: what the nodes have reported by its end. With --from: what a new member knows after --seconds \
             seconds; this member is shown, too. A link that only one node reports is marked. Packets do not name the release of \

@@ -25,7 +25,7 @@ struct DoctorCommand: AsyncParsableCommand {
             finding comes first. Consequences of another finding are left out.
 
             \(ServerArguments.discussion) It also watches the BIN traffic of this machine, and says on standard error what it \
-            could not check. If an agent runs on this machine, the command without options asks that, and answers at once.
+            could not check. \(ServerArguments.agentDiscussion)
 
             A capture of half a minute is enough for most findings. It should have the traffic of the cluster and all \
             attempts to connect, also those to wrong ports:
@@ -111,8 +111,8 @@ struct DoctorCommand: AsyncParsableCommand {
             }
             return output.flush()
         }
-        if mayAskAgent, let state = try? await AgentArguments.usual().state(), state.view["node"]?.int32 != nil {
-            Terminal.complain("asked the agent of this machine; --local looks at the server instead")
+        if !watch, seconds == Self.usualSeconds, let state = try await choice.agentState() {
+            Terminal.complainOfAgent()
             return try show(state.findings, otherwise: state.healthySummary, state.blindSpots)
         }
         let runner = membership.log.runner(at: http)
@@ -151,12 +151,6 @@ struct DoctorCommand: AsyncParsableCommand {
             throw CommandFailure("\(failure). The other servers show no fault")
         }
         try show(findings, otherwise: results.healthySummary, results.blindSpots)
-    }
-
-    /// Whether the command line asks for nothing but the state of the local cluster.
-    private var mayAskAgent: Bool {
-        files.isEmpty && !watch && seconds == Self.usualSeconds && !servers.isRequested && !membership.isRequested
-            && membership.cluster == nil && membership.id == nil
     }
 
     private func show(_ findings: [Finding], otherwise summary: String, _ blindSpots: [String]) throws {

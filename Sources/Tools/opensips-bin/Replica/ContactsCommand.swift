@@ -14,6 +14,7 @@ struct ContactsCommand: AsyncParsableCommand {
             opensips-bin contacts --store mirror.db
 
             \(ServerArguments.discussion) Fields that are not read from servers are null, and so is the expiry of an expired contact.
+            \(ServerArguments.agentDiscussion)
 
             With --from: joins the cluster, fetches all data of the node, and leaves. The protocol has no message for \
             leaving, so the other nodes report this one as down afterwards.

@@ -54,8 +54,8 @@ struct RecordArguments: ParsableArguments {
         filter: RecordFilter
     ) async throws {
         let (kind, choice) = (question.kind, try choice(question.kind))
-        let merges = try choice.merges
-        @Sendable func print(_ forEach: ((ListedRecord) -> Bool) async throws -> Void) async throws {
+        let isMerged = try choice.merges
+        @Sendable func print(merges: Bool, _ forEach: ((ListedRecord) -> Bool) async throws -> Void) async throws {
             let columns = table.columns + (merges ? [("seen on", "on")] : [])
             var printer = ResultPrinter(columns.map(\.title), details: table.details, json: json)
             var (filter, total, fields) = (filter, 0, columns.map(\.field))
@@ -68,14 +68,17 @@ struct RecordArguments: ParsableArguments {
         }
         if let store = try store.map(StoreLocation.init(argument:)) {
             return try await store.read { store in
-                try await print { try kind == .contact ? store.forEachContact($0) : store.forEachDialog($0) }
+                try await print(merges: isMerged) {
+                    try kind == .contact ? store.forEachContact($0) : store.forEachDialog($0)
+                }
             }
         }
         try await choice.ask { source in
             let nodes = try await source.namedNodes(for: kind)
             if case .all = question.part { try await source.warnOfLongList(of: kind, on: nodes, instead: narrowing) }
+            let merges = isMerged || source is AgentSource
             try await source.run {
-                try await print { body in
+                try await print(merges: merges) { body in
                     try await source.forEachRecord(question, of: nodes, merges: merges) { body(ListedRecord($0)) }
                 }
             }

@@ -25,6 +25,10 @@ struct ServerArguments: ParsableArguments {
         interface, or the servers of --mi. That changes nothing in the cluster.
         """
 
+    /// The sentence with which the help of a command says that it asks the agent.
+    static let agentDiscussion =
+        "If an agent runs on this machine, the command without options asks that, and answers for the whole cluster."
+
     func validate() throws { _ = try named }
 
     var isRequested: Bool { local || !mi.isEmpty }
@@ -85,4 +89,7 @@ struct ServerArguments: ParsableArguments {
 extension Terminal {
     /// Says what an answer leaves out.
     static func complain(notChecked phrase: String) { complain("not checked: \(phrase)") }
+
+    /// Says that an answer comes from the agent.
+    static func complainOfAgent() { complain("asked the agent of this machine; --local looks at the server instead") }
 }

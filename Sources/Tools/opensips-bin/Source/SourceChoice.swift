@@ -10,7 +10,9 @@ import BINReplica
 import BINServices
 import BINSources
 import BINWeb
+import BINWire
 import ClusterProtocol
+import ManagementProtocol
 
 /// The one place that turns a command line into a source.
 struct SourceChoice: Sendable {
@@ -77,12 +79,19 @@ struct SourceChoice: Sendable {
 
     /// Throws an error unless the options are complete.
     func check() throws {
+        if case .comparison = purpose, try !mayAskAgent { try checkNodesToCompare() }
         guard origin == .member else { return }
         switch purpose {
         case .topology: _ = try session.target()
         case .mirror: try membership.validating { _ = try ClusterMember(mirrorMember()) }
         default: try membership.check()
         }
+    }
+
+    private func checkNodesToCompare() throws {
+        guard try namedNodes < 2 else { return }
+        throw ValidationError(
+            "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
     }
 
     /// Whether the source can send packets to the cluster.
@@ -118,7 +127,11 @@ struct SourceChoice: Sendable {
         -> Result
     {
         guard origin == .file else {
-            return try await interruptible { try await body(origin == .member ? memberSource() : serverSource()) }
+            return try await interruptible {
+                if let agents = try await agentSource() { return try await body(agents) }
+                if case .comparison = purpose { try checkNodesToCompare() }
+                return try await body(origin == .member ? memberSource() : serverSource())
+            }
         }
         let isStream = if case .stream = purpose { true } else { false }
         let progress = Progress(besideOutput: !isStream)
@@ -173,6 +186,52 @@ struct SourceChoice: Sendable {
         }
         return (source, try await membership.part(of: source.node, printer, metrics))
     }
+
+    // MARK: Agents
+
+    /// Whether neither the options nor the file name other servers than that of this machine.
+    private var mayAskAgent: Bool {
+        get throws {
+            guard origin == .servers, !servers.isRequested, membership.cluster == nil else { return false }
+            let file = try membership.provisioning()
+            let isLocal = file.management.allSatisfy { $0.host.map { HostAndPort($0, 0).isLoopback } ?? true }
+            return file.management.count < 2 && (isLocal || file.agent != AgentSettings())
+        }
+    }
+
+    /// Returns what the agent of this machine knows; nil if none has found its server, or the user wants another source.
+    func agentState() async throws -> AgentState? {
+        guard try mayAskAgent, let state = try? await AgentArguments.usual(file: membership.path).state() else {
+            return nil
+        }
+        return state.view["node"]?.int32 == nil ? nil : state
+    }
+
+    /// Returns the agents as a source; nil unless they can answer at least as much as the server of this machine.
+    private func agentSource() async throws -> AgentSource? {
+        switch purpose {
+        case .records(.contact), .records(.dialog), .comparison, .topology: break
+        default: return nil
+        }
+        guard let state = try await agentState(), var source = try await AgentSource(state.call, view: state.view)
+        else { return nil }
+        var omissions: [String] = []
+        switch purpose {
+        case .records(let kind):
+            guard source.namedNodes(for: kind).contains(where: { $0.id == source.node }) else { return nil }
+            omissions = source.omissions(of: kind)
+        case .comparison:
+            source.failures = source.omissions(of: .contact).map { "not checked: \($0)" }
+            guard source.namedNodes(for: .contact).count + source.failures.count > 1 else { return nil }
+        default:
+            guard source.servers.count > 1, state.view["otherClusters"]?.array?.isEmpty != false else { return nil }
+        }
+        Terminal.complainOfAgent()
+        for omission in omissions { Terminal.complain(notChecked: omission) }
+        return source
+    }
+
+    // MARK: Servers and members
 
     private func serverSource() async throws -> ServerSource {
         var group = try await servers.connect(membership, timeout: timeout)
