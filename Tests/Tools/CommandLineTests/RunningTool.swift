@@ -21,9 +21,12 @@ final class RunningTool {
             .merging(["OPENSIPS_BIN_CONFIG": "", "OPENSIPS_BIN_JOIN_WARNING": "false"]) { $1 }.merging(environment) {
                 $1
             }
-        process.standardInput = input
-        process.standardOutput = try FileHandle(forWritingTo: directory.appendingPathComponent("output"))
-        process.standardError = try FileHandle(forWritingTo: directory.appendingPathComponent("errors"))
+        let files = try ["output", "errors"].map { [directory] in
+            try FileHandle(forWritingTo: directory.appendingPathComponent($0))
+        }
+        // The process has its own copies. See `Tool.run`.
+        defer { for file in files { try? file.close() } }
+        (process.standardInput, process.standardOutput, process.standardError) = (input, files[0], files[1])
         try process.run()
     }
 

@@ -29,19 +29,19 @@
                     $0.contains("\"waiting\":0,") && $0.contains("\"profiles\":\(profiles),\"pipes\":\(pipes),")
                 }
             }
-            // Counters expire after ten seconds, and commands can take longer on a busy machine. So they are sent again.
-            func reading<Value>(_ read: () async throws -> Value, until isExpected: (Value) -> Bool) async throws
-                -> Value
-            {
+            // Profiles expire after ten seconds, and commands can take that long on a busy machine. So they are sent again,
+            // right before each reading.
+            func reading<Value>(
+                after counters: [String]..., read: () async throws -> Value, until isExpected: (Value) -> Bool
+            ) async throws -> Value {
                 var value = try await read()
-                for _ in 0..<5 where !isExpected(value) {
-                    try await cluster.send(profile, from: 2, to: 3)
-                    try await cluster.send(pipe, from: 2, to: 3)
+                for _ in 0..<20 where !isExpected(value) {
+                    for counter in counters { try await cluster.send(counter, from: 2, to: 3) }
                     value = try await read()
                 }
                 return value
             }
-            let isWritten = try await reading {
+            let isWritten = try await reading(after: pipe, profile) {
                 await happens(within: .seconds(3)) { says(1, 1) }
             } until: {
                 $0
@@ -51,7 +51,7 @@
                 ["profile": "trunk", "value": "a", "dialogs": 0, "count": 17, "nodes": ["2": 17]]
             ]
             #expect(
-                try await reading {
+                try await reading(after: profile) {
                     try await Self.objects("profiles", file)
                 } until: {
                     $0 == profiles
@@ -63,12 +63,12 @@
                 ]
             ]
             #expect(
-                try await reading {
+                try await reading(after: pipe) {
                     try await Self.objects("pipes", file)
                 } until: {
                     $0 == pipes
                 } == pipes)
-            let table = try await reading {
+            let table = try await reading(after: profile) {
                 try await cluster.output(["profiles", "--store", file]).output
             } until: {
                 $0.contains("dialogs") && $0.contains("2: 17")

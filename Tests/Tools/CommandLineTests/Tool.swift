@@ -52,9 +52,10 @@ struct Tool {
             try content.write(to: url)
             return try name == "input" ? FileHandle(forReadingFrom: url) : FileHandle(forWritingTo: url)
         }
-        process.standardInput = try file("input", input ?? Data())
-        process.standardOutput = try file("output")
-        process.standardError = try file("errors")
+        let files = try [file("input", input ?? Data()), file("output"), file("errors")]
+        // Foundation keeps an ended process with its files. With about 1,360 open ones, its next `run` can crash.
+        defer { for file in files { try? file.close() } }
+        (process.standardInput, process.standardOutput, process.standardError) = (files[0], files[1], files[2])
         let status: Int32 = try await withCheckedThrowingContinuation { continuation in
             process.terminationHandler = { continuation.resume(returning: $0.terminationStatus) }
             do { try process.run() } catch { continuation.resume(throwing: error) }
