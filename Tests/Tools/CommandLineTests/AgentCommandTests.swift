@@ -58,6 +58,8 @@ import Testing
                 #"bin_doctor_findings{rule="silent-server",severity="critical"} 1"#))
         let waiting = try await host.run("status")
         #expect(waiting.status == 3 && waiting.output.contains("silent-server"), "\(waiting)")
+        let diff = try await host.run("diff")
+        #expect(diff.status == 1 && diff.errors.contains("waits for its server"), "\(diff)")
 
         try #require(rename(host.server.fifo + ".away", host.server.fifo) == 0)
         #expect(await happens { await host.get("/v1/contacts/bob").text.contains("sip:bob@x") }, "\(agent.errors)")
@@ -131,7 +133,9 @@ import Testing
             let diff = try await hosts[0].run("diff")
             #expect(diff.status == 1 && diff.errors.contains("node 2, because its agent has no current"), "\(diff)")
             let contacts = try await hosts[0].run("contacts")
-            #expect(contacts.output.contains("alice@x") && !contacts.errors.contains("agent"), "\(contacts)")
+            #expect(
+                contacts.output.contains("alice@x") && contacts.errors.contains("asking only the server"), "\(contacts)"
+            )
 
             #expect(try await agents[1].interrupt() == 0)
             #expect(await happens { await hosts[0].knows(2) == false })

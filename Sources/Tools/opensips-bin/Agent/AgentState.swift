@@ -6,6 +6,11 @@ import BINWire
 import ManagementProtocol
 import NIOHTTP1
 
+/// No agent runs at an address. Commands that have another source use that without a word.
+struct NoAgent: Error, CustomStringConvertible {
+    let description: String
+}
+
 /// The state of a cluster, as the API of an agent tells it.
 struct AgentState: Sendable {
     let call: HTTPCall
@@ -20,9 +25,9 @@ struct AgentState: Sendable {
         func get(_ name: String) async throws -> JSONValue {
             let answer: (status: HTTPResponseStatus, body: [UInt8])
             do { answer = try await call.ask(.GET, "/v1/\(name)") } catch {
-                let advice =
-                    error as? HTTPCallError == .refused ? ": 'systemctl enable --now opensips-bin' starts one" : ""
-                throw CommandFailure("no agent answers at http://\(call.server) (\(error))\(advice)")
+                let sentence = "no agent answers at http://\(call.server) (\(error))"
+                guard error as? HTTPCallError != .timeout else { throw CommandFailure(sentence) }
+                throw NoAgent(description: sentence + ": 'systemctl enable --now opensips-bin' starts one")
             }
             guard answer.status != .unauthorized else {
                 throw CommandFailure(
@@ -30,7 +35,7 @@ struct AgentState: Sendable {
             }
             guard answer.status == .ok, let object = try? JSONParser.parse(answer.body),
                 name != "nodes" || object["view"]?["others"] != nil
-            else { throw CommandFailure("the program at http://\(call.server) is not an agent") }
+            else { throw NoAgent(description: "the program at http://\(call.server) is not an agent") }
             return object
         }
         self.call = call

@@ -111,8 +111,7 @@ struct DoctorCommand: AsyncParsableCommand {
             }
             return output.flush()
         }
-        if !watch, seconds == Self.usualSeconds, let state = try await choice.agentState() {
-            Terminal.complainOfAgent()
+        if !watch, seconds == Self.usualSeconds, let state = try await choice.agent?.diagnosis() {
             return try show(state.findings, otherwise: state.healthySummary, state.blindSpots)
         }
         let runner = membership.log.runner(at: http)

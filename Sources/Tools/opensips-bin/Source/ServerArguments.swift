@@ -89,7 +89,4 @@ struct ServerArguments: ParsableArguments {
 extension Terminal {
     /// Says what an answer leaves out.
     static func complain(notChecked phrase: String) { complain("not checked: \(phrase)") }
-
-    /// Says that an answer comes from the agent.
-    static func complainOfAgent() { complain("asked the agent of this machine; --local looks at the server instead") }
 }

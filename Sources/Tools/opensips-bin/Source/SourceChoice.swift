@@ -79,7 +79,7 @@ struct SourceChoice: Sendable {
 
     /// Throws an error unless the options are complete.
     func check() throws {
-        if case .comparison = purpose, try !mayAskAgent { try checkNodesToCompare() }
+        if case .comparison = purpose, try agent == nil { try checkNodesToCompare() }
         guard origin == .member else { return }
         switch purpose {
         case .topology: _ = try session.target()
@@ -92,6 +92,17 @@ struct SourceChoice: Sendable {
         guard try namedNodes < 2 else { return }
         throw ValidationError(
             "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
+    }
+
+    /// The agent of this machine; nil if the options or the file name other servers than the local one.
+    var agent: LocalAgent? {
+        get throws {
+            guard origin == .servers, !servers.isRequested, membership.cluster == nil else { return nil }
+            let file = try membership.provisioning()
+            let isLocal = file.management.allSatisfy { $0.host.map { HostAndPort($0, 0).isLoopback } ?? true }
+            guard file.management.count < 2, isLocal || file.agent != AgentSettings() else { return nil }
+            return LocalAgent(file: membership.path)
+        }
     }
 
     /// Whether the source can send packets to the cluster.
@@ -128,7 +139,7 @@ struct SourceChoice: Sendable {
     {
         guard origin == .file else {
             return try await interruptible {
-                if let agents = try await agentSource() { return try await body(agents) }
+                if let agents = try await agent?.source(for: purpose) { return try await body(agents) }
                 if case .comparison = purpose { try checkNodesToCompare() }
                 return try await body(origin == .member ? memberSource() : serverSource())
             }
@@ -186,52 +197,6 @@ struct SourceChoice: Sendable {
         }
         return (source, try await membership.part(of: source.node, printer, metrics))
     }
-
-    // MARK: Agents
-
-    /// Whether neither the options nor the file name other servers than that of this machine.
-    private var mayAskAgent: Bool {
-        get throws {
-            guard origin == .servers, !servers.isRequested, membership.cluster == nil else { return false }
-            let file = try membership.provisioning()
-            let isLocal = file.management.allSatisfy { $0.host.map { HostAndPort($0, 0).isLoopback } ?? true }
-            return file.management.count < 2 && (isLocal || file.agent != AgentSettings())
-        }
-    }
-
-    /// Returns what the agent of this machine knows; nil if none has found its server, or the user wants another source.
-    func agentState() async throws -> AgentState? {
-        guard try mayAskAgent, let state = try? await AgentArguments.usual(file: membership.path).state() else {
-            return nil
-        }
-        return state.view["node"]?.int32 == nil ? nil : state
-    }
-
-    /// Returns the agents as a source; nil unless they can answer at least as much as the server of this machine.
-    private func agentSource() async throws -> AgentSource? {
-        switch purpose {
-        case .records(.contact), .records(.dialog), .comparison, .topology: break
-        default: return nil
-        }
-        guard let state = try await agentState(), var source = try await AgentSource(state.call, view: state.view)
-        else { return nil }
-        var omissions: [String] = []
-        switch purpose {
-        case .records(let kind):
-            guard source.namedNodes(for: kind).contains(where: { $0.id == source.node }) else { return nil }
-            omissions = source.omissions(of: kind)
-        case .comparison:
-            source.failures = source.omissions(of: .contact).map { "not checked: \($0)" }
-            guard source.namedNodes(for: .contact).count + source.failures.count > 1 else { return nil }
-        default:
-            guard source.servers.count > 1, state.view["otherClusters"]?.array?.isEmpty != false else { return nil }
-        }
-        Terminal.complainOfAgent()
-        for omission in omissions { Terminal.complain(notChecked: omission) }
-        return source
-    }
-
-    // MARK: Servers and members
 
     private func serverSource() async throws -> ServerSource {
         var group = try await servers.connect(membership, timeout: timeout)

@@ -1,0 +1,79 @@
+import BINFormats
+import BINReplica
+import BINSources
+import BINWeb
+import ManagementProtocol
+
+/// The agent that a command without a source asks first.
+struct LocalAgent {
+    /// The configuration file; nil if there is none.
+    let file: String?
+
+    /// Returns the findings of the agent; nil if the command must look for itself.
+    func diagnosis() async throws -> AgentState? { try await ask(hasOtherSource: true) { $0 } }
+
+    /// Returns the agents as a source; nil if the command must ask the server of this machine.
+    func source(for purpose: SourceChoice.Purpose) async throws -> AgentSource? {
+        switch purpose {
+        case .records(let kind) where kind.subject != nil:
+            let source = try await ask(hasOtherSource: true) { state in
+                let source = try await state.source()
+                guard source.namedNodes(for: kind).contains(where: { $0.id == source.node }) else {
+                    throw CommandFailure("the agent has no current copy of the \(kind)s of node \(source.node)")
+                }
+                return source
+            }
+            for omission in source?.omissions(of: kind) ?? [] { Terminal.complain(notChecked: omission) }
+            return source
+        case .comparison:
+            return try await ask(hasOtherSource: false) { state in
+                var source = try await state.source()
+                source.failures = source.omissions(of: .contact).map { "not checked: \($0)" }
+                guard source.namedNodes(for: .contact).count + source.failures.count > 1 else {
+                    throw CommandFailure("the agent knows no two servers that share contacts")
+                }
+                return source
+            }
+        case .topology:
+            return try await ask(hasOtherSource: true) { state in
+                let source = try await state.source()
+                // The server itself also shows its other clusters, and the releases of nodes without an agent.
+                guard state.view["otherClusters"]?.array?.isEmpty != false else {
+                    throw CommandFailure("the agent watches only one cluster")
+                }
+                guard source.servers.count > 1 else { throw CommandFailure("the agent knows no other server") }
+                return source
+            }
+        default: return nil
+        }
+    }
+
+    /// Returns the answer of the agent; nil if none runs. Says on standard error who answers.
+    /// - Parameter hasOtherSource: whether the command can go on if the agent runs, but has no answer.
+    private func ask<Answer>(hasOtherSource: Bool, _ question: (AgentState) async throws -> Answer) async throws
+        -> Answer?
+    {
+        do {
+            let state = try await AgentArguments.usual(file: file).state()
+            guard state.view["node"]?.int32 != nil else { throw CommandFailure("the agent waits for its server") }
+            let answer = try await question(state)
+            Terminal.complain("asked the agent of this machine; --local looks at the server instead")
+            return answer
+        } catch {
+            try Task.checkCancellation()
+            guard !(error is NoAgent) else { return nil }
+            guard hasOtherSource else { throw error }
+            Terminal.complain("asking only the server of this machine, because \(error)")
+            return nil
+        }
+    }
+}
+
+extension AgentState {
+    fileprivate func source() async throws -> AgentSource {
+        guard let source = try await AgentSource(call, view: view) else {
+            throw CommandFailure("the agent gets no answer from its server; 'opensips-bin status' shows the others")
+        }
+        return source
+    }
+}
