@@ -21,6 +21,7 @@ final class MemberFeed: LinkObserver {
         /// The nodes that have sent changes since they came up. Gaps of a producer matter like those of a server.
         var senders: [Kind: SortedIDs] = [:]
         var federationDoubt: ClusterGap?
+        var pauses = PauseWatch()
         var guards: [Int32: CrashGuard] = [:]
         var reads: [Kind: Read] = [:]
         /// For each kind, the server that was last asked for a sync.
@@ -60,7 +61,8 @@ final class MemberFeed: LinkObserver {
                 observers.note(.unsynced(ClusterGap("no server has synced its \(kind)s"), kind))
             }
         }
-        for peer in roster.peers where peer.isLate && senders[.contact]?.contains(peer.id) == true {
+        let wasPaused = state.act { $0.pauses.isLate(atTick: .nanoseconds(now.nanoseconds)) }
+        for peer in roster.peers where (peer.isLate || wasPaused) && senders[.contact]?.contains(peer.id) == true {
             observers.note(.late(peer.id))
         }
         let doubt = roster.federationDoubt
