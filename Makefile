@@ -16,6 +16,8 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
 # much traffic run before those of whole clusters, for the same reason.
 TRAFFIC := BINTransportTests|BINStoreTests
 CLUSTERS := BINSourcesTests|OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
+# Nine processes whose elections must end within a fifth of a second.
+ELECTIONS := killed and partitioned gossip members
 # How many tests of commands or clusters run at once. All together would keep a small machine so busy that leases and links end.
 WIDTH := --experimental-maximum-parallelization-width 12
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
@@ -70,7 +72,8 @@ ifdef FILTER
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(FILTER)'
 else
 	$(SWIFT) test --skip-build $(FLAGS) --skip '$(TRAFFIC)|$(CLUSTERS)|CommandLineTests'
-	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter CommandLineTests --skip '$(CLUSTERS)'
+	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter CommandLineTests --skip '$(CLUSTERS)|$(ELECTIONS)'
+	$(SWIFT) test --skip-build $(FLAGS) --filter '$(ELECTIONS)'
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(TRAFFIC)' --skip 'listener that runs out of file descriptors'
 	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter '$(CLUSTERS)'
 	BIN_TESTS_ALONE=1 $(SWIFT) test --skip-build $(FLAGS) --filter 'BINTransportTests.*listener that runs out of file descriptors'
