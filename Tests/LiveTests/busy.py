@@ -23,6 +23,7 @@ from phones import Phones
 MODULES = "mi_fifo mi_datagram dialog ratelimit nathelper".split()
 SCRIPT = """route {
   if (has_totag()) { if (loose_route()) t_relay(); exit; }
+  if (is_method("OPTIONS")) { sl_send_reply(200, "OK"); exit; }
   rl_check("requests/b", 9000);
   if (is_method("REGISTER")) { if ($tU =~ "^nat") setbflag("NAT"); save("location"); exit; }
   record_route(); create_dialog(); set_dlg_sharing_tag("host%d");
