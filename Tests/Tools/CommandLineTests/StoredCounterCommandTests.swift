@@ -35,7 +35,7 @@
                 after counters: [String]..., read: () async throws -> Value, until isExpected: (Value) -> Bool
             ) async throws -> Value {
                 var value = try await read()
-                for _ in 0..<20 where !isExpected(value) {
+                for _ in 0..<5 where !isExpected(value) {
                     for counter in counters { try await cluster.send(counter, from: 2, to: 3) }
                     value = try await read()
                 }
