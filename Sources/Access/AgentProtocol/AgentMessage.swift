@@ -75,7 +75,7 @@ package struct FoundRecords: Hashable, Sendable {
 
     package init() {}
 
-    /// Returns the records of the packets, which a node has sent; nil if they are damaged.
+    /// Decodes the packets as a sync from `node`. Returns nil if they are damaged.
     package func replica(of node: Int32) -> Replica? {
         var (copy, splitter, position) = (ExactCopy(release: Self.release), StreamSplitter(), 0)
         let bytes = packets.span.bytes

@@ -76,12 +76,12 @@ import LibC
         guard let handle = unsafe library.create(interface, &text) else {
             throw .liveCapture(interface: interface, reason: LiveCapture.string(text))
         }
-        // These fail only after the activation.
+        // These setters can fail only on an active handle.
         _ = unsafe library.setSnapLength(handle, LiveCapture.snapLength)
         _ = unsafe library.setTimeout(handle, 100)
         _ = unsafe library.setBufferSize(handle, LiveCapture.bufferSize)
         if case let status = unsafe library.activate(handle), status < 0 {
-            // The text of a status is a constant of libpcap. That of -1 says nothing.
+            // The text of a status is a constant of libpcap. Status -1 is the generic error, whose text names no cause.
             let cause = status == -1 ? nil : unsafe library.statusText(status).map { unsafe String(cString: $0) }
             let detail = unsafe LiveCapture.errorText(library, handle)
             unsafe library.close(handle)

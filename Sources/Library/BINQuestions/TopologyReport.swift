@@ -132,7 +132,7 @@ private final class TopologyWatch: SourceObserver {
     }
 }
 
-/// What a server lists of its clusters.
+/// The listings of one server, from its management interface or from its agent.
 private struct Answer {
     let id: Int32?
     let release: Release?

@@ -72,7 +72,7 @@ package enum SourceEvent: Sendable {
     case member(ClusterSnapshot)
     /// A server has answered. The number of its contacts is known only with ``Interests/health``.
     case server(Server, contacts: Int?)
-    /// The agent of a server has passed on what that lists of one cluster.
+    /// An agent has reported its server's listing of one cluster.
     case reported(ClusterListing, Release?, of: Int32, cluster: Int32)
     case silent(ServerGroup.Interface, ManagementError)
     /// The server whose traffic is read, and the addresses at which it listens.

@@ -71,7 +71,7 @@ import Testing
             ])
     }
 
-    @Test func `a copy that becomes stale is not checked at once`() {
+    @Test func `a stale copy is a blind spot before the next comparison`() {
         var (table, report) = (HostTable(absence: ""), HostReport())
         func spots(ownDoubt: String? = nil) -> [String] {
             table.note(report, of: peer(2), at: .zero)

@@ -71,7 +71,7 @@ public struct Finding: Hashable, Sendable {
     var calls: [ServerCommand]
     /// False if the finding only states a broken invariant. Any earlier finding at the same nodes then replaces it.
     var namesCause = true
-    /// Whether the finding is reported even beside its cause, because it would remain without that.
+    /// Whether the finding is reported even beside its cause, because removing the cause does not end it.
     var outlastsCause = false
     /// The nodes on which the sharing tag of ``place`` is active, if these are several.
     var owners: [Int32] = []

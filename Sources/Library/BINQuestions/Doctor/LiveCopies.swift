@@ -28,7 +28,7 @@ package final class LiveCopies: SourceObserver {
         var held: [(bytes: [UInt8], header: PacketHeader, address: IPAddress)]?
         var heldBytes = 0
         var rest = Duration.zero
-        /// The kinds that the latest reading could not read.
+        /// The kinds whose latest reading failed or was refused.
         var unread: Set<ClusterRecord.Kind> = []
         /// The server whose traffic is read.
         var local: Int32?
@@ -59,7 +59,7 @@ package final class LiveCopies: SourceObserver {
     /// Why the copies may be stale; nil if they are current.
     package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
 
-    /// Returns why the copies of a kind may be stale, and whether the cause has passed; nil if they are current.
+    /// Returns why the copies of a kind may be stale; nil if they are current. The text says if only a new list is missing.
     package func staleness(of kind: ClusterRecord.Kind) -> String? {
         let (gap, isDue) = schedule.act { ($0.gap(in: [kind]), $0.due.contains(kind)) }
         guard let gap, isDue, !state.act({ $0.unread.contains(kind) }) else { return gap?.reason }
@@ -114,7 +114,7 @@ package final class LiveCopies: SourceObserver {
         }
     }
 
-    /// Checks the copy of the local server by the server's own count. Its traffic does not show what it has dropped.
+    /// Checks the copy of the local server by the server's own count. The traffic also has contacts that the server drops.
     private func compare(_ count: Int, withCopyOf id: Int32) {
         guard let keeper, state.act({ $0.local }) == id else { return }
         guard staleness(of: .contact) == nil, let copy = keeper.data().nodes.first(where: { $0.id == id })?.contacts

@@ -11,7 +11,7 @@ import NIOHTTP1
 
 /// The agents of a cluster, asked through one of them (AG-15). They answer from their copies, so the servers do no work.
 ///
-/// It answers questions about the present, and passes on no changes.
+/// This source answers questions about the present, and passes on no changes.
 package struct AgentSource: ClusterSource {
     private let call: HTTPCall
     /// The node whose agent is asked.
@@ -22,7 +22,7 @@ package struct AgentSource: ClusterSource {
     private var absences: [Int32: String] = [:]
     package var failures: [String] = []
 
-    /// Asks each agent for its report. Returns nil unless the first one has found its server.
+    /// Asks each agent for its report. Returns nil if the agent at `call` gets no answer from its server.
     /// - Parameter view: the member of that name in the agent's answer to `/v1/nodes`.
     package init?(_ call: HTTPCall, view: JSONValue) async throws {
         guard let node = view["node"]?.int32, let cluster = view["cluster"]?.int32 else { return nil }
@@ -81,7 +81,7 @@ package struct AgentSource: ClusterSource {
                 kind.subject != nil, report.count(of: kind) != nil
             else { return nil }
             var node = SourceNode(id)
-            // A copy begins with a list, and lacks its fields until each record changes.
+            // A copy begins with a list. Fields that lists omit are unknown until the record changes.
             (node.site, node.release, node.isListed) = (report.site, report.release, true)
             return node
         }

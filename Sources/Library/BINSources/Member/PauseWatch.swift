@@ -4,7 +4,7 @@ struct PauseWatch: Sendable {
     private var last: Duration?
     private var lateUntil: Duration?
 
-    /// The time between two ticks, and the delay that makes a link late.
+    /// The normal time between two ticks, plus the delay at which a link counts as late.
     private static let limit = Duration.milliseconds(100 + 250)
 
     /// Returns whether a pause has ended within the last second.

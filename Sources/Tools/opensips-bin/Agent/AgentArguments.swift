@@ -22,7 +22,7 @@ struct AgentArguments: ParsableArguments {
     @Option(help: "A file with the token that each request needs.")
     var tokenFile: String?
 
-    /// Returns the arguments of a command line that has none of these options but the file.
+    /// Returns the default arguments with a configuration file, for commands that lack these options.
     static func usual(file: String?) throws -> AgentArguments {
         var arguments = try parse([])
         arguments.file = file

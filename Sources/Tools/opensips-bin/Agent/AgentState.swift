@@ -6,7 +6,7 @@ import BINWire
 import ManagementProtocol
 import NIOHTTP1
 
-/// No agent runs at an address. Commands that have another source use that without a word.
+/// No agent runs at an address. Commands with another source then fall back to it silently.
 struct NoAgent: Error, CustomStringConvertible {
     let description: String
 }

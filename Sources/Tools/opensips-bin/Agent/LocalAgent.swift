@@ -6,7 +6,7 @@ import ManagementProtocol
 
 /// The agent that a command without a source asks first.
 struct LocalAgent {
-    /// The configuration file; nil if there is none.
+    /// The path of the configuration file, which can name the address and the token of the agent.
     let file: String?
 
     /// Returns the findings of the agent; nil if the command must look for itself.

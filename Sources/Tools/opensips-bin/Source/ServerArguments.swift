@@ -25,7 +25,6 @@ struct ServerArguments: ParsableArguments {
         interface, or the servers of --mi. That changes nothing in the cluster.
         """
 
-    /// The sentence with which the help of a command says that it asks the agent.
     static let agentDiscussion =
         "If an agent runs on this machine, the command without options asks that, and answers for the whole cluster."
 
