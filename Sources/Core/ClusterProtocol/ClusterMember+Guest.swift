@@ -1,4 +1,4 @@
-import BINMessages
+package import BINMessages
 
 // What keeps a member that is not a server from harming servers (Spec/extensions/guest.md).
 
@@ -10,6 +10,30 @@ extension ClusterMember {
 
     /// Whether this node tells others its links.
     var reportsLinks: Bool { configuration.relays && configuration.attractsRoutes && configuration.comesUp }
+
+    /// The timers of the links. Each PING of a node that stays down makes a server probe its link, and log the failure.
+    var linkTiming: ClusterTiming {
+        var timing = configuration.timing
+        if !configuration.comesUp {
+            (timing.pingInterval, timing.nodeTimeout) = (.seconds(600), ClusterTiming().nodeTimeout)
+        }
+        return timing
+    }
+
+    /// Lets a member that stays down come up, or the reverse (GU-4).
+    package mutating func setComesUp(_ comesUp: Bool, at now: Instant) {
+        guard comesUp != configuration.comesUp else { return }
+        (self.now, configuration.comesUp) = (now, comesUp)
+        for index in table.indices {
+            if comesUp { restartLink(index) } else { noteLinkBack(index, isUp: false) }
+        }
+        settle()
+    }
+
+    /// Keeps this member from becoming the first link of a restarted server (GU-9).
+    mutating func stayDownIfServerMayRestart() {
+        if configuration.sharesID { setComesUp(false, at: now) }
+    }
 
     /// The contacts of this node, if it serves them without taking pings.
     private var standbyContacts: OwnCapability? {

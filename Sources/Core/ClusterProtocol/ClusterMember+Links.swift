@@ -10,7 +10,7 @@ extension ClusterMember {
     private static let failureLimit = 3
 
     func linkDueAt(_ index: Int) -> Int64 {
-        guard dialect.layout == nil else { return table[index].link.dueAt(configuration.timing) }
+        guard dialect.layout == nil else { return table[index].link.dueAt(linkTiming) }
         guard table[index].link.state == .down else { return .max }
         return (table[index].link.lastPing ?? .min).adding(ClusterMember.revival)
     }
@@ -23,7 +23,7 @@ extension ClusterMember {
             return
         }
         let retries = table[index].pingRetries
-        let timing = configuration.timing
+        let timing = linkTiming
         let before = table[index].link
         let step = changeLink(index) { $0.tick(at: $1, retries: retries, timing) }
         if case .ping(let requestsNodeList) = step { sendPing(to: index, requestsNodeList) }
@@ -70,6 +70,8 @@ extension ClusterMember {
         table[index].capabilityRule.linkCameUp(at: now)
         guard dialect.layout != nil else { return }
         guard configuration.comesUp else { return sendCapabilities(to: index, requiresReply: false) }
+        // The server has stored the numbers of the other members with this id, and accepts only 0 for certain (CL-22).
+        if configuration.sharesID { (topologySequence, capabilitySequence) = (-1, -1) }
         announceLink(index, isUp: true)
         sendTopology(to: index, knows: listed)
         sendCapabilities(to: index, requiresReply: true)
@@ -139,6 +141,7 @@ extension ClusterMember {
     public mutating func sendFailed(to id: Int32, packets: [[UInt8]] = [], at now: Instant) {
         self.now = now
         guard let index = table.index(of: id) else { return }
+        stayDownIfServerMayRestart()
         table[index].acceptsConnections = false
         table[index].ignoresMember = false
         if dialect.layout == nil {
@@ -173,6 +176,7 @@ extension ClusterMember {
     /// Call this when a connection to a node was closed. The member then checks with a PING whether the node is alive.
     public mutating func connectionClosed(to id: Int32, at now: Instant) {
         self.now = now
+        stayDownIfServerMayRestart()
         guard let index = table.index(of: id), table[index].isNeighbour, dialect.layout != nil else { return }
         table[index].mayHaveRestarted = true
         // A busy server sends no PING that would end the doubt (CL-85).

@@ -42,7 +42,7 @@ extension ClusterMember {
         own.node = configuration.node
         own.sequence = linkSequence
         // A node with a single peer is a dead end, so that link attracts no route.
-        if reportsLinks || (table.count == 1 && !configuration.discoversNodes) {
+        if reportsLinks || (table.count == 1 && !configuration.discoversNodes && !configuration.sharesID) {
             own.neighbours = table.nodes.filter(\.isNeighbour).map(\.id)
         }
         update.nodes = [own]

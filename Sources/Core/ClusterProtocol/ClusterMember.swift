@@ -9,7 +9,7 @@ import BINWire
 /// Packets from peers cannot crash the member or make it exceed ``ClusterLimits``. Peers can obtain data or take over a
 /// sharing tag only if the configuration permits it.
 public struct ClusterMember: MemberStateMachine {
-    public let configuration: MemberConfiguration
+    public internal(set) var configuration: MemberConfiguration
     /// The messages and layouts of the cluster's release.
     public let dialect: Dialect
 
@@ -178,6 +178,8 @@ public struct ClusterMember: MemberStateMachine {
 
     /// Counts a refused packet, and reports it as an event unless there were too many reports recently.
     mutating func note(_ refusal: Refusal) {
+        // The server passes on the packets of all its peers, which such a member does not know.
+        if configuration.sharesID, [.unknownNode, .namesUnknownNode].contains(refusal.reason) { return }
         refusals.count(refusal.reason, node: table.index(of: refusal.node) == nil ? nil : refusal.node)
         // Outdated updates are not reported: flooding always produces some, because packets arrive on several paths.
         guard refusal.reason != .staleUpdate else { return }

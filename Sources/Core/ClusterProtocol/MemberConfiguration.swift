@@ -33,6 +33,8 @@ public struct MemberConfiguration: Hashable, Sendable {
     /// Whether servers see this node come up, which makes them sync their dialogs (DL-35). If not, they send it no data,
     /// but accept its packets (GU-4).
     package var comesUp = true
+    /// Whether each server has a member with this id, and knows it at a loopback address (GU-8).
+    package var sharesID = false
     /// Whether this node keeps a copy of the records. It then takes no server's word that a node runs, and asks for the
     /// SIP addresses of the nodes.
     package var followsRecords = false

@@ -172,6 +172,8 @@ extension ClusterNode {
         try act { member, now throws(ConfigurationFault) in try member.reload(nodes, at: now) }
     }
 
+    package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
+
     /// Enables or disables this node. A disabled node sends no packets and ignores received ones.
     public func setEnabled(_ isEnabled: Bool) {
         act { member, now in member.setEnabled(isEnabled, at: now) }

@@ -141,6 +141,24 @@ import Testing
         #expect([1, 2].allSatisfy { simulation.members[$0]?.snapshot.nodes.first { $0.node == 9 }?.link != .up })
     }
 
+    @Test mutating func `a member with a shared id comes up on request, reports no link, and not after a break`() throws
+    {
+        for id: Int32 in [1, 2] { try add(holder(id)) }
+        try add(Simulation.configuration(9, knows: [1])) {
+            $0.becomeHarmless()
+            ($0.sharesID, $0.comesUp) = (true, false)
+        }
+        simulation.run(for: .seconds(10))
+        #expect(view(of: 9)?.link == .down)
+        simulation.act(9) { $0.setComesUp(true, at: $1) }
+        simulation.run(for: .seconds(2))
+        #expect(view(of: 9)?.link == .up && view(of: 9)?.neighbours == [])
+        #expect(simulation.events[9]?.contains { if case .refused = $0 { true } else { false } } == false)
+        simulation.act(9) { $0.connectionClosed(to: 1, at: $1) }
+        simulation.run(for: .seconds(20))
+        #expect(view(of: 9)?.link == .down)
+    }
+
     @Test mutating func `a member that stays down is heard all the same`() throws {
         try add(holder(1))
         try add(Simulation.configuration(9, knows: [1])) { $0.comesUp = false }

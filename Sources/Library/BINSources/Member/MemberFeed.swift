@@ -51,7 +51,8 @@ final class MemberFeed: LinkObserver {
             noteBreak(.other, of: id)
             forget(sender: id)
         }
-        let closedList = member.configuration.discoversNodes ? nil : roster.closedListObstacle
+        let needsAllNodes = !member.configuration.discoversNodes && !member.configuration.sharesID
+        let closedList = needsAllNodes ? roster.closedListObstacle : nil
         for kind in Kind.allCases {
             if let gap = closedList ?? roster.obstacle(to: kind, sends: { senders[kind]?.contains($0) == true }) {
                 observers.note(.gap(gap, [kind]))
