@@ -24,7 +24,7 @@ extension Exchange {
         guard fstat(server, &status) == 0, status.st_mode & S_IFMT == S_IFIFO else {
             throw .refused("the file is not a FIFO")
         }
-        try takeTurn(at: server, work)
+        try turn.lock(server, of: release, work)
         // No command tells `reply_dir`, and a wrong guess costs an error in the log. So each likely folder gets a FIFO.
         let beside = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
         let folders = Set([replyFolder, beside, "/tmp"].compactMap { $0 }).sorted()
@@ -35,31 +35,18 @@ extension Exchange {
         }
         guard Self.writeWithoutSignal(message, to: server) else { throw .unreached }
         do throws(ManagementError) {
-            try read(replies, work)
+            try read(replies, from: server, work)
         } catch {
             if isLong { for reply in replies { reply.discardRest() } }
             throw error
         }
     }
 
-    /// Waits until no other client of this kind has a request open, if the server would lose one of them (MI-3).
-    ///
-    /// The lock ends with the descriptor. It delays a server of an unknown release only briefly, because its holder may hang.
-    private func takeTurn(at server: CInt, _ work: BlockingWork) throws(ManagementError) {
-        if let release, release.major > 3 || release.minor > 1 { return }
-        while flock(server, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK || errno == EINTR {
-            if release == nil, elapsed > min(timeout / 4, .seconds(1)) { return }
-            guard !work.isCancelled else { throw .silent("interrupted") }
-            guard elapsed < timeout else { throw .silent("it is busy with another request") }
-            usleep(2000)
-        }
-    }
-
-    private func read(_ replies: [ReplyFIFO], _ work: BlockingWork) throws(ManagementError) {
+    private func read(_ replies: [ReplyFIFO], from server: CInt, _ work: BlockingWork) throws(ManagementError) {
         let hint =
             ": it is busy, or its reply_dir is not \(replies.map(\.folder).joined(separator: " or ")) "
             + "(name a folder that you may write with fifo:FILE?reply-dir=FOLDER)"
-        let reply = try wait(for: replies.map(\.descriptor), work, hint: isLong ? "" : hint)
+        let reply = try wait(for: replies.map(\.descriptor), work, fifo: server, hint: isLong ? "" : hint)
         let size = 1 << 16
         var part = [UInt8](repeating: 0, count: size)
         var isEmpty = true

@@ -7,16 +7,15 @@ import NIOHTTP1
 
 extension Exchange {
     func perform(over web: ManagementAddress.Web) async throws(ManagementError) {
+        let limit = turn.isBehindList ? timeout + turn.patience : timeout
         let call = try await BlockingWork.run { (_) throws(ManagementError) in
-            var call = try web.call(timeout: timeout)
+            var call = try web.call(timeout: limit)
             call.authorization = try web.login().map { "Basic " + Base64.encode("\($0.user):\($0.password)") }
             return call
         }
         let status: HTTPResponseStatus
         do {
-            status = try await call.ask(.POST, web.path, body: request) { [answer] part in
-                try await BlockingWork.run { (_) throws(ManagementError) in try answer.append(part[...]) }
-            }
+            status = try await limit == timeout ? ask(call, at: web.path) : askBehindList(call, at: web.path)
         } catch let error as ManagementError {
             throw error
         } catch HTTPCallError.refused {
@@ -34,6 +33,24 @@ extension Exchange {
             throw .refused(
                 "HTTP status \(ManagementError.overflow) exceeds buf_size of httpd; raise it, or use the FIFO")
         default: throw .refused("HTTP status \(status.code)")
+        }
+    }
+
+    private func ask(_ call: HTTPCall, at path: String) async throws -> HTTPResponseStatus {
+        try await call.ask(.POST, path, body: request) { [answer] part in
+            try await BlockingWork.run { (_) throws(ManagementError) in try answer.append(part[...]) }
+        }
+    }
+
+    private func askBehindList(_ call: HTTPCall, at path: String) async throws -> HTTPResponseStatus {
+        try await withThrowingTaskGroup(of: HTTPResponseStatus.self) { tasks in
+            tasks.addTask { try await ask(call, at: path) }
+            tasks.addTask {
+                while !turn.isOver() { try await Task.sleep(for: .milliseconds(20)) }
+                throw HTTPCallError.timeout
+            }
+            defer { tasks.cancelAll() }
+            return try await tasks.next() ?? .requestTimeout
         }
     }
 

@@ -11,20 +11,25 @@ struct Exchange: Sendable {
     /// The release of the server; nil if it is not known yet.
     let release: Release?
     let answer: AnswerSpool
-    private let start = ContinuousClock.now
+    let turn: ManagementTurn
+    private let address: ManagementAddress
 
-    init(_ request: [UInt8], timeout: Duration, isLong: Bool, release: Release?) {
-        self.request = request
-        self.timeout = timeout
-        self.isLong = isLong
-        self.release = release
+    /// Waits for the turn of the request.
+    init(
+        _ request: [UInt8], to address: ManagementAddress, timeout: Duration, patience: Duration, isLong: Bool,
+        release: Release?
+    ) async {
+        (self.request, self.address, self.timeout) = (request, address, timeout)
+        (self.isLong, self.release) = (isLong, release)
         answer = AnswerSpool(AnswerLimits(isList: isLong))
+        turn = await ManagementTurn(at: address, isList: isLong, timeout: timeout, patience: patience)
     }
 
-    var elapsed: Duration { .now - start }
+    var elapsed: Duration { turn.elapsed }
 
     /// Sends the request, and fills ``answer``.
-    func perform(at address: ManagementAddress) async throws(ManagementError) {
+    func perform() async throws(ManagementError) {
+        defer { turn.end() }
         guard !Task.isCancelled else { throw .silent("interrupted") }
         switch address {
         case .http(let web): try await perform(over: web)
@@ -40,11 +45,15 @@ struct Exchange: Sendable {
     }
 
     /// Blocks until one of the descriptors can be read, and returns it.
-    /// - Parameter hint: a possible cause of a timeout.
-    func wait(for descriptors: [CInt], _ work: BlockingWork, hint: String = "") throws(ManagementError) -> CInt {
+    /// - Parameters:
+    ///   - fifo: the open FIFO of the server, if the request went there.
+    ///   - hint: a possible cause of a timeout.
+    func wait(for descriptors: [CInt], _ work: BlockingWork, fifo: CInt? = nil, hint: String = "")
+        throws(ManagementError) -> CInt
+    {
         var waiting = descriptors.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         while true {
-            guard elapsed < timeout else { throw .silent("no answer in time" + hint) }
+            guard !turn.isOver(at: fifo) else { throw .silent("no answer in time" + hint) }
             // A short request may finish, because servers log an error if its reader has left.
             guard !work.isCancelled || elapsed < .milliseconds(500) else { throw .silent("interrupted") }
             // `waiting` has one structure per descriptor.

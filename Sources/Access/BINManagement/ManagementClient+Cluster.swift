@@ -4,20 +4,29 @@ package import BINWire
 package import ManagementProtocol
 
 extension ManagementClient: ServerManagement {
+    /// The client for requests about tags. A server that lists for long cannot take one, and must not seem ready.
+    private var urgent: ManagementClient {
+        var client = self
+        client.patience = ManagementTurn.patienceOfTags
+        return client
+    }
+
     public func tags(of cluster: Int32, within timeout: Duration) async throws(ManagementError) -> [WireName: Bool] {
-        let tags = ClusterListing.clusters(tags: try await result(of: .tags, within: timeout))[cluster]?.tags ?? [:]
+        let tags =
+            ClusterListing.clusters(tags: try await urgent.result(of: .tags, within: timeout))[cluster]?.tags ?? [:]
         return Dictionary(tags.map { (WireName($0), $1) }) { $1 }
     }
 
     public func unsyncedCapabilities(
         of cluster: Int32, within timeout: Duration
     ) async throws(ManagementError) -> [String] {
-        let clusters = ClusterListing.clusters(capabilities: try await result(of: .capabilities, within: timeout))
+        let clusters = ClusterListing.clusters(
+            capabilities: try await urgent.result(of: .capabilities, within: timeout))
         return (clusters[cluster]?.capabilities ?? [:]).filter { !$0.value }.keys.sorted()
     }
 
     public func activate(_ tag: WireName, of cluster: Int32, within timeout: Duration) async throws(ManagementError) {
-        try await result(of: .activate(tag: "\(tag)/\(cluster)"), within: timeout)
+        try await urgent.result(of: .activate(tag: "\(tag)/\(cluster)"), within: timeout)
     }
 }
 

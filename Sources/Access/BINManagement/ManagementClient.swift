@@ -8,6 +8,8 @@ import Synchronization
 public struct ManagementClient: Sendable, CustomStringConvertible {
     package let address: ManagementAddress
     let traits = SharedTraits()
+    /// How long a short request waits behind a list, in addition to its timeout.
+    var patience = ManagementTurn.usualPatience
 
     /// The facts that the server has shown. An upgrade or a restart changes them while a client lives.
     struct Traits {
@@ -102,10 +104,11 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         _ each: (AnswerReader.Element) -> Bool
     ) async throws(ManagementError) -> Reply {
         let id = Int32.random(in: 1 ... .max)
-        let exchange = Exchange(
-            command.request(id: id, isQualified: isQualified), timeout: timeout, isLong: command.list != nil,
+        let exchange = await Exchange(
+            command.request(id: id, isQualified: isQualified), to: address, timeout: timeout, patience: patience,
+            isLong: command.list != nil,
             release: traits.value.release)
-        try await exchange.perform(at: address)
+        try await exchange.perform()
         guard let answer = try await read(exchange.answer, of: command, each) else { return .result(.null) }
         // Others can write to the FIFO or socket of an answer.
         if !address.isWeb, answer["id"]?.int32 != id { throw .refused("the answer belongs to another request") }

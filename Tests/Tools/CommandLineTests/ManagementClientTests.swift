@@ -110,6 +110,23 @@ import Testing
         #expect(try await client.release(within: busyLimit) == Release(3, 1, 3))
     }
 
+    @Test(arguments: [false, true])
+    func `a short request outlasts the list of another process`(isFirstRequest: Bool) async throws {
+        let server = try StandInServer()
+        defer { server.stop() }
+        let client = try ManagementClient(address: server.fifo)
+        if !isFirstRequest { _ = try await client.release(within: busyLimit) }
+        server.isBusy.store(true, ordering: .relaxed)
+        let tool = try RunningTool(["contacts", "--mi", server.fifo])
+        #expect(await happens { server.methods.withLock { $0.contains("usrloc:dump") } })
+        let timeout = Duration.seconds(4)
+        async let release = client.release(within: timeout)
+        try await Task.sleep(for: timeout + .seconds(1))
+        server.isBusy.store(false, ordering: .relaxed)
+        #expect(try await release == Release(4, 0, 1))
+        _ = try await tool.interrupt()
+    }
+
     // MARK: Datagrams
 
     private typealias Datagram = AddressedEnvelope<ByteBuffer>
