@@ -2,7 +2,7 @@ import BINFormats
 import BINReplica
 import ManagementProtocol
 
-// A message is the magic, one line of JSON, and the packets of a search (AG-4).
+// A message is the magic, one line of JSON, and the packets of an answer (AG-4).
 
 extension AgentMessage {
     private typealias Members = [(name: String, value: JSONValue)]
@@ -19,6 +19,7 @@ extension AgentMessage {
         ]
         var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
         if case .found(let found) = content { bytes += found.packets }
+        if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
         guard bytes.count > Self.sizeLimit else { return bytes }
         guard case .report(var report) = content, !report.findings.isEmpty else { throw .tooLong }
         report.findings.removeLast((report.findings.count + 1) / 2)
@@ -28,6 +29,7 @@ extension AgentMessage {
     private var fields: (type: String, Members) {
         switch content {
         case .askReport: ("ask-report", [])
+        case .askReading: ("ask-reading", [])
         case .report(let report): ("report", report.members)
         case .compare(let kind, let questions):
             ("compare", [("kind", .string(kind.rawValue)), ("ranges", .array(questions.map(\.json)))])
@@ -41,6 +43,9 @@ extension AgentMessage {
                 ]
             )
         case .found(let found): ("found", [("next", .of(hash: found.next)), ("complete", .bool(found.isComplete))])
+        case .askChanges(let reader, let next):
+            ("ask-changes", [("reader", .of(reader)), ("next", next.map { .of($0) } ?? .null)])
+        case .changes(let page): ("changes", page.members)
         case .refusal(let reason): ("refusal", [("reason", .string(reason))])
         case .unknown: ("", [])
         }
@@ -64,6 +69,7 @@ extension AgentMessage {
         guard ranges.count <= DigestWalk.questionLimit else { throw .malformed }
         switch object.text(of: "type") {
         case "ask-report": return .askReport
+        case "ask-reading": return .askReading
         case "report": return .report(HostReport(object))
         case "compare":
             let questions = try ranges.map(RecordDigest.Question.init)
@@ -84,8 +90,41 @@ extension AgentMessage {
             (found.packets, found.next) = (Array(rest), object["next"]?.hash)
             found.isComplete = object["complete"] == .bool(true)
             return .found(found)
+        case "ask-changes":
+            guard let reader = object["reader"]?.int32 else { throw .malformed }
+            return .askChanges(reader: reader, next: object["next"]?.integer)
+        case "changes": return .changes(try ChangePage(object, packets: rest))
         case "refusal": return .refusal(String(object.text(of: "reason").unicodeScalars.prefix(1000)))
         default: return nil
+        }
+    }
+}
+
+extension ChangePage {
+    fileprivate var members: [(name: String, value: JSONValue)] {
+        [
+            ("run", .of(run)), ("first", .of(first)), ("now", .of(now)), ("more", .bool(hasMore)),
+            ("changes", .array(changes.map { [.of($0.time), .of($0.packet.count)] })),
+        ]
+    }
+
+    fileprivate init(_ object: JSONValue, packets: ArraySlice<UInt8>) throws(AgentFault) {
+        func number(_ value: JSONValue?) throws(AgentFault) -> Int64 {
+            guard let number = value?.integer, Self.numbers.contains(number) else { throw .malformed }
+            return number
+        }
+        guard let run = object["run"]?.int32, let items = object["changes"]?.array, items.count <= Self.changeLimit
+        else { throw .malformed }
+        self.init()
+        (self.run, hasMore) = (run, object["more"] == .bool(true))
+        (first, now) = (try number(object["first"]), try number(object["now"]))
+        var rest = packets
+        for item in items {
+            guard let parts = item.array, parts.count == 2, case let length = Int(try number(parts[1])),
+                length <= rest.count
+            else { throw .malformed }
+            changes.append(Change(time: try number(parts[0]), packet: Array(rest.prefix(length))))
+            rest = rest.dropFirst(length)
         }
     }
 }

@@ -6,11 +6,16 @@ import BINWire
 package struct AgentMessage: Equatable, Sendable {
     package enum Content: Equatable, Sendable {
         case askReport
+        /// A request to read the server again soon. The answer is a report.
+        case askReading
         case report(HostReport)
         case compare(ClusterRecord.Kind, [RecordDigest.Question])
         case compared([RecordDigest.Answer])
         case search(RecordSearch)
         case found(FoundRecords)
+        /// A request of the agent of `reader` for the changes from a position on.
+        case askChanges(reader: Int32, next: Int64?)
+        case changes(ChangePage)
         /// The reason why a request is not answered, as a phrase after "because".
         case refusal(String)
         /// A message of a later version.
@@ -18,8 +23,8 @@ package struct AgentMessage: Equatable, Sendable {
 
         package var isAnswer: Bool {
             switch self {
-            case .askReport, .compare, .search: false
-            case .report, .compared, .found, .refusal: true
+            case .askReport, .askReading, .compare, .search, .askChanges: false
+            case .report, .compared, .found, .changes, .refusal: true
             case .unknown(let isAnswer): isAnswer
             }
         }

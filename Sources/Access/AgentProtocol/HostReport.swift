@@ -13,11 +13,15 @@ package struct HostReport: Equatable, Sendable {
     package var release: Release?
     /// The cluster as the server lists it; nil if the server does not answer.
     package var listing: ClusterListing?
+    /// The other clusters of the server, by id.
+    package var otherListings: [Int32: ClusterListing] = [:]
     /// Why the server does not answer.
     package var failure = ""
     /// The numbers of records in the agent's copy; nil while the copy is stale.
     package var contacts: Int?
     package var dialogs: Int?
+    /// The time since the start of the latest complete reading; nil unless the copy comes from logs.
+    package var readingAge: Duration?
     /// The findings of the agent, as `doctor --json` prints them.
     package var findings: [JSONValue] = []
 
@@ -31,11 +35,22 @@ package struct HostReport: Equatable, Sendable {
         listing == nil ? nil : kind == .contact ? contacts : dialogs
     }
 
+    /// Returns whether two servers must have the same records of a kind. A silent server may.
+    package func shares(_ kind: ClusterRecord.Kind, with other: HostReport) -> Bool {
+        guard kind != .contact || site == other.site else { return false }
+        func has(_ listing: ClusterListing?) -> Bool { listing.map { $0.capabilities[kind.capability] != nil } ?? true }
+        return has(listing) && has(other.listing)
+            || otherListings.contains { has($1) && (other.listing == nil || other.otherListings[$0].map(has) == true) }
+            || listing == nil && other.otherListings.values.contains(where: has)
+    }
+
     var members: [(name: String, value: JSONValue)] {
         [
             ("host", .string(host)), ("site", .string(site)), ("release", release.map { .string("\($0)") } ?? .null),
             ("cluster", listing.map(Self.json) ?? .null), ("failure", .string(failure)),
             ("contacts", contacts.map { .of($0) } ?? .null), ("dialogs", dialogs.map { .of($0) } ?? .null),
+            ("readingAge", readingAge.map { .of($0.milliseconds) } ?? .null),
+            ("otherClusters", .object(otherListings.sorted { $0.key < $1.key }.map { ("\($0)", Self.json($1)) })),
             ("findings", .array(findings)),
         ]
     }
@@ -44,7 +59,13 @@ package struct HostReport: Equatable, Sendable {
         (host, site, failure) = (object.text(of: "host"), object.text(of: "site"), object.text(of: "failure"))
         release = Release(object.text(of: "release"))
         if case .object? = object["cluster"] { listing = object["cluster"].map(Self.listing) }
+        if case .object(let members)? = object["otherClusters"] {
+            for (name, value) in members.prefix(Self.limit) {
+                if let id = Int32(name) { otherListings[id] = Self.listing(value) }
+            }
+        }
         (contacts, dialogs) = (object["contacts"]?.int32.map(Int.init), object["dialogs"]?.int32.map(Int.init))
+        readingAge = object["readingAge"]?.int32.map { .milliseconds($0) }
         findings = Self.list("findings", in: object)
     }
 

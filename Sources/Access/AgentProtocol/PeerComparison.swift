@@ -1,7 +1,8 @@
 /// The comparisons of one kind of records with one other node. It does no I/O and reads no clock.
 ///
 /// Nodes are read at different moments, and each lets records expire by its own clock. So a difference counts only if every
-/// comparison has shown it for ``settling``. It then lasts until a comparison lacks it.
+/// comparison has shown it for ``settling``. It then lasts until a comparison lacks it. A copy from logs is only as right as their
+/// order, so a difference with it must also outlast a new reading of its server (AG-20).
 package struct PeerComparison: Sendable {
     package static let settling = Duration.seconds(8)
     /// How long differences outlive the latest comparison. Phones register again or expire meanwhile.
@@ -13,6 +14,8 @@ package struct PeerComparison: Sendable {
     package private(set) var latest: Duration?
     /// The differences of the latest comparison, each with the time of the first one that showed it.
     private var firstSeen: [DigestWalk.Difference: Duration] = [:]
+    /// The time up to which a reading has confirmed the differences; nil if they need none.
+    private var confirmedUntil: Duration?
     /// The time of the first comparison since the latest failure.
     private var start: Duration?
 
@@ -23,17 +26,29 @@ package struct PeerComparison: Sendable {
 
     /// The differences that count.
     package var lasting: [DigestWalk.Difference] {
-        firstSeen.filter { (latest ?? $1) - $1 >= Self.settling }.map(\.key)
+        firstSeen.filter { (latest ?? $1) - $1 >= Self.settling && $1 <= confirmedUntil ?? $1 }.map(\.key)
+    }
+
+    /// The start of the oldest difference that two comparisons have shown, and no reading has confirmed; nil for none.
+    package var unconfirmedSince: Duration? {
+        firstSeen.values.filter { $0 < latest ?? $0 && $0 > confirmedUntil ?? $0 }.min()
     }
 
     /// Returns whether the latest comparison has shown a difference, even one that does not count yet.
     package func has(_ difference: DigestWalk.Difference) -> Bool { firstSeen[difference] != nil }
 
-    /// - Parameter now: the time on a clock that is never set.
-    package mutating func note(_ differences: [DigestWalk.Difference], at now: Duration) {
+    /// - Parameters:
+    ///   - readAt: the start of the older of the latest readings of the copies that come from logs; nil if none does.
+    ///   - now: the time on a clock that is never set.
+    package mutating func note(_ differences: [DigestWalk.Difference], readAt: Duration? = nil, at now: Duration) {
+        // A difference that counts does not cease to when a copy changes its source.
+        let counted = lasting.compactMap { firstSeen[$0] }.max()
+        confirmedUntil = readAt.map { max($0, counted ?? $0) }
         firstSeen = Dictionary(differences.map { ($0, firstSeen[$0] ?? now) }) { first, _ in first }
         (latest, start) = (now, start ?? now)
-        if differences.isEmpty || now - (start ?? now) >= Self.settling {
+        if let since = unconfirmedSince, now - since >= Self.settling {
+            obstacle = "a sync has yet to confirm a difference"
+        } else if differences.isEmpty || now - (start ?? now) >= Self.settling {
             obstacle = nil
         } else if obstacle != nil {
             obstacle = Self.unsettled

@@ -27,6 +27,8 @@ package struct ClusterListing: Hashable, Sendable {
     package var disabledCapabilities: Set<String> = []
     /// The sharing tags. The value is true if the tag is active on the server.
     package var tags: [String: Bool] = [:]
+    /// Whether the server has its nodes from parameters and from other nodes, and not from a database.
+    package var isDynamic = false
 
     package init(
         node: Int32? = nil, peers: [Int32: Peer] = [:], capabilities: [String: Bool] = [:], tags: [String: Bool] = [:]
@@ -65,6 +67,7 @@ package struct ClusterListing: Hashable, Sendable {
 
     private mutating func addPeer(_ item: JSONValue) {
         guard let id = item["node_id"]?.int32, let link = item["link_state"]?.string?.filter(\.isLetter) else { return }
+        isDynamic = item["db_id"]?.int32 == -1
         peers[id] = Peer(
             url: item["url"]?.string.flatMap { try? BINEndpoint(parsing: $0) }, link: link,
             isEnabled: item["state"]?.string != "disabled", isReachable: link == "Up" || item["next_hop"]?.int32 != nil)

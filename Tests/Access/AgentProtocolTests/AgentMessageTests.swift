@@ -29,6 +29,12 @@ import Testing
         var found = FoundRecords()
         (found.packets, found.next, found.isComplete) = ([10, 80], 16, true)
         #expect(try decode(#""type":"found","next":"10","complete":true"#, then: "\nP") == .found(found))
+        #expect(try decode(#""type":"ask-changes","reader":3,"next":null"#) == .askChanges(reader: 3, next: nil))
+        var page = ChangePage()
+        (page.run, page.first, page.now) = (-4, 5, 60)
+        page.changes = [.init(time: 50, packet: [97]), .init(time: 51, packet: [98, 99])]
+        let changes = #""type":"changes","run":-4,"first":5,"now":60,"more":false,"changes":[[50,1],[51,2]]"#
+        #expect(try decode(changes, then: "abc") == .changes(page))
         var (report, listing) = (HostReport(), ClusterListing())
         listing.peers[1] = .init(
             url: BINEndpoint(host: "sip1", port: 5555), link: "Up", isEnabled: true, isReachable: true)
@@ -55,7 +61,9 @@ import Testing
     @Test(arguments: [
         #""type":"compare","kind":"contact","ranges":[["1",0,"0"]]"#,
         #""type":"compare","kind":"contact","ranges":[["0",17,"0"]]"#, #""type":"compared","ranges":[{"parts":["1"]}]"#,
-        #""type":"search","kind":"contact","limit":0"#, #""type":"#,
+        #""type":"search","kind":"contact","limit":0"#,
+        #""type":"changes","run":1,"first":0,"now":0,"changes":[[0,1]]"#,
+        #""type":"changes","run":1,"first":-1,"now":0,"changes":[]"#, #""type":"#,
     ])
     func `impossible values are refused`(members: String) {
         #expect(throws: AgentFault.malformed) { try decode(members) }

@@ -10,6 +10,15 @@ func digest(_ names: some Sequence<String>) -> RecordDigest {
 }
 
 @Suite struct DigestTests {
+    @Test func `a difference with a copy from logs counts only after a later reading`() {
+        var comparison = PeerComparison()
+        let differences = [DigestWalk.Difference(entry: .init(hash: 1, name: "alice"), isOwn: true)]
+        for second in [10, 30] { comparison.note(differences, readAt: .seconds(5), at: .seconds(second)) }
+        #expect(comparison.lasting.isEmpty && comparison.unconfirmedSince == .seconds(10) && comparison.obstacle != nil)
+        comparison.note(differences, readAt: .seconds(31), at: .seconds(33))
+        #expect(comparison.lasting == differences && comparison.unconfirmedSince == nil && comparison.obstacle == nil)
+    }
+
     /// Compares two nodes through encoded messages.
     private func compare(_ own: RecordDigest, _ other: RecordDigest) throws -> (
         own: Set<String>, other: Set<String>, bytes: Int

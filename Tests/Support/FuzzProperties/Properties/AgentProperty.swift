@@ -23,6 +23,12 @@ extension FuzzProperty {
                 try require(Set(comparison.lasting).isSubset(of: walk.differences), "an ended difference counts")
                 step += 1
             }
+        case .changes(let page):
+            var merge = ChangeMerge()
+            merge.expect([1])
+            for second in 0..<2 { _ = merge.take(page, of: 1, askedAt: .seconds(second), at: .seconds(second + 1)) }
+            try require(merge.release(at: .seconds(10)).count == page.changes.count, "a change waits for ever")
+        case .askChanges(_, let next): _ = ChangeLog(run: 0).page(from: next, at: .zero)
         default: break
         }
     }
@@ -34,6 +40,8 @@ extension FuzzProperty {
         #""type":"compare","kind":"contact","ranges":[["0",0,"1"],["a000000000000000",1,"ff"]]"#,
         #""type":"compared","ranges":[{"records":[["1f","alice"]]},null]"#,
         #""type":"compared","ranges":[{"parts":[\#(Array(repeating: #""1""#, count: 16).joined(separator: ","))]}]"#,
+        #""type":"ask-changes","reader":1,"next":7"#,
+        #""type":"changes","run":1,"first":2,"now":30,"more":true,"changes":[[20,0],[10,0]]"#,
         #""type":"search","kind":"dialog","text":"a","user":true,"after":"10","limit":5"#,
         #""type":"report","host":"h","release":"3.6.8","contacts":1,"findings":[{"rule":"r"}],"cluster":{"tags":{"v":true},"#
             + #""peers":[{"node":1,"url":"bin:h:1","link":"Up","enabled":true}],"links":[{"node":2,"neighbours":[1]}]}"#,

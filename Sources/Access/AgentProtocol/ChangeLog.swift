@@ -1,0 +1,80 @@
+import BINWire
+
+/// A part of a ``ChangeLog`` (AG-17). Times are milliseconds on a clock of the log's agent that is never set.
+package struct ChangePage: Equatable, Sendable {
+    package struct Change: Equatable, Sendable {
+        package var time: Int64
+        package var packet: [UInt8]
+
+        package init(time: Int64, packet: [UInt8]) { (self.time, self.packet) = (time, packet) }
+    }
+
+    /// A number that changes whenever the reader may have missed changes.
+    package var run: Int32 = 0
+    /// The position of the first change.
+    package var first: Int64 = 0
+    package var now: Int64 = 0
+    package var changes: [Change] = []
+    package var hasMore = false
+
+    static let changeLimit = 400
+    /// The values of times and positions. Their sums cannot overflow.
+    static let numbers: Range<Int64> = 0..<1 << 50
+
+    package init() {}
+}
+
+/// The latest changes that one server has sent, for the agents of its peers. It does no I/O and reads no clock.
+package struct ChangeLog: Sendable {
+    private var changes: [ChangePage.Change] = []
+    private var first: Int64 = 0
+    private var bytes = 0
+    private var run: Int32
+
+    /// The longest packet that fits into a message, and the size from which a page is full.
+    private static let packetLimit = 48_000
+    private static let byteLimit = 8 << 20
+    /// The age at which changes are forgotten, in milliseconds. A reader that is further behind has a gap anyway.
+    private static let memory: Int64 = 5000
+
+    /// - Parameter run: a random number, which tells this log from that of an earlier process.
+    package init(run: Int32) { self.run = run }
+
+    /// - Parameter now: the time on a clock that is never set.
+    package mutating func append(_ packet: [UInt8], at now: Duration) {
+        guard packet.count <= Self.packetLimit else { return interrupt() }
+        let time = now.milliseconds
+        // Forgets half at a time, because each removal moves the rest.
+        if bytes > Self.byteLimit || time - (changes.first?.time ?? time) > 2 * Self.memory {
+            let count =
+                bytes > Self.byteLimit ? changes.count / 2 : changes.prefix { time - $0.time > Self.memory }.count
+            bytes -= changes[..<count].reduce(0) { $0 + $1.packet.count + 64 }
+            changes.removeFirst(count)
+            first += Int64(count)
+        }
+        changes.append(.init(time: time, packet: packet))
+        bytes += packet.count + 64
+    }
+
+    /// Notes that the log lacks changes.
+    package mutating func interrupt() { run &+= 1 }
+
+    /// Returns the changes from a position on. For nil, or a position that the log lacks, the page begins at its end.
+    package func page(from next: Int64?, at now: Duration) -> ChangePage {
+        let end = first + Int64(changes.count)
+        var (page, size) = (ChangePage(), 0)
+        (page.run, page.now) = (run, now.milliseconds)
+        page.first = next.flatMap { (first...end).contains($0) ? $0 : nil } ?? end
+        for change in changes[Int(page.first - first)...].prefix(ChangePage.changeLimit) {
+            size += change.packet.count
+            guard size <= Self.packetLimit else { break }
+            page.changes.append(change)
+        }
+        page.hasMore = page.first + Int64(page.changes.count) < end
+        return page
+    }
+}
+
+extension Duration {
+    var milliseconds: Int64 { components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000 }
+}

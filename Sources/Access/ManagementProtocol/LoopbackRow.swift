@@ -1,0 +1,57 @@
+import BINMessages
+package import BINWire
+
+/// The node that all servers of a cluster list at a loopback address. On each machine, it is the agent (GU-8).
+package struct LoopbackRow: Hashable, Sendable, CustomStringConvertible {
+    /// The row that an agent uses.
+    package enum Choice: Hashable, Sendable {
+        /// The one that the server lists, unless the operator has given its id to another program.
+        case listed(except: Int32?)
+        /// The agent introduces itself if the server does not list it.
+        case stated(LoopbackRow)
+        case none
+
+        package func row(in listing: ClusterListing) -> LoopbackRow? {
+            switch self {
+            case .listed(let other): listing.loopbackRow.flatMap { $0.node == other ? nil : $0 }
+            case .stated(let row): listing.loopbackRow.flatMap { $0.node == row.node ? $0 : nil } ?? row
+            case .none: nil
+            }
+        }
+    }
+
+    package let node: Int32
+    package let url: BINEndpoint
+
+    package static let usualPort = 5566
+
+    package init(_ node: Int32, at url: BINEndpoint) { (self.node, self.url) = (node, url) }
+
+    /// Parses a text such as `9=bin:127.0.0.1:5566`.
+    package init?(_ text: String) {
+        let parts = text.split(separator: "=", maxSplits: 1)
+        guard parts.count == 2, let node = Int32(parts[0]), node > 0, let url = BINEndpoint(nodeURL: String(parts[1])),
+            url.isLoopback
+        else { return nil }
+        self.init(node, at: url)
+    }
+
+    package var description: String { "\(node)=\(url)" }
+}
+
+extension ClusterListing {
+    /// The row for the agents; nil if there is none, or if it could be a server of a cluster on one machine.
+    package var loopbackRow: LoopbackRow? {
+        let nodes = peers.compactMap { id, peer in peer.url.map { LoopbackRow(id, at: $0) } }
+        let local = nodes.filter { ["127.0.0.1", "::1", "localhost"].contains($0.url.host) }
+        let usual = local.filter { $0.url.port == LoopbackRow.usualPort }
+        guard let row = local.count == 1 ? local.first : usual.count == 1 ? usual.first : nil else { return nil }
+        let others = nodes.filter { !local.contains($0) }.map(\.url)
+        let standsOut = usual == [row] && !others.isEmpty && others.allSatisfy { $0.port != row.url.port }
+        return standsOut || others.contains { !$0.isLoopback } ? row : nil
+    }
+}
+
+extension BINEndpoint {
+    fileprivate var isLoopback: Bool { HostAndPort(host, port).isLoopback }
+}

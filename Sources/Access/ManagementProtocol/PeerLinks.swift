@@ -1,0 +1,51 @@
+/// The TCP connections between a server and one peer.
+package struct PeerSockets: Hashable, Sendable {
+    /// The port of the side that has opened it, for each connection.
+    package var ports: Set<UInt16> = []
+    /// The number of bytes that TCP cannot deliver to the peer.
+    package var blockedBytes = 0
+
+    package init() {}
+}
+
+/// Judges the links of a server without its traffic. It does no I/O.
+///
+/// Packets have no sequence numbers. They are complete only while the link stays up, and keeps its connections.
+package struct PeerLinks: Sendable {
+    private struct Link: Hashable {
+        var isDirect: Bool
+        var sockets: PeerSockets
+    }
+
+    private var links: [Int32: Link] = [:]
+    /// For each peer, a number that grows whenever packets to or from it may have been lost.
+    package private(set) var breaks: [Int32: Int32] = [:]
+
+    package init() {}
+
+    /// The peers whose changes reach the server.
+    package var reachable: Set<Int32> { Set(links.keys) }
+
+    /// Notes the present state, and returns the peers whose link has changed.
+    /// - Parameter peers: the other servers. One that is in several clusters appears several times.
+    package mutating func note(_ peers: [(Int32, ClusterListing.Peer)], _ sockets: [Int32: PeerSockets]) -> [Int32] {
+        var current: [Int32: Link] = [:]
+        for (id, peer) in peers where peer.isEnabled && peer.isReachable {
+            var link = Link(
+                isDirect: peer.link == "Up" && current[id]?.isDirect != false, sockets: sockets[id] ?? .init())
+            link.sockets.blockedBytes = min(link.sockets.blockedBytes, 1)
+            current[id] = link
+        }
+        let changed = Set(links.keys).union(current.keys).filter { links[$0] != current[$0] }.sorted()
+        breaks = breaks.filter { id, _ in peers.contains { $0.0 == id } }
+        for id in changed { breaks[id, default: 0] &+= 1 }
+        links = current
+        return changed
+    }
+
+    /// Returns why packets between the server and a peer may be lost at present, as a phrase after "because".
+    package func obstacle(between own: Int32, and peer: Int32) -> String? {
+        guard let link = links[peer], link.isDirect else { return "node \(own) has no direct link to node \(peer)" }
+        return link.sockets.blockedBytes > 0 ? "node \(peer) does not acknowledge the packets of node \(own)" : nil
+    }
+}

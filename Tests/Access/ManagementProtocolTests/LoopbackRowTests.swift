@@ -1,0 +1,36 @@
+import BINWire
+import ManagementProtocol
+import Testing
+
+@Suite struct LoopbackRowTests {
+    private func peer(_ url: String = "bin:h:1", link: String = "Up", isReachable: Bool = true) -> ClusterListing.Peer {
+        .init(url: try? BINEndpoint(parsing: url), link: link, isEnabled: true, isReachable: isReachable)
+    }
+
+    @Test(arguments: [
+        (["bin:127.0.0.1:7000", "bin:sip2:5555"], true), (["bins:127.0.0.1:5566", "bins:10.0.0.2:5566"], true),
+        (["bin:127.0.0.1:5566", "bin:127.0.0.2:5555"], true),
+        (["bin:127.0.0.1:5566", "bin:127.0.0.1:7000", "bin:h:1"], true),
+        (["bin:127.0.0.1:5555", "bin:127.0.0.3:5555"], false), (["bin:127.0.0.1:5566", "bin:127.0.0.3:5566"], false),
+        (["bin:127.0.0.1:5566", "bin:127.0.0.1:5567"], false), (["bin:127.0.0.1:5566"], false),
+        (["bin:10.0.0.9:5566", "bin:10.0.0.2:5555"], false),
+    ])
+    func `a server of a cluster on one machine is not taken for the row`(urls: [String], isRow: Bool) {
+        let listing = ClusterListing(peers: Dictionary(uniqueKeysWithValues: zip(9..., urls.map { peer($0) })))
+        #expect(listing.loopbackRow?.description == (isRow ? "9=\(urls[0])" : nil))
+        #expect(LoopbackRow.Choice.listed(except: 9).row(in: listing) == nil)
+    }
+
+    @Test func `a link counts only while it keeps its state and its connections`() {
+        var (links, sockets) = (PeerLinks(), PeerSockets())
+        func changes(_ peer: ClusterListing.Peer) -> [Int32] { links.note([(2, peer)], [2: sockets]) }
+        sockets.ports = [40000]
+        #expect(changes(peer()) == [2] && changes(peer()) == [] && links.obstacle(between: 1, and: 2) == nil)
+        sockets.ports = [40001]
+        #expect(changes(peer()) == [2] && links.breaks[2] == 2)
+        sockets.blockedBytes = 10
+        #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2)?.contains("acknowledge") == true)
+        #expect(changes(peer(link: "Down")) == [2] && links.obstacle(between: 1, and: 2)?.contains("no direct") == true)
+        #expect(changes(peer(link: "Down", isReachable: false)) == [2] && links.reachable.isEmpty)
+    }
+}
