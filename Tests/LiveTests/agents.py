@@ -4,6 +4,7 @@
 import json
 import os
 import random
+import re
 import signal
 import sqlite3
 import sys
@@ -19,6 +20,30 @@ from live import address, wait
 from phones import Phones
 
 NODES = rounds.NODES
+
+
+class Server(rounds.Server):
+    edit = staticmethod(lambda text: text)
+
+    def configuration(self, seed):
+        return self.edit(super().configuration(seed))
+
+    def links(self):
+        listing, = (item for item in self.ask("clusterer_list")["Clusters"] if item["cluster_id"] == 1)
+        return {node["node_id"]: node for node in listing["Nodes"]}
+
+    def link(self, node):
+        return self.links().get(node, {}).get("link_state")
+
+    def is_synced(self):
+        states = [item for cluster in self.ask("clusterer_list_cap")["Clusters"] for item in cluster["Capabilities"]]
+        return any(item["name"] == live.CAPABILITY and item["state"] == "Ok" for item in states)
+
+
+class Cluster(rounds.Cluster):
+    def __init__(self, checkout, directory):
+        super().__init__(checkout, directory)
+        self.servers = [Server(checkout, directory, node) for node in NODES]
 
 
 def get(node, path):
@@ -58,7 +83,9 @@ def start(cluster, node, settings=""):
     return cluster.launch("agent", "--json", "--config", str(config), "--state", f"{cluster.directory}/state{node}")
 
 
-def prepare(cluster, settings=""):
+def prepare(cluster, settings="", edit=lambda text: text):
+    for server in cluster.servers:
+        server.edit = edit
     busy.Server.auto_sync = False
     cluster.restart()
     cluster.settle()
@@ -158,10 +185,28 @@ def a_server_that_stops_is_reported_and_found_again(cluster):
     wait_for_health(cluster)
 
 
+def calls_and_tags_of_a_second_cluster_count(cluster):
+    def with_second_cluster(text):
+        nodes = [line.replace("cluster_id=1", "cluster_id=2") for line in text.splitlines() if "_node_info" in line]
+        text = text.replace("route {", "\n".join([*nodes, "route {"]), 1)
+        return re.sub(r'(host\d/|(?:dialog|profile)_replication_cluster", )1', r"\g<1>2", text)
+
+    prepare(cluster, edit=with_second_cluster)
+    library.traffic(cluster.phones, random.Random(2), 5, NODES)
+    time.sleep(1)
+    calls = get(2, "/v1/dialogs?limit=1000")["dialogs"]
+    assert calls and {call["callid"] for call in calls} == cluster.servers[0].calls(), (calls, cluster.servers[0].calls())
+    assert all(call["nodes"] == list(NODES) for call in calls), calls
+    cluster.servers[2].ask("clusterer_set_status", cluster_id=2, status=0)
+    wait("a fault of the second cluster is a finding",
+         lambda: any(finding["where"].get("cluster") == 2 for finding in status(cluster, 1)["findings"]), 90)
+
+
 if __name__ == "__main__":
     if os.geteuid() != 0:
         print("agents skipped: capturing and cutting links need root")
     else:
-        sys.exit(live.main(rounds.Cluster, [
+        sys.exit(live.main(Cluster, [
             a_busy_cluster_has_no_finding_and_no_sync, a_difference_is_critical_until_the_data_are_equal,
-            a_contact_that_the_server_drops_is_found, a_server_that_stops_is_reported_and_found_again]))
+            a_contact_that_the_server_drops_is_found, a_server_that_stops_is_reported_and_found_again,
+            calls_and_tags_of_a_second_cluster_count]))

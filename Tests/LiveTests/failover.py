@@ -311,7 +311,28 @@ def the_tag_survives_the_leader_of_etcd_with_tls_and_a_login(cluster):
     wait("a tag without an owner is unhealthy", lambda: health(1) == health(3) == 503, 10)
 
 
+def agents_replace_the_processes_one_by_one(cluster):
+    key = Path(cluster.directory, "key")
+    key.write_text(os.urandom(32).hex())
+    cluster.settle("--key-file", key)
+    config = cluster.folder / "agent.yaml"
+    config.write_text(f"tags: {cluster.file.name}\nagent: {{key-file: {key}}}\n")
+    for n in (3, 2, 1):
+        cluster.nodes[n].stop()
+        cluster.tools.append(Tool(cluster.directory, [
+            "agent", "--config", str(config), "--id", str(n), "--http", str(8080 + n), "--state", f"{cluster.folder}/{n}"]))
+        wait("all nodes are well", lambda: all(health(n) == 200 for n in (1, 2, 3)), 45)
+        for target in (2, 1):
+            cluster.move(target)
+            wait("the work follows", lambda target=target: cluster.workers() == [target], 5)
+            cluster.stays(3, lambda target=target: cluster.owners() == [target])
+    cluster.servers[0].kill()
+    wait("server 2 has the tag", cluster.servers[1].has_tag, 5)
+    cluster.kill()
+
+
 SCENARIOS = [
+    agents_replace_the_processes_one_by_one,
     half_changed_voters_give_one_owner_in_a_split,
     adoption_costs_no_outage,
     the_holder_may_start_first,

@@ -7,6 +7,7 @@ package struct SocketTable: Sendable {
         package let local: IPEndpoint
         package let remote: IPEndpoint
         package let isListening: Bool
+        package let isEstablished: Bool
         /// The number of bytes that wait after several timeouts, or for a peer that does not read; otherwise 0.
         package let blockedBytes: Int
     }
@@ -32,7 +33,7 @@ package struct SocketTable: Sendable {
             let isBlocked =
                 state == established && (Self.number(words[10]) ?? 0 >= 3 || Self.number(words[8]) == windowProbe)
             return Socket(
-                local: local, remote: remote, isListening: state == listening,
+                local: local, remote: remote, isListening: state == listening, isEstablished: state == established,
                 blockedBytes: isBlocked ? Int(Self.number(words[6]) ?? 0) : 0)
         }
     }

@@ -1,4 +1,5 @@
 package import BINWire
+package import ManagementProtocol
 
 /// The key `agent` of a configuration file.
 package struct AgentSettings: Hashable, Sendable {
@@ -11,6 +12,9 @@ package struct AgentSettings: Hashable, Sendable {
     /// The addresses of agents that the server's list of nodes does not lead to.
     package var neighbours: [BINEndpoint] = []
 
+    /// The node as which the agent joins its server; nil for the one that the server lists.
+    package var row: LoopbackRow.Choice?
+
     package static let defaultHTTP = HostAndPort("127.0.0.1", 5580)
     package static let defaultPort = 5581
 
@@ -18,7 +22,7 @@ package struct AgentSettings: Hashable, Sendable {
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
         enum Key: String, CaseIterable {
-            case http, listen, neighbours
+            case http, listen, neighbours, row
             case keyFile = "key-file"
             case tokenFile = "token-file"
         }
@@ -29,6 +33,13 @@ package struct AgentSettings: Hashable, Sendable {
                     throw value.error("http needs an address or a port, such as 127.0.0.1:5580 or 5580")
                 }
                 http = address
+            case .row where ["none", "off", "no", "false"].contains(value.word?.lowercased()): row = .some(.none)
+            case .row where value.isNull: row = nil
+            case .row:
+                guard let stated = LoopbackRow(try value.text()) else {
+                    throw value.error("row needs an id and a loopback address, such as 9=bin:127.0.0.1:5566, or none")
+                }
+                row = .stated(stated)
             case .listen: url = try value.url()
             case .neighbours: neighbours = try value.list { (item) throws(ProvisioningError) in try item.url() }
             case .keyFile: keyFile = value.isNull ? nil : try value.text()

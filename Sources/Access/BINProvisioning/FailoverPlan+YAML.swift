@@ -25,12 +25,12 @@ extension FailoverPlan {
             switch key {
             case .version: try value.checkVersion()
             case .cluster: cluster = try value.id()
-            case .lease: lease = try value.seconds(0.3...60)
+            case .lease: lease = try value.seconds(Self.leases)
             case .release: release = try value.release()
             case .check: check = try value.text()
             case .lastResort: lastResort = try value.text()
             case .tags: listedTags = value
-            case .nodes: nodes = try value.list(Node.init)
+            case .nodes: nodes = try value.list { (item) throws(ProvisioningError) in try Node(item) }
             }
         }
         tags = try listedTags?.list { [cluster] (item) throws(ProvisioningError) in try Tag(item, in: cluster) } ?? []
@@ -39,9 +39,8 @@ extension FailoverPlan {
 
     private func validate() throws(ProvisioningError) {
         guard !nodes.isEmpty, !tags.isEmpty else { throw ProvisioningError("the file needs nodes and tags") }
-        guard nodes.count <= 32 else { throw ProvisioningError("more than 32 nodes are listed") }
-        guard tags.count <= GossipConfiguration.mostFlags else {
-            throw ProvisioningError("more than \(GossipConfiguration.mostFlags) tags are listed")
+        guard nodes.count <= Self.mostNodes else {
+            throw ProvisioningError("more than \(Self.mostNodes) nodes are listed")
         }
         for (index, node) in nodes.enumerated() where nodes[..<index].contains(where: { $0.id == node.id }) {
             throw ProvisioningError("node \(node.id) is listed twice")
@@ -60,7 +59,13 @@ extension FailoverPlan {
         {
             throw ProvisioningError("the member \(server.member) needs an id that no node has")
         }
-        let servers = Set(nodes.filter { $0.server != nil }.map(\.id))
+        try validateTags(among: Set(nodes.filter { $0.server != nil }.map(\.id)))
+    }
+
+    func validateTags(among servers: Set<Int32>) throws(ProvisioningError) {
+        guard tags.count <= GossipConfiguration.mostFlags else {
+            throw ProvisioningError("more than \(GossipConfiguration.mostFlags) tags are listed")
+        }
         for (index, tag) in tags.enumerated() {
             if tags[..<index].contains(where: { $0.name == tag.name }) {
                 throw ProvisioningError("the tag \(tag.name) is listed twice")
@@ -78,7 +83,7 @@ extension FailoverPlan {
 extension FailoverPlan.Tag {
     private enum Key: String, CaseIterable { case name, preference, backAfter = "back-after", started, ended }
 
-    fileprivate init(_ item: YAMLValue, in cluster: Int32) throws(ProvisioningError) {
+    init(_ item: YAMLValue, in cluster: Int32) throws(ProvisioningError) {
         var name: WireName?
         var preference: [Int32] = []
         var handBack: Duration?
@@ -103,12 +108,12 @@ extension FailoverPlan.Node {
         case id, ip, port, bin, mi, member, memberPort = "member-port", sip, server
     }
 
-    fileprivate init(_ item: YAMLValue) throws(ProvisioningError) {
+    init(_ item: YAMLValue, defaultPort: Int = FailoverPlan.defaultPort) throws(ProvisioningError) {
         var sip: YAMLValue?
         var sipHost: String?
         var id: Int32?
         var host: String?
-        var port = Int32(FailoverPlan.defaultPort)
+        var port = Int32(defaultPort)
         var url: BINEndpoint?
         var management: ManagementAddress?
         var member: Int32?
@@ -136,23 +141,29 @@ extension FailoverPlan.Node {
             guard memberURL != url else {
                 throw item.error("node \(id) needs a member-port, because the server itself uses \(url)")
             }
-            server = FailoverPlan.Server(url: url, management: management, member: member, memberURL: memberURL)
-            let guess =
-                sipHost.flatMap { try? HostAndPort(parsing: $0, defaultPort: 5060) } ?? HostAndPort(url.host, 5060)
-            server?.sip = if let sip { try sip.sipAddress().map { ($0, true) } } else { (guess, false) }
+            let stated: HostAndPort?? = if let sip { .some(try sip.sipAddress()) } else { nil }
+            server = FailoverPlan.Server(
+                url: url, management: management, member: member, memberURL: memberURL, sip: stated)
+            if stated == nil, let guess = sipHost.flatMap({ try? HostAndPort(parsing: $0, defaultPort: 5060) }) {
+                server?.sip = (guess, false)
+            }
         }
         self.init(id: id, gossip: BINEndpoint(host: host, port: Int(port)), server: server)
     }
 }
 
 extension YAMLValue {
+    /// The cluster in the name of a tag, such as 1 in `vip/1`.
+    var clusterOfTag: Int32? {
+        guard let word, let slash = word.lastIndex(of: "/"), slash > word.startIndex else { return nil }
+        return Int32(word[slash...].dropFirst())
+    }
+
     /// Reads the name of a tag, also in the form of a server: `vip/1`.
     fileprivate func tag(in cluster: Int32) throws(ProvisioningError) -> WireName {
         let text = "\(try name())"
         guard try name().bytes.allSatisfy({ $0 >= 0x20 }) else { throw error("a tag cannot have control characters") }
-        guard let slash = text.lastIndex(of: "/"), slash > text.startIndex,
-            let number = Int32(text[slash...].dropFirst())
-        else { return try name() }
+        guard let number = clusterOfTag, let slash = text.lastIndex(of: "/") else { return try name() }
         guard number == cluster else {
             throw error("the tag \(text) is not in cluster \(cluster), which the file names")
         }
@@ -168,7 +179,7 @@ extension YAMLValue {
     }
 
     /// Reads `HOST`, `HOST:PORT` or `udp:HOST:PORT`; nil for `none`.
-    fileprivate func sipAddress() throws(ProvisioningError) -> HostAndPort? {
+    func sipAddress() throws(ProvisioningError) -> HostAndPort? {
         let text = try text()
         if ["none", "off", "no", "false"].contains(text.lowercased()) { return nil }
         let bare = ["udp:", "sip:"].contains { text.lowercased().hasPrefix($0) } ? String(text.dropFirst(4)) : text

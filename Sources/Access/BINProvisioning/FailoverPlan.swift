@@ -48,6 +48,14 @@ package struct FailoverPlan: Sendable {
         package var memberURL: BINEndpoint
         /// The address at which the server takes SIP over UDP, and whether the file states it; nil for no probe.
         package var sip: (address: HostAndPort, isCertain: Bool)?
+
+        /// - Parameter sip: nil to guess the address, or nil inside for no probe.
+        package init(
+            url: BINEndpoint, management: ManagementAddress, member: Int32, memberURL: BINEndpoint, sip: HostAndPort??
+        ) {
+            (self.url, self.management, self.member, self.memberURL) = (url, management, member, memberURL)
+            self.sip = sip.map { $0.map { ($0, true) } } ?? (HostAndPort(url.host, 5060), false)
+        }
     }
 
     package var cluster: Int32 = 1
@@ -63,6 +71,9 @@ package struct FailoverPlan: Sendable {
     package var nodes: [Node] = []
 
     package static let defaultPort = 5560
+    static let mostNodes = 32
+    /// The durations that a lease may have, in seconds.
+    static let leases = 0.3...60.0
 
     package func node(_ id: Int32) throws(ProvisioningError) -> Node {
         guard let node = nodes.first(where: { $0.id == id }) else {
@@ -75,7 +86,7 @@ package struct FailoverPlan: Sendable {
     /// Returns the configuration of the gossip member that votes on the tags.
     package func gossip(of node: Node) -> GossipConfiguration {
         var member = GossipConfiguration(cluster: cluster, node: node.id, url: node.gossip)
-        member.neighbours = nodes.filter { $0.id != node.id }.map(\.gossip)
+        member.neighbours = nodes.map(\.gossip).filter { $0 != node.gossip }
         member.flags = tags.map { tag in
             var flag = FlagConfiguration(tag.name, preferred: tag.preference, policy: .quorum)
             flag.voters = nodes.map(\.id)

@@ -22,7 +22,7 @@ extension Provisioning {
         self.init()
         enum Key: String, CaseIterable {
             case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
-            case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror
+            case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover
             case sipAddress = "sip-address"
             case pingRetries = "ping-retries"
             case bridgesIn = "bridges-in"
@@ -32,6 +32,7 @@ extension Provisioning {
             case dialogFlags = "dialog-flags"
             case dialogHashSize = "dialog-hash-size"
         }
+        var moved: (tags: [YAMLValue], settings: YAMLValue?, planFile: String?) = ([], nil, nil)
         try YAMLReader.document(bytes).forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
             switch key {
             case .version: try value.checkVersion()
@@ -47,7 +48,14 @@ extension Provisioning {
             case .seed: isSeed = try value.flag()
             case .nodes: nodes = try value.list(NodeConfiguration.init)
             case .capabilities: capabilities = try value.list(CapabilityConfiguration.init)
-            case .tags: tags = try value.list(TagConfiguration.init)
+            case .tags where value.word != nil && !value.isNull: moved.planFile = value.word
+            case .tags:
+                for item in try value.list({ (item) throws(ProvisioningError) in item }) {
+                    // A tag of a member has only a name and a state.
+                    let isOwn = item["active"] != nil || item.keys.allSatisfy { $0 == "name" }
+                    if isOwn { tags.append(try TagConfiguration(item)) } else { moved.tags.append(item) }
+                }
+            case .failover: moved.settings = value.isNull ? nil : value
             case .bridgesIn: bridgesIn = try value.list(InwardBridge.init)
             case .bridgesOut: bridgesOut = try value.list(OutwardBridge.init)
             case .permissions: permissions = try Permissions(value)
@@ -71,6 +79,11 @@ extension Provisioning {
             case .relays: relays = try value.list(NodeConfiguration.init)
             }
         }
+        if let settings = moved.settings, moved.tags.isEmpty {
+            throw settings.error("failover needs a list of tags, each with a name and a preference")
+        }
+        failover = try AgentFailover(tags: moved.tags, settings: moved.settings, in: cluster)
+        failover.planFile = moved.planFile
     }
 }
 

@@ -49,6 +49,7 @@ package struct Provisioning: Sendable {
     package var warnsBeforeJoining = true
 
     package var agent = AgentSettings()
+    package var failover = AgentFailover()
     /// The store that an agent keeps equal to its server.
     package var mirror: String?
 

@@ -18,6 +18,13 @@ struct YAMLValue {
 
     var isMapping: Bool { if case .mapping = content { true } else { false } }
 
+    /// The keys of a mapping; none for other values.
+    var keys: [String] { if case .mapping(let entries) = content { entries.map(\.key) } else { [] } }
+
+    subscript(key: String) -> YAMLValue? {
+        if case .mapping(let entries) = content { entries.first { $0.key == key }?.value } else { nil }
+    }
+
     func error(_ sentence: String) -> ProvisioningError { ProvisioningError("line \(line): \(sentence)") }
 
     /// Whether the file has no value here, as after a key whose entries are all commented out.

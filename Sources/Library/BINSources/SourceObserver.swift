@@ -85,6 +85,8 @@ package enum SourceEvent: Sendable {
     /// The traffic of a cluster, or of all, cannot be read. The reason is a phrase after "because".
     case noTraffic(String, cluster: Int32?)
     case framesLost
+    /// The logs of the agents stand in for the traffic of a cluster. This is repeated before each ``tick``.
+    case logged(Int32)
     /// The number of bytes that TCP cannot deliver, by peer of the local server.
     case blocked([Int32: Int])
     /// A test of a node that gives no sign of life: nil if it accepts connections, otherwise whether it refuses.

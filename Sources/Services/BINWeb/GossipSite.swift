@@ -216,5 +216,5 @@ extension AsyncStream<ByteBuffer>.Continuation {
 }
 
 extension GossipMember.Info {
-    func value(_ key: [UInt8]) -> [UInt8]? { state.first { $0.key == key }?.value }
+    package func value(_ key: [UInt8]) -> [UInt8]? { state.first { $0.key == key }?.value }
 }

@@ -125,6 +125,22 @@ import Testing
         #expect(found.sorted() == users.filter { $0.hasPrefix("even") }.sorted() && pages > 1)
     }
 
+    @Test(arguments: [false, true]) func `the next row has a free id, and fits the cluster`(isDynamic: Bool) {
+        var listing = ClusterListing()
+        for (id, port) in [(Int32(2), 5566), (9, 5555)] {
+            listing.peers[id] = .init(
+                url: BINEndpoint(.bins, host: "sip\(id)", port: port), link: "Up", isEnabled: true, isReachable: true)
+        }
+        listing.isDynamic = isDynamic
+        let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
+        let step = steps.row(of: 10, [4: listing], used: [:]) { _ in nil }
+        let line =
+            isDynamic
+            ? "  row: 11=bins:127.0.0.1:5567"
+            : "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (4, 11, 'bins:127.0.0.1:5567');"
+        #expect(!step.isActive && step.next?.contains(line) == true && step.cost?.contains("reload") == !isDynamic)
+    }
+
     @Test func `findings that follow each other are one incident`() {
         var incidents: [Incident] = []
         for (second, severity) in [

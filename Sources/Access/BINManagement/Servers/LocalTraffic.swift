@@ -2,7 +2,7 @@ package import BINCapture
 import BINMessages
 import BINTransport
 package import BINWire
-import ManagementProtocol
+package import ManagementProtocol
 import NIOCore
 
 /// The BIN traffic of the server on this machine. Watching it sends nothing.
@@ -31,6 +31,8 @@ package struct LocalTraffic: Sendable {
     /// The addresses of the other nodes, by id. Names that cannot be resolved are missing.
     private let peers: [(id: Int32, endpoint: IPEndpoint)]
     private let urls: [BINEndpoint]
+    /// The address of the agent as a member. Its traffic is left out, because its syncs would overflow the capture.
+    private let agent: IPAddress?
 
     /// The number of sockets above which the server is not asked for its connections. It would list those of all phones.
     private static let socketLimit = 5000
@@ -39,18 +41,18 @@ package struct LocalTraffic: Sendable {
     package init?(of group: ServerGroup) async {
         let servers = group.servers
         let found = await BlockingWork.run { _ in
-            let own = ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) }
+            let own = Self.ownAddresses
             return servers.first { server in
                 guard let host = server.client.address.host else { return true }
                 return Self.resolve(host).map { $0.isLoopback || own.contains($0) } ?? false
             }
         }
         guard let server = found else { return nil }
-        await self.init(of: server, knowing: [], within: group.timeout)
+        await self.init(of: server, within: group.timeout)
     }
 
     /// - Parameter known: addresses at which the server was seen to listen.
-    private init(of server: Server, knowing known: [BINEndpoint], within timeout: Duration) async {
+    package init(of server: Server, knowing known: [BINEndpoint] = [], within timeout: Duration) async {
         let listed = server.clusters.values.flatMap(\.peers).compactMap { id, peer in peer.url.map { (id, $0) } }
         let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
         let open = Set(sockets.filter(\.isListening).map { Int($0.local.port) })
@@ -60,11 +62,17 @@ package struct LocalTraffic: Sendable {
         listening = (ends ?? []).union(known).filter { open.contains($0.port) }.sorted {
             $0.description < $1.description
         }
-        peers = await BlockingWork.run { _ in
+        let peers = await BlockingWork.run { _ in
             listed.compactMap { id, url in
-                Self.resolve(url.host).map { (id, IPEndpoint($0, port: UInt16(clamping: url.port))) }
+                Self.resolve(url.host).map { (id: id, endpoint: IPEndpoint($0, port: UInt16(clamping: url.port))) }
             }
         }
+        let rows = server.clusters.values.compactMap(\.loopbackRow?.node)
+        let address = peers.first { rows.contains($0.id) }?.endpoint.address
+        let isShared =
+            listening.contains { IPAddress($0.host) == address }
+            || peers.contains { $0.endpoint.address == address && !rows.contains($0.id) }
+        (self.peers, agent) = (peers, isShared ? nil : address)
     }
 
     /// Looks at the server anew. Returns nil unless its ports or peers have changed.
@@ -84,19 +92,31 @@ package struct LocalTraffic: Sendable {
         IPAddress(host) ?? (try? SocketAddress.makeAddressResolvingHost(host, port: 0)).map { IPAddress($0) }
     }
 
-    /// Returns the address at which other nodes reach the server; nil if nothing shows it. Without a link, only the
+    /// Returns whether a host is an address of this machine.
+    package static func isOwn(_ host: String) async -> Bool {
+        await BlockingWork.run { _ in resolve(host).map(ownAddresses.contains) ?? false }
+    }
+
+    private static var ownAddresses: [IPAddress] {
+        ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) }
+    }
+
+    /// Returns the endpoints at which other nodes reach the server; none if nothing shows them. Without a link, only the
     /// sockets of this machine do.
-    package func ownHost() async -> String? {
+    package func ownEndpoints() async -> [BINEndpoint] {
         let isLocal = peers.allSatisfy(\.endpoint.address.isLoopback)
-        let known = listening.compactMap { IPAddress($0.host) }.filter { isLocal || !$0.isLoopback }
-        if let address = known.first { return "\(address)" }
+        let known = listening.filter { IPAddress($0.host).map { isLocal || !$0.isLoopback } ?? false }
+        guard known.isEmpty else { return known }
         let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
         let candidates = sockets.filter { socket in
             socket.isListening && socket.local.address != .unspecified && socket.local.address.isLoopback == isLocal
                 && peers.contains { $0.endpoint.port == socket.local.port }
                 && !peers.contains { $0.endpoint.address == socket.local.address }
         }
-        return candidates.count == 1 ? "\(candidates[0].local.address)" : nil
+        guard candidates.count == 1, let own = candidates.first?.local,
+            let like = urls.first(where: { $0.port == Int(own.port) })
+        else { return [] }
+        return [BINEndpoint(like.transport, host: "\(own.address)", port: like.port)]
     }
 
     /// The BIN ports of the server and of the other nodes.
@@ -111,14 +131,22 @@ package struct LocalTraffic: Sendable {
             && listings.allSatisfy { $0.peers.values.contains { $0.isReachable && $0.url?.transport == .bins } }
     }
 
-    /// Returns the number of bytes that TCP cannot deliver, by peer; nil if the system does not tell.
-    package func blockedBytes() async -> [Int32: Int]? {
+    /// Returns the server's connections with each peer; nil if the system does not tell.
+    package func connections() async -> [Int32: PeerSockets]? {
         guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
-        var bytes: [Int32: Int] = [:]
-        for socket in table.sockets where socket.blockedBytes > 0 {
-            if let peer = peers.first(where: { $0.endpoint == socket.remote }) { bytes[peer.id] = socket.blockedBytes }
+        var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
+        if ports.isEmpty { ports = Set(urls.map(\.port)) }
+        for socket in table.sockets where socket.isEstablished {
+            if let peer = peers.first(where: { $0.endpoint == socket.remote }) {
+                found[peer.id, default: PeerSockets()].ports.insert(socket.local.port)
+                found[peer.id]?.blockedBytes += socket.blockedBytes
+            } else if ports.contains(Int(socket.local.port)) {
+                for peer in peers where peer.endpoint.address == socket.remote.address {
+                    found[peer.id, default: PeerSockets()].ports.insert(socket.remote.port)
+                }
+            }
         }
-        return bytes
+        return found
     }
 
     /// Throws the reason why the traffic cannot be read, if there is one.
@@ -159,7 +187,8 @@ package struct LocalTraffic: Sendable {
     ) async throws(ServerFailure) {
         guard !isEncrypted(in: cluster) else { throw ServerFailure(Self.encrypted) }
         guard !ports.isEmpty else { throw ServerFailure("the server lists no other node") }
-        let filter = ports.map { "tcp port \($0)" }.joined(separator: " or ")
+        let all = ports.map { "tcp port \($0)" }.joined(separator: " or ")
+        let filter = agent.map { "(\(all)) and not host \($0)" } ?? all
         do {
             try await BlockingWork.run { (work) throws(CaptureError) in try body(filter, work) }
         } catch {

@@ -208,7 +208,7 @@ public struct ObservedCluster: Sendable {
     var ids: [Int32] { nodes.keys.sorted() }
 
     /// The ids of the running nodes that are not known to be guests.
-    var servers: [Int32] {
+    package var servers: [Int32] {
         let guests = guests
         return ids.filter { nodes[$0]?.isRunning(at: end) == true && !guests.contains($0) }
     }

@@ -61,16 +61,16 @@ public final class ClusterDoctor: Sendable {
 
     /// Begins to observe one cluster of a live source that does not run yet.
     /// - Parameters:
-    ///   - sparesServers: whether to do without a copy rather than ask for a long list.
+    ///   - isAgent: whether to do without a copy rather than ask for a long list, and to keep those of all clusters.
     ///   - keeper: gets the records of all nodes, and their changes.
     package init(
         of cluster: Int32, in source: any ClusterSource, release: Release?, servers: Set<Int32> = [],
-        readsAll: Bool = false, sparesServers: Bool = false, keeper: LiveCopies.Keeper? = nil
+        readsAll: Bool = false, isAgent: Bool = false, keeper: LiveCopies.Keeper? = nil
     ) {
-        self.sparesServers = sparesServers
+        sparesServers = isAgent
         (id, self.source, self.readsAll) = (cluster, source, readsAll || keeper != nil)
         evidence = Evidence(of: cluster, in: source, release: release, servers: servers)
-        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper)
+        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper, spansClusters: isAgent)
         source.add(evidence)
         source.add(copies)
     }
@@ -162,8 +162,10 @@ public final class ClusterDoctor: Sendable {
     /// Returns the nodes whose records can be read now. A silent server has its own finding.
     package func donors(of kind: ClusterRecord.Kind) -> [SourceNode] {
         let silent = silent
-        return source.donors(of: kind).filter { $0.cluster == id && !($0.isListed && silent[$0.id ?? 0] != nil) }
-            .sorted { $0.id ?? 0 < $1.id ?? 0 }
+        return source.donors(of: kind).filter {
+            ($0.cluster == id || copies.spansClusters) && !($0.isListed && silent[$0.id ?? 0] != nil)
+        }
+        .sorted { $0.id ?? 0 < $1.id ?? 0 }
     }
 
     private func obstacle(toListing kind: ClusterRecord.Kind, on nodes: [SourceNode]) async -> String? {

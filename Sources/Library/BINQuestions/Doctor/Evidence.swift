@@ -6,6 +6,7 @@ import BINMessages
 package import BINSources
 package import BINWire
 import ClusterProtocol
+import ManagementProtocol
 
 /// Collects what a live source shows about the health of one cluster.
 final class Evidence: SourceObserver {
@@ -23,6 +24,8 @@ final class Evidence: SourceObserver {
         var hasPackets = false
         /// The latest time at which the capture lost frames.
         var loss: ContinuousClock.Instant?
+        /// The latest time at which the logs of the agents stood in for the traffic.
+        var logged: ContinuousClock.Instant?
     }
 
     let state: SharedValue<State>
@@ -53,6 +56,7 @@ final class Evidence: SourceObserver {
     func blindSpot(within period: Duration?) -> String? {
         guard isPassive else { return nil }
         return state.act { state in
+            if let time = state.logged, .now - time < .seconds(2) { return nil }
             if let reason = state.hasPackets
                 ? nil : state.trafficObstacle ?? "no packet of the cluster passed this machine"
             {
@@ -86,6 +90,10 @@ final class Evidence: SourceObserver {
             case .framesLost:
                 state.loss = .now
                 state.observer.local?.noteGap(at: .now)
+            case .logged(cluster):
+                state.logged = .now
+                // A log shows changes, and a working peer may have none.
+                state.observer.local?.noteGap(at: .now)
             case .blocked(let bytes): state.observer.local?.noteBlocked(bytes, at: .now)
             case .probed(let id, _, let isRefused) where isPassive:
                 if isRefused == true { state.observer.noteRefusal(by: id, at: .now) }
@@ -106,6 +114,7 @@ final class Evidence: SourceObserver {
                 .refused(Server.absence(from: cluster, in: server.clusters.keys)), of: id, server.client, &state)
         }
         (report.release, report.contacts) = (server.release, contacts)
+        if let row = server.clusters[cluster]?.loopbackRow { state.observer.namedGuests.insert(row.node) }
         state.asked.insert(id)
         state.observer.namedNodes.insert(id)
         state.observer.note(report, of: id)

@@ -24,7 +24,7 @@ package final class LiveCopies: SourceObserver {
     private struct State {
         /// The copies of the running reading, if there is no keeper.
         var copies: NodeCopies?
-        /// The changes that wait while servers list their records; nil if none does.
+        /// The changes that wait while servers give their records; nil if none does.
         var held: [(bytes: [UInt8], header: PacketHeader, address: IPAddress)]?
         var heldBytes = 0
         var rest = Duration.zero
@@ -45,13 +45,16 @@ package final class LiveCopies: SourceObserver {
 
     let keeper: Keeper?
     private let cluster: Int32
+    /// Whether the records of a server count in whichever cluster it shares them.
+    let spansClusters: Bool
     private let release: Release?
     private let isMember: Bool
     private let state = SharedValue(State())
     /// A follower without records. It decides whether the copies are current, and when to read them again.
     private let schedule = LiveFollower(Follower(release: nil, seed: 0))
 
-    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?) {
+    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?, spansClusters: Bool) {
+        self.spansClusters = spansClusters
         (self.cluster, self.release, self.keeper, isMember) = (cluster, release, keeper, source.member != nil)
         schedule.act { $0.follow(Self.kinds) }
     }
@@ -59,11 +62,11 @@ package final class LiveCopies: SourceObserver {
     /// Why the copies may be stale; nil if they are current.
     package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
 
-    /// Returns why the copies of a kind may be stale; nil if they are current. The text says if only a new list is missing.
+    /// Returns why the copies of a kind may be stale; nil if they are current. The text says if only a new reading is missing.
     package func staleness(of kind: ClusterRecord.Kind) -> String? {
         let (gap, isDue) = schedule.act { ($0.gap(in: [kind]), $0.due.contains(kind)) }
         guard let gap, isDue, !state.act({ $0.unread.contains(kind) }) else { return gap?.reason }
-        return "it waits for a new list after a gap (\(gap.reason))"
+        return "it waits for a new reading after a gap (\(gap.reason))"
     }
 
     /// Whether a reading would make the copies current.
@@ -93,7 +96,8 @@ package final class LiveCopies: SourceObserver {
     package func change(
         _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress
     ) {
-        guard isKeeping, let packet = try? OpenedPacket(bytes, header), packet.cluster ?? cluster == cluster,
+        guard isKeeping, let packet = try? OpenedPacket(bytes, header),
+            spansClusters || packet.cluster ?? cluster == cluster,
             packet.capability.validatedString() == kind?.capability
         else { return }
         state.act { state in
@@ -148,7 +152,7 @@ package final class LiveCopies: SourceObserver {
         for kind in Self.kinds {
             let nodes = nodes[kind] ?? []
             // A list may be older than the changes that arrive before it.
-            if nodes.contains(where: \.isListed) { state.act { ($0.held, $0.heldBytes) = ([], 0) } }
+            if !isMember, !nodes.isEmpty { state.act { ($0.held, $0.heldBytes) = ([], 0) } }
             let reasons = try await nodes.reading { await self.read(kind, of: $0, from: source) }
             releaseHeld()
             let copies = data.nodes
@@ -163,11 +167,14 @@ package final class LiveCopies: SourceObserver {
             schedule.act { $0.endReading(kind, failure: gap) }
             try Task.checkCancellation()
         }
-        if nodes.values.joined().allSatisfy(\.isListed) {
+        if !isMember || nodes.values.allSatisfy(\.isEmpty) {
             // A short list that took long has waited for something else, such as a pause of this process.
             let count = data.nodes.map { $0.contacts.count + $0.dialogs.count }.max() ?? 0
             let (share, limit) = ((.now - start) * 20, Duration.seconds(10) + .milliseconds(50) * count)
-            state.act { $0.rest = failures.isEmpty ? min(share, limit) : max(share, Self.retryPause) }
+            // The rest of a failed sync must not count as a part of the next one.
+            let isListed = nodes.values.joined().contains(where: \.isListed)
+            let afterFailure = isListed ? max(share, Self.retryPause) : .seconds(MemberHistory.syncTimeout + 1)
+            state.act { $0.rest = max(min(share, limit), failures.isEmpty ? .zero : afterFailure) }
         } else {
             // Changes from the last moment may still be on their way.
             try await Task.sleep(for: Survey.settling)
@@ -199,7 +206,11 @@ package final class LiveCopies: SourceObserver {
 
     private func sync(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async throws {
         // The syncs of a member are in its traffic.
-        let receive: SyncReceiver = { if node.isListed { self.take($0, $1, .unspecified) } }
+        let receive: SyncReceiver = { if !self.isMember { self.take($0, $1, .unspecified) } }
+        guard node.isListed || isMember else {
+            try await source.sync(kind, from: node, receive)
+            return try end(kind, of: node, receive)
+        }
         guard let servers = source as? ServerSource, let known = keeper?.data().nodes.first(where: { $0.id == node.id })
         else { return try await source.sync(kind, from: node, receive) }
         func complete(_ record: ClusterRecord) -> ClusterRecord {
@@ -210,6 +221,14 @@ package final class LiveCopies: SourceObserver {
             }
         }
         try await servers.sync(kind, from: node, completing: complete, receive)
+    }
+
+    /// Passes the last packet of a sync, which a source keeps to itself. It makes the records replace the copy.
+    private func end(_ kind: ClusterRecord.Kind, of node: SourceNode, _ receive: SyncReceiver) throws {
+        var packer = try SyncPacker(
+            kind.capability, dataVersion: 0, for: Release.known.last { $0 <= node.release ?? .newest } ?? .newest,
+            routing: Routing(cluster: node.cluster ?? cluster, source: node.id ?? 1, destination: .max))
+        try packer.end { if let header = try? PacketHeader(datagram: $0, framing: .v2_3) { receive($0, header) } }
     }
 
     private func releaseHeld() {

@@ -11,7 +11,7 @@ import ManagementProtocol
 final class LocalFeed: Sendable {
     private typealias Kind = ClusterRecord.Kind
 
-    private let first: LocalTraffic
+    private let traffic: SharedValue<LocalTraffic>
     private let id: Int32
     private let poll: ServerPoll
     private let observers: SourceObservers
@@ -19,36 +19,46 @@ final class LocalFeed: Sendable {
     private let start = ContinuousClock.now
 
     init(of traffic: LocalTraffic, id: Int32, poll: ServerPoll, observers: SourceObservers) {
-        (first, self.id, self.poll, self.observers) = (traffic, id, poll, observers)
+        (self.traffic, self.id, self.poll, self.observers) = (SharedValue(traffic), id, poll, observers)
         changes = SharedValue(LocalChanges(of: id, release: traffic.server.release))
     }
 
-    private var server: Server { poll.servers.first { $0.id == id } ?? first.server }
+    var server: Server { poll.servers.first { $0.id == id } ?? traffic.act { $0.server } }
 
     /// Returns the gaps and doubts that last.
     @Sendable func tick() -> [SourceEvent] {
         let server = server
-        let events: [SourceEvent] = changes.act { changes in
+        return changes.act { changes in
             for kind in Kind.allCases { changes.clusters[kind] = server.cluster(sharing: kind) }
             changes.tick(at: .now - start)
             let doubts = Kind.allCases.map { SourceEvent.unproved(changes.doubt(about: $0), $0) }
             return exchange(&changes.gaps, with: []).map { .gap($0, $1) } + doubts
         }
-        return events + poll.obstacles(of: id)
     }
 
-    func isUnheard(_ peer: Int32) -> Bool { changes.act { $0.isUnheard(peer) } }
+    func isUnheard(_ peer: Int32) -> Bool {
+        changes.act { $0.isUnheard(peer) } && !server.clusters.values.contains { $0.loopbackRow?.node == peer }
+    }
+
+    /// Looks at the server's connections every two seconds, until the task is cancelled.
+    func watchSockets(_ note: ([Int32: PeerSockets]?) -> Void) async {
+        repeat {
+            let sockets = await traffic.act { $0 }.connections()
+            note(sockets)
+            if let sockets { observers.note(.blocked(sockets.mapValues(\.blockedBytes).filter { $1 > 0 })) }
+        } while (try? await Task.sleep(for: .seconds(2))) != nil
+    }
 
     /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.
     func capture(cluster: Int32?, within timeout: Duration) async {
-        var traffic = first
         while !Task.isCancelled {
+            let traffic = traffic.act { $0 }
             let renewed: LocalTraffic? = try? await race([
-                { [traffic] in try await self.read(traffic, cluster: cluster) },
-                { [traffic] in try await self.renewal(of: traffic, within: timeout) },
+                { try await self.read(traffic, cluster: cluster) },
+                { try await self.renewal(of: traffic, within: timeout) },
             ])
             guard let renewed else { return }
-            traffic = renewed
+            self.traffic.act { $0 = renewed }
             observers.note(.framesLost)
             act { $0.captureRenewed() }
         }
@@ -109,7 +119,7 @@ final class LocalFeed: Sendable {
         repeat {
             // The packets have had a second to arrive.
             if hasRisen { act { $0.noteOwnContactChange() } }
-            let isNeeded = changes.act { !$0.showsContacts } && !poll.isListing(id)
+            let isNeeded = changes.act { !$0.showsContacts }
             let count = isNeeded ? try? await server.client.statistics(within: timeout).registrations : nil
             hasRisen = count.flatMap { count in last.map { count > $0 } } ?? false
             last = count

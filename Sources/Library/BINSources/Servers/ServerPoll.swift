@@ -12,7 +12,6 @@ package final class ServerPoll: Sendable {
         var servers: [Int32: Server] = [:]
         /// The outcome of the latest request to each server; nil after an answer.
         var errors: [Int32: ManagementError?] = [:]
-        var lists: [Int32: Int] = [:]
     }
 
     private let group: ServerGroup
@@ -68,15 +67,6 @@ package final class ServerPoll: Sendable {
         }
     }
 
-    /// Leaves a server alone while `body` runs. It answers one request at a time, so a list would make it look dead.
-    func whileListing<Result>(on id: Int32?, _ body: () async throws -> Result) async rethrows -> Result {
-        state.act { $0.lists[id ?? 0, default: 0] += 1 }
-        defer { state.act { $0.lists[id ?? 0, default: 0] -= 1 } }
-        return try await body()
-    }
-
-    func isListing(_ id: Int32) -> Bool { state.act { $0.lists[id] ?? 0 > 0 } }
-
     /// Asks until the task is cancelled. A server that does not answer delays no other.
     /// - Parameter followed: the server whose links decide about gaps. It is asked every second.
     func run(for observers: SourceObservers, following followed: Int32? = nil) async {
@@ -110,7 +100,6 @@ package final class ServerPoll: Sendable {
     }
 
     private func ask(_ client: ManagementClient, _ id: Int32, _ observers: SourceObservers) async {
-        guard !isListing(id) else { return }
         let isThorough = observers.interests.contains(.health)
         let timeout = isThorough ? .seconds(5) : group.timeout
         do throws(ManagementError) {
@@ -124,7 +113,7 @@ package final class ServerPoll: Sendable {
             observers.note(.server(server, contacts: contacts))
             state.act { ($0.servers[id], $0.errors[id]) = (server, .some(nil)) }
         } catch {
-            guard !Task.isCancelled, !isListing(id) else { return }
+            guard !Task.isCancelled else { return }
             observers.note(.silent((id, client), error))
             state.act { $0.errors[id] = error }
         }

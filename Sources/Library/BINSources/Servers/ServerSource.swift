@@ -12,27 +12,34 @@ package final class ServerSource: ClusterSource {
     /// The only cluster to show; nil for all.
     private let cluster: Int32?
     private let poll: ServerPoll
+    private let logs: LogFeed?
     private let observers = SharedValue(SourceObservers())
     private let traffic = SharedValue<LocalTraffic?>(nil)
     /// Whether the observers know which server is local.
     private let hasStarted = SharedValue(false)
 
-    /// - Parameter others: further servers by id, which have not been asked yet.
-    package init(_ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:]) {
-        (self.group, self.cluster) = (group, cluster)
+    /// - Parameters:
+    ///   - others: further servers by id, which have not been asked yet.
+    ///   - logs: gives syncs instead of lists, and the changes that the traffic lacks. It needs a group of one server.
+    package init(_ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:], logs: LogFeed? = nil) {
+        (self.group, self.cluster, self.logs) = (group, cluster, logs)
         poll = ServerPoll(group, others: others)
+        if let logs { add(logs.members) }
     }
 
-    /// Creates a source for a follower. Throws an error unless the traffic of a server can be read.
+    /// Creates a source for a follower. Throws an error unless the traffic of a server can be read, or it has a row.
     /// - Parameter frames: takes the place of the network interfaces.
-    package convenience init(following group: ServerGroup, frames: LocalTraffic.Frames? = nil) async throws {
+    package convenience init(following group: ServerGroup, frames: LocalTraffic.Frames? = nil, logs: LogFeed? = nil)
+        async throws
+    {
         _ = try group.clusters(only: nil)
         guard var local = await LocalTraffic(of: group) else { throw ServerFailure(LocalTraffic.elsewhere) }
         guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
         if let frames { local.frames = frames }
-        do { try await local.check() } catch { throw ServerFailure("cannot read the traffic of node \(id): \(error)") }
-        self.init(group, cluster: nil)
+        self.init(group, cluster: nil, logs: logs)
         traffic.act { $0 = local }
+        guard logs?.members.rows.isEmpty != false else { return }
+        do { try await local.check() } catch { throw ServerFailure("cannot read the traffic of node \(id): \(error)") }
     }
 
     package var clusters: [Int32] {
@@ -80,21 +87,20 @@ package final class ServerSource: ClusterSource {
             observers.note(.noTraffic(LocalTraffic.encrypted, cluster: cluster))
         }
         hasStarted.act { $0 = true }
-        let feed = LocalFeed(of: local, id: id, poll: poll, observers: observers)
-        await withDiscardingTaskGroup { [poll, cluster, group] tasks in
+        let feed = LocalFeed(of: local, id: id, poll: poll, observers: logs?.gate(before: observers) ?? observers)
+        await withDiscardingTaskGroup { [poll, cluster, group, logs] tasks in
             tasks.addTask { await poll.run(for: observers, following: observers.interests.contains(.gaps) ? id : nil) }
             tasks.addTask { await poll.probeSilentNodes(for: observers, isUnheard: feed.isUnheard) }
             tasks.addTask { await feed.capture(cluster: cluster, within: group.timeout) }
             if observers.interests.contains(.gaps) {
-                tasks.addTask { await feed.countRegistrations(within: .seconds(1)) }
+                tasks.addTask { await feed.countRegistrations(within: group.timeout) }
             }
-            tasks.addTask {
-                while observers.interests.contains(.health), let bytes = await local.blockedBytes() {
-                    observers.note(.blocked(bytes))
-                    guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
-                }
+            if observers.interests.contains(.health) { tasks.addTask { await feed.watchSockets { logs?.note($0) } } }
+            tasks.addTask { await logs?.run() }
+            await tick(observers) {
+                let events = feed.tick()
+                return (logs?.tick(feed.server, traffic: events, to: observers) ?? events) + poll.obstacles(of: id)
             }
-            await tick(observers, after: feed.tick)
         }
     }
 
@@ -112,6 +118,11 @@ package final class ServerSource: ClusterSource {
         poll.servers.compactMap { server in
             var node = Self.node(server)
             node.cluster = server.cluster(sharing: kind)
+            switch logs?.members.reading(of: kind) {
+            case .sync?: node.isListed = false
+            case .wait?: return nil
+            case .list?, nil: break
+            }
             return node.cluster == nil || kind.subject == nil ? nil : node
         }
     }
@@ -130,15 +141,12 @@ package final class ServerSource: ClusterSource {
     }
 
     package func listLength(of kind: ClusterRecord.Kind, on node: SourceNode) async throws -> Int? {
+        guard node.isListed else { return nil }
         let statistics = try await server(node).ask { try await $0.statistics(within: group.timeout) }
         return kind == .contact ? statistics.contacts : statistics.dialogs
     }
 
-    /// Runs requests for the records of a node, and leaves it alone otherwise.
-    private func list(on node: SourceNode, _ body: (RecordLister) async throws -> Void) async throws {
-        let lister = RecordLister(of: try server(node), in: group)
-        try await poll.whileListing(on: node.id) { try await body(lister) }
-    }
+    private func lister(of node: SourceNode) throws -> RecordLister { RecordLister(of: try server(node), in: group) }
 
     package func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws
     {
@@ -151,34 +159,34 @@ package final class ServerSource: ClusterSource {
         _ receive: @escaping SyncReceiver
     ) async throws {
         guard let subject = kind.subject else { return }
-        try await list(on: node) { try await $0.sync(subject, in: node.cluster ?? 1, completing: complete, receive) }
+        if let logs, !node.isListed { return try await logs.members.sync(kind, from: node, receive) }
+        try await lister(of: node).sync(subject, in: node.cluster ?? 1, completing: complete, receive)
     }
 
     package func read(_ question: RecordQuestion, on node: SourceNode, _ body: (Snapshot) -> Bool) async throws {
         let (short, long) = (group.timeout, group.listTimeout)
         func pass(_ records: [ClusterRecord]) -> Bool { records.allSatisfy { body(.record($0)) } }
-        try await list(on: node) { lister in
-            if case .replicated = question.part, let subject = question.kind.subject {
-                return try await lister.forEachReplicated(subject) { _ = body(.record($0)) }
-            }
-            try await lister.server.ask { client in
-                switch (question.kind, question.part) {
-                case (.contact, .user(let user)):
-                    _ = pass(try await lister.contacts(of: user).map(ClusterRecord.contact))
-                case (.contact, .addresses(let aors)):
-                    for aor in aors {
-                        let contacts = try await client.contacts(of: aor, within: short) ?? []
-                        guard pass(contacts.map(ClusterRecord.contact)) else { return }
-                    }
-                case (.contact, _): try await lister.forEachContact { body(.record(.contact($0))) }
-                case (.dialog, .names(let callIDs)):
-                    _ = pass(try await lister.dialogs(callIDs: callIDs).map(ClusterRecord.dialog))
-                case (.dialog, _): try await lister.forEachDialog { body(.record(.dialog($0))) }
-                case (.profile, let part):
-                    _ = pass(try await client.profiles(named: part.onlyName, within: short).map(ClusterRecord.profile))
-                case (.pipe, let part):
-                    _ = pass(try await client.pipes(named: part.onlyName, within: long).map(ClusterRecord.pipe))
+        let lister = try lister(of: node)
+        if case .replicated = question.part, let subject = question.kind.subject {
+            return try await lister.forEachReplicated(subject) { _ = body(.record($0)) }
+        }
+        try await lister.server.ask { client in
+            switch (question.kind, question.part) {
+            case (.contact, .user(let user)):
+                _ = pass(try await lister.contacts(of: user).map(ClusterRecord.contact))
+            case (.contact, .addresses(let aors)):
+                for aor in aors {
+                    let contacts = try await client.contacts(of: aor, within: short) ?? []
+                    guard pass(contacts.map(ClusterRecord.contact)) else { return }
                 }
+            case (.contact, _): try await lister.forEachContact { body(.record(.contact($0))) }
+            case (.dialog, .names(let callIDs)):
+                _ = pass(try await lister.dialogs(callIDs: callIDs).map(ClusterRecord.dialog))
+            case (.dialog, _): try await lister.forEachDialog { body(.record(.dialog($0))) }
+            case (.profile, let part):
+                _ = pass(try await client.profiles(named: part.onlyName, within: short).map(ClusterRecord.profile))
+            case (.pipe, let part):
+                _ = pass(try await client.pipes(named: part.onlyName, within: long).map(ClusterRecord.pipe))
             }
         }
     }

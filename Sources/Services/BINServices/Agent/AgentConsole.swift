@@ -2,10 +2,14 @@ import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINFormats
+import BINManagement
 import BINMember
+import BINNode
 import BINQuestions
 import BINReplica
+import BINSources
 import BINWeb
+import ManagementProtocol
 import NIOHTTP1
 
 /// The cluster as an agent shows it. Until the agent has found its server, that is the only finding.
@@ -14,11 +18,40 @@ final class AgentConsole: ConsoleModel {
         /// The reason why no server can be asked, as a sentence; nil before the first attempt.
         case waiting(String?)
         case running(OwnHost, OtherHosts)
+        /// The agent has no server, and only votes as this node.
+        case witness(Int32)
+    }
+
+    /// The parts that start late, or only on request.
+    struct Parts: Sendable {
+        var gossip: GossipNode?
+        var mirror: MirrorService?
+        var failover: FailoverSite?
+        /// Why the server cannot get its tags, as a phrase after "because".
+        var tagObstacle: String?
     }
 
     let state = SharedValue(State.waiting(nil))
     let events = EventLog(memory: 4 << 20)
+    let parts = SharedValue(Parts())
     private let start = CaptureTime.now
+    private let steps: AgentSteps
+
+    init(_ steps: AgentSteps) { self.steps = steps }
+
+    /// Waits until the server has answered.
+    @Sendable func hosts() async throws -> (own: OwnHost, others: OtherHosts) {
+        while true {
+            if case .running(let own, let others) = state.act({ $0 }) { return (own, others) }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// Why the agent has no view of the cluster, as a phrase after "because".
+    private var absence: String {
+        guard case .witness(let node) = state.act({ $0 }) else { return "the agent waits for its server" }
+        return "this agent is the witness \(node), which only votes"
+    }
 
     private var live: LiveConsole? { if case .running(let own, _) = state.act({ $0 }) { own.console } else { nil } }
 
@@ -28,28 +61,49 @@ final class AgentConsole: ConsoleModel {
     var incidents: [Incident] { live?.incidents ?? [] }
 
     var staleness: String? {
-        guard case .running(let own, let others) = state.act({ $0 }) else { return "the agent waits for its server" }
+        guard case .running(let own, let others) = state.act({ $0 }) else { return absence }
         return own.console.staleness ?? others.table.act { $0.omission }
     }
 
-    /// Why the agent knows nothing of its server at present; nil if the server answers.
+    /// Why the agent cannot do its work at present; nil if it can.
     var problem: String? {
         switch state.act({ $0 }) {
         case .waiting(let reason): reason ?? "the agent looks for its server"
-        case .running(let own, _): own.report.listing == nil ? own.report.failure : nil
+        case .running(let own, _): own.report.listing == nil ? own.report.failure : parts.act { $0.tagObstacle }
+        case .witness: nil
         }
     }
 
     var view: JSONValue? {
         guard case .running(let own, let others) = state.act({ $0 }) else {
-            return ["host": .string(OwnHost.name), "node": .null, "cluster": .null, "others": []]
+            return ["host": .string(OwnHost.name), "node": .null, "cluster": .null, "others": [], "steps": stepList]
         }
         let nodes = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
         return [
             "host": .string(OwnHost.name), "node": .of(own.node), "cluster": .of(own.console.doctor.id),
-            "otherClusters": .array(own.otherClusters.map { .of($0) }),
+            "otherClusters": .array(own.otherDoctors.map { .of($0.id) }), "steps": stepList,
             "others": .array(others.table.act { $0.json(of: nodes, at: others.uptime) }),
         ]
+    }
+
+    private var stepList: JSONValue {
+        let (parts, state) = (parts.act { $0 }, state.act { $0 })
+        if case .witness = state { return [AgentSteps.Step(name: "tags", isActive: true, state: absence).json] }
+        guard case .running(let own, let others) = state else { return [AgentSteps.server(nil, problem: problem).json] }
+        let (report, members, table) = (own.report, own.logs.members, others.table.act { $0 })
+        let peers = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
+        let unused =
+            parts.failover == nil ? "this agent does not vote: it is not connected yet, or in no preference" : nil
+        let list = [
+            AgentSteps.server(own.node, problem: report.listing == nil ? report.failure : nil),
+            steps.key(others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, $0) } }),
+            steps.row(of: own.node, own.server?.clusters ?? [:], used: members.rows, obstacle: members.obstacle(in:)),
+            steps.tags(
+                Array((report.listing?.tags ?? [:]).keys), servers: [own.node] + peers,
+                obstacle: parts.tagObstacle ?? unused),
+            steps.mirror(problem: parts.mirror?.problem()),
+        ]
+        return .array(list.map(\.json))
     }
 
     /// Answers the request of a command to this agent or to another one (AG-15).
@@ -58,7 +112,7 @@ final class AgentConsole: ConsoleModel {
             !message.content.isAnswer
         else { return .text(.badRequest, "this path takes the request of an agent, with POST") }
         switch (state.act { $0 }, message.content) {
-        case (.waiting, _): message.content = .refusal("the agent waits for its server")
+        case (.waiting, _), (.witness, _): message.content = .refusal(absence)
         case (.running(let own, _), let asked) where own.node == message.node: message.content = await own.answer(asked)
         case (_, .unknown): message.content = .refusal("the agent has an earlier version")
         case (.running(_, let others), let asked): message.content = await others.pass(asked, to: message.node)
@@ -73,6 +127,7 @@ final class AgentConsole: ConsoleModel {
         if let picture = live?.picture(at: time), !picture.nodes.isEmpty || !picture.findings.isEmpty { return picture }
         var picture = ClusterPicture(at: time ?? .now)
         picture.blindSpots = ["the whole cluster, because no server has answered yet"]
+        if case .witness = state.act({ $0 }) { picture.blindSpots = ["the whole cluster, because \(absence)"] }
         guard case .waiting(let reason?) = state.act({ $0 }) else { return picture }
         picture.findings = [Finding(noServerSince: start, reason)]
         return picture
@@ -84,7 +139,7 @@ final class AgentConsole: ConsoleModel {
     }
 
     func story(of subject: Timeline.Subject) async throws -> ClusterStory {
-        guard let live else { throw ConsoleProblem(.serviceUnavailable, "the agent waits for its server") }
+        guard let live else { throw ConsoleProblem(.serviceUnavailable, absence) }
         return try await live.story(of: subject)
     }
 }

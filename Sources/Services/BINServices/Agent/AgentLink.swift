@@ -3,6 +3,7 @@ import BINGossip
 import BINMember
 import BINNode
 import BINTransport
+import BINWeb
 import BINWire
 
 /// The requests and answers between agents, over the connections and with the keys of their gossip.
@@ -20,10 +21,13 @@ final class AgentLink: Sendable {
         let description: String
     }
 
+    /// The key with which a member that votes on tags says that it also answers requests (AG-19).
+    private static let key = Array("agent/answers".utf8)
+
     let gossip: GossipNode
     /// The requests of this agent that wait for their answer, by their numbers.
     private let waiting = SharedValue<[Int32: (node: Int32, answers: AsyncStream<Content>.Continuation)]>([:])
-    /// Requests for reports have a queue of their own, so that no search makes this host look dead.
+    /// Requests for reports and changes have a queue of their own, so that no search makes this host look dead.
     private let queues: [AsyncStream<Request>]
 
     init(_ configuration: GossipNode.Configuration) throws {
@@ -36,15 +40,28 @@ final class AgentLink: Sendable {
                 guard let request = waiting.act({ $0[message.number] }), request.node == message.node else { return }
                 request.answers.yield(message.content)
             } else if message.node == own {
-                (message.content == .askReport ? reports : others).continuation.yield((message, connection))
+                let isLong =
+                    switch message.content {
+                    case .compare, .search: true
+                    default: false
+                    }
+                (isLong ? others : reports).continuation.yield((message, connection))
             }
         }
         queues = [reports.stream, others.stream]
         gossip = try GossipNode(configuration)
     }
 
+    /// The other members, without those that only vote.
+    func agents(besides own: Int32) async -> [GossipMember.Info] {
+        await gossip.members.filter {
+            $0.node != own && ($0.value(FailoverSite.planKey) == nil || $0.value(Self.key) != nil)
+        }
+    }
+
     /// Answers requests until the task is cancelled.
     func serve(_ answer: @escaping @Sendable (Content) async -> Content) async {
+        try? await gossip.set(Self.key, to: Array("1".utf8))
         await withDiscardingTaskGroup { [gossip] tasks in
             for queue in queues {
                 tasks.addTask {

@@ -4,7 +4,7 @@ import BINCapture
 import BINFormats
 import BINGossip
 package import BINManagement
-import BINMember
+package import BINMember
 package import BINNode
 package import BINProvisioning
 import BINQuestions
@@ -13,76 +13,107 @@ package import BINStore
 package import BINWeb
 import BINWire
 import LibC
+package import Logging
 import ManagementProtocol
 import Metrics
 import NIOHTTP1
 import ServiceLifecycle
 
-/// The settings of an agent, from which its part is assembled: a console of the local server, the link to the other agents,
-/// and a mirror.
+/// The settings of an agent, from which its part is assembled: a console of the local server, a member of that server, the
+/// link to the other agents, failover, and a mirror.
 package struct AgentService: Sendable {
     /// The configuration file, with the options applied.
     package var settings: Provisioning
     /// The management interfaces among which the agent looks for its server; none for the usual places.
     package var interfaces: [ServerGroup.Interface] = []
-    /// The folder in which the agent remembers the other agents; nil for none.
+    /// The folder in which the agent remembers the other agents and its votes; nil for none.
     package var stateFolder: String?
     package var store: StoreLocation?
+    /// The plan that the key `tags` names.
+    package var plan: FailoverPlan?
+    /// The id of this node among those that vote on tags; nil to find it out.
+    package var node: Int32?
     /// Gives the gossip its keys and its logger; nil if the agent stays alone.
     package var prepareGossip: (@Sendable (inout GossipNode.Configuration) throws -> Void)?
+    /// Gives a member of the servers' cluster its certificates and its logger.
+    package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
     /// Gives a running gossip member its keys again.
     package var reload: @Sendable (GossipNode) async -> Void = { _ in }
+    /// The logger of the failover.
+    package var logger = Logger(label: "bin.failover")
 
     /// The memory for the past of the cluster, in bytes.
     private static let historyBytes = 32 << 20
 
     package init(_ settings: Provisioning) { self.settings = settings }
 
-    /// The things that exist only once the server has answered.
-    private struct Running: Sendable {
-        var gossip: GossipNode?
-        var mirror: MirrorService?
-    }
+    var rowChoice: LoopbackRow.Choice { settings.agent.row ?? .listed(except: settings.node) }
 
     /// Returns the part of the agent. It serves its page at once, also while it waits for its server.
     /// - Parameter report: receives findings that appear or end, and what cannot be observed.
     package func part(
         in runner: ServiceRunner, access: ConsoleAccess, _ output: any EventOutput,
         report: @escaping @Sendable (DiagnosisReport) -> Void
-    ) throws -> ServicePart {
+    ) async throws -> ServicePart {
         if let stateFolder {
             WholeFile(stateFolder + "/").createFolders()
             guard LibC.access(stateFolder, W_OK) == 0 else {
                 throw ServiceFailure(description: "cannot write to the folder \(stateFolder): \(SystemError.last)")
             }
         }
-        let (model, running) = (AgentConsole(), SharedValue(Running()))
-        let (console, doctor) = (ConsoleSite(model, access: access), DoctorSite(metrics: runner.metrics))
-        let main = Stages {
-            try await findServer(for: model, output)
-        } then: { group in
-            try await ServiceRunner.run(
-                services(beside: group, model, running, runner.metrics, output, report), logger: runner.logger)
+        let seat = try await statedSeat()
+        let model = AgentConsole(
+            AgentSteps(
+                hasKey: prepareGossip != nil, hasTags: !settings.failover.isEmpty, hasMirror: store != nil,
+                row: rowChoice))
+        var services: [any Service] = []
+        if let seat, seat.isWitness {
+            model.state.act { $0 = .witness(seat.node) }
+        } else {
+            services.append(
+                Stages {
+                    try await findServer(among: interfaces(at: seat), for: model, output)
+                } then: { group in
+                    try await ServiceRunner.run(
+                        self.services(beside: group, model, runner.metrics, output, report), logger: runner.logger)
+                })
         }
-        let site: ServicePart.Site = { request in
+        // The meeting stops first. It hands the tags over while the member still works.
+        if prepareGossip != nil { services.append(meeting(at: seat, model, runner.metrics, access, output)) }
+        return ServicePart(
+            services: services, site: site(model, access, runner.metrics), connections: 512,
+            reloads: [{ if let gossip = model.parts.act({ $0.gossip }) { await reload(gossip) } }],
+            check: {
+                // With tags, the watchdog is short, and only the leases count.
+                guard settings.failover.isEmpty else { return await model.parts.act { $0.failover }?.check() ?? () }
+                _ = model.picture(at: nil)
+            }, watchdog: settings.failover.isEmpty ? nil : max(.seconds(1), (plan ?? settings.failover.common).lease))
+    }
+
+    private func site(_ model: AgentConsole, _ access: ConsoleAccess, _ metrics: PrometheusRegistry) -> ServicePart.Site
+    {
+        let (console, doctor) = (ConsoleSite(model, access: access), DoctorSite(metrics: metrics))
+        return { request in
+            let (mirror, failover) = model.parts.act { ($0.mirror, $0.failover) }
             switch request.path {
             case "/healthz":
-                let problem = model.problem ?? running.act { $0.mirror }?.problem()
-                return .text(problem == nil ? .ok : .serviceUnavailable, problem ?? "ok")
+                if let problem = model.problem ?? mirror?.problem() { return .text(.serviceUnavailable, problem) }
+                return await failover?.respond(request) ?? .text(.ok, "ok")
             case "/metrics", "/findings":
                 if let refusal = access.refusal(of: request) { return refusal }
                 Self.measure(model, doctor, hasPeers: prepareGossip != nil)
+                await failover?.measure()
                 return await doctor.respond(request)
             case AgentMessage.path:
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await model.pass(request)
+            case let path where path == "/failover" || path.hasPrefix("/tags/") || path.hasPrefix("/drained/"):
+                if let refusal = access.refusal(of: request) { return refusal }
+                return await failover?.respond(request)
+                    ?? .text(.notFound, "this agent moves no tags; 'opensips-bin agent check' says why")
             default: return await console.respond(request)
             }
         }
-        return ServicePart(
-            services: [main], site: site, connections: 512,
-            reloads: [{ if let gossip = running.act({ $0.gossip }) { await reload(gossip) } }],
-            check: { _ = model.picture(at: nil) })
     }
 
     private static func measure(_ model: AgentConsole, _ site: DoctorSite, hasPeers: Bool) {
@@ -94,24 +125,30 @@ package struct AgentService: Sendable {
             model.view?["others"]?.array?.count { $0["known"] != .bool(true) } ?? 0)
     }
 
-    /// Waits until the server of this machine answers, and belongs to a cluster.
-    private func findServer(for model: AgentConsole, _ output: any EventOutput) async throws -> ServerGroup {
+    /// Returns the server of this machine. Throws an error unless it answers, and belongs to a cluster.
+    func server(among interfaces: [ServerGroup.Interface], timeout: Duration? = nil) async throws -> ServerGroup {
+        var group = try await ServerGroup(interfaces, timeout: timeout)
+        if interfaces.count > 1 {
+            guard let own = await LocalTraffic(of: group)?.server else {
+                try group.requireAll()
+                throw ServerFailure(LocalTraffic.elsewhere)
+            }
+            group = try await ServerGroup([(own.id, own.client)], timeout: timeout)
+        }
+        _ = try group.clusters(only: tagCluster)
+        try group.requireIDs()
+        group.dialogFlags = settings.dialogFlags
+        return group
+    }
+
+    private func findServer(
+        among interfaces: [ServerGroup.Interface], for model: AgentConsole, _ output: any EventOutput
+    )
+        async throws -> ServerGroup
+    {
         var last: String?
         while true {
-            do {
-                var group = try await ServerGroup(interfaces)
-                if interfaces.count > 1 {
-                    guard let own = await LocalTraffic(of: group)?.server else {
-                        try group.requireAll()
-                        throw ServerFailure(LocalTraffic.elsewhere)
-                    }
-                    group = try await ServerGroup([(own.id, own.client)])
-                }
-                _ = try group.clusters(only: nil)
-                try group.requireIDs()
-                group.dialogFlags = settings.dialogFlags
-                return group
-            } catch  where !Task.isCancelled {
+            do { return try await server(among: interfaces) } catch  where !Task.isCancelled {
                 if last != "\(error)" { output.complain("waiting for the server: \(error)") }
                 last = "\(error)"
                 model.state.act { $0 = .waiting("\(error)") }
@@ -122,31 +159,33 @@ package struct AgentService: Sendable {
 
     /// Returns the services of an agent that has found its server, in the order in which they start.
     private func services(
-        beside group: ServerGroup, _ model: AgentConsole, _ running: SharedValue<Running>,
-        _ metrics: PrometheusRegistry,
-        _ output: any EventOutput, _ report: @escaping @Sendable (DiagnosisReport) -> Void
+        beside group: ServerGroup, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ output: any EventOutput,
+        _ report: @escaping @Sendable (DiagnosisReport) -> Void
     ) async throws -> [any Service] {
-        let source = store == nil ? ServerSource(group, cluster: nil) : try await ServerSource(following: group)
+        let logs = LogFeed(LoopbackMembers(rowChoice, prepare: prepareMember), ignoring: settings.node)
+        let source =
+            store == nil
+            ? ServerSource(group, cluster: nil, logs: logs) : try await ServerSource(following: group, logs: logs)
         let live = LiveConsole(
-            of: source, release: nil, memory: Self.historyBytes, history: nil, events: model.events, isUnattended: true
-        )
-        let own = OwnHost(group.servers.first?.id ?? 0, site: settings.sipAddress ?? "", live)
+            of: source, cluster: tagCluster, release: nil, memory: Self.historyBytes, history: nil,
+            events: model.events,
+            isUnattended: true)
+        let own = OwnHost(group.servers.first?.id ?? 0, site: settings.sipAddress ?? "", live, logs)
         source.add(own)
-        if let guest = settings.node { live.doctor.ignoreGuest(guest) }
+        for guest in [settings.node].compactMap(\.self) + (plan?.nodes.compactMap(\.server?.member) ?? []) {
+            own.ignoreGuest(guest)
+        }
         let others = OtherHosts(
             beside: own,
             absence: prepareGossip == nil
                 ? "this agent has no key to talk to others"
                 : "the address of this host is unknown; name it as 'listen' of 'agent'")
+        logs.connect(others.pass)
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
-        let unwatched = own.otherClusters.map { "cluster \($0), because an agent watches only one" }
         var services: [any Service] = live.jobs { picture in
-            picture.findings = others.table.act { $0.settle(picture.findings, at: others.uptime) }
-            own.note(picture.findings)
-            others.table.act { $0 }.complete(&picture, seenFrom: own.node, doubt: own.doubt)
-            picture.blindSpots += unwatched
-            if others.uptime < .seconds(LocalLinks.silenceLimit + 5) {
-                picture.blindSpots.append("silent nodes, because the agent has just started")
+            others.complete(&picture)
+            if let reason = model.parts.act({ $0.tagObstacle }) {
+                picture.blindSpots.append("the failover, because \(reason)")
             }
         } report: {
             report($0)
@@ -156,72 +195,9 @@ package struct AgentService: Sendable {
             mirror.reportsProgress = false
             services += try await mirror.part(of: source, to: store, names: ScriptNames(settings), output, metrics)
                 .services
-            running.act { [mirror] in $0.mirror = mirror }
-        }
-        services += ServicePart.source(source).services
-        if prepareGossip != nil {
-            services.append(
-                Stages {
-                    try await address(beside: group)
-                } then: { url in
-                    try await meet(others, beside: own, at: url, running, output)
-                })
+            model.parts.act { [mirror] in $0.mirror = mirror }
         }
         model.state.act { $0 = .running(own, others) }
-        return services
-    }
-
-    // MARK: Other agents
-
-    /// Waits until it is known at which address other hosts reach this one.
-    private func address(beside group: ServerGroup) async throws -> BINEndpoint {
-        while true {
-            if let url = settings.agent.url { return url }
-            let interfaces = group.servers.map { ServerGroup.Interface($0.id, $0.client) }
-            if let latest = try? await ServerGroup(interfaces), let host = await LocalTraffic(of: latest)?.ownHost() {
-                return BINEndpoint(host: host, port: AgentSettings.defaultPort)
-            }
-            try await Task.sleep(for: .seconds(5))
-        }
-    }
-
-    /// Takes part in the gossip of the agents, and exchanges reports and digests with its members.
-    private func meet(
-        _ others: OtherHosts, beside own: OwnHost, at url: BINEndpoint, _ running: SharedValue<Running>,
-        _ output: any EventOutput
-    ) async throws {
-        var member = GossipConfiguration(cluster: own.console.doctor.id, node: own.node, url: url)
-        member.neighbours = settings.agent.neighbours.filter { $0 != url }
-        var configuration = GossipNode.Configuration(member: member)
-        configuration.memory = stateFolder.map { "\($0)/agent-\(member.cluster)-\(member.node)" }
-        try prepareGossip?(&configuration)
-        let link = try AgentLink(configuration)
-        running.act { $0.gossip = link.gossip }
-        let events = link.gossip.events()
-        let complaints = Job.once {
-            var said: Set<String> = []
-            for await event in events {
-                if case .memberUp = event.event { said = [] }
-                if let sentence = event.event.complaintOfAgent, said.insert(sentence).inserted {
-                    output.complain(sentence)
-                }
-            }
-        }
-        output.complain("other agents reach this one at \(url)")
-        let gossip = Listening(service: link.gossip, failure: "cannot listen for other agents at \(url)")
-        try await ServiceRunner.run(
-            [complaints, gossip] + others.jobs(over: link, port: url.port), logger: configuration.logger)
-    }
-}
-
-extension GossipEvent {
-    /// The sentence about a mistake of the operator that this event shows.
-    fileprivate var complaintOfAgent: String? {
-        switch self {
-        case .refused(.unreadable): "a packet cannot be decrypted: each agent needs the same key file"
-        case .refused(.wrongClock): "the clock of another agent differs by more than five minutes, so it is not heard"
-        case .identityConflict: "another agent has the node id of this one: run one agent beside each server"
-        default: nil
-        }
+        return services + ServicePart.source(source).services
     }
 }

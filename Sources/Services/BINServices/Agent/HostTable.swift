@@ -45,6 +45,9 @@ struct HostTable: Sendable {
         return ids.isEmpty ? nil : "no agent answers for node\(ids.count > 1 ? "s" : "") \(ids.listed)"
     }
 
+    /// Returns why a host is unknown, as a phrase after "because"; nil if its agent answers.
+    func absence(of node: Int32) -> String? { hosts[node]?.isKnown == true ? nil : hosts[node]?.failure ?? absence }
+
     // MARK: Reports
 
     mutating func note(_ report: HostReport, of peer: AgentLink.Peer, at now: Duration) {
@@ -109,8 +112,13 @@ struct HostTable: Sendable {
     }
 
     /// Adds the findings that only other agents can make, and what no agent has checked.
-    /// - Parameter doubt: why this agent's copy of a kind may be wrong at present.
-    func complete(_ picture: inout ClusterPicture, seenFrom own: Int32, doubt: (ClusterRecord.Kind) -> String?) {
+    /// - Parameters:
+    ///   - further: the servers of the other clusters.
+    ///   - doubt: why this agent's copy of a kind may be wrong at present.
+    func complete(
+        _ picture: inout ClusterPicture, seenFrom own: Int32, further: Set<Int32> = [],
+        doubt: (ClusterRecord.Kind) -> String?
+    ) {
         for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown {
             for finding in host.report.findings.compactMap(Finding.init(json:))
             where !picture.findings.contains(where: { $0.rule == finding.rule && $0.place == finding.place }) {
@@ -118,12 +126,13 @@ struct HostTable: Sendable {
             }
         }
         picture.findings.sort { $0.severity > $1.severity }
-        let stalled = picture.findings.filter { $0.rule == "stalled-link" }.compactMap(\.place.link)
+        let stalled = picture.findings.filter { $0.rule == "stalled-link" && $0.place.cluster == nil }.compactMap(
+            \.place.link)
         for index in picture.links.indices where stalled.contains(picture.links[index].pair) {
             picture.links[index].state = .down
         }
         var gaps: [Gap: [Int32]] = [:]
-        for id in picture.nodes.map(\.id) where id != own {
+        for id in further.union(picture.nodes.map(\.id)).sorted() where id != own {
             for gap in self.gaps(at: id, doubt) { gaps[gap, default: []].append(id) }
         }
         picture.blindSpots += gaps.map { gap, ids in
@@ -160,7 +169,7 @@ struct HostTable: Sendable {
             return [
                 "node": .of(id), "host": name.map { .string($0) } ?? .null, "known": .bool(host?.isKnown == true),
                 "age": host?.heard.map { .of((now - $0).components.seconds) } ?? .null,
-                "reason": host?.isKnown == true ? .null : .string(host?.failure ?? absence),
+                "reason": absence(of: id).map { .string($0) } ?? .null,
             ]
         }
     }

@@ -8,6 +8,7 @@ import BINMessages
 import BINNode
 import BINQuestions
 import BINReplica
+import BINSources
 import BINWire
 import ManagementProtocol
 
@@ -21,7 +22,7 @@ final class OtherHosts: Sendable {
     /// - Parameter absence: why no other agent is known until ``jobs(over:port:)`` is called.
     init(beside own: OwnHost, absence: String) {
         (self.own, table) = (own, SharedValue(HostTable(absence: absence)))
-        own.console.doctor.note(lasting: [])
+        for doctor in own.doctors { doctor.note(lasting: []) }
     }
 
     var uptime: Duration { .now - start }
@@ -60,8 +61,33 @@ final class OtherHosts: Sendable {
         }
     }
 
-    /// Returns the answer of another agent to the request of a command.
-    func pass(_ request: AgentMessage.Content, to node: Int32) async -> AgentMessage.Content {
+    /// Adds the findings in the other clusters and those of the other agents, and what no agent has checked.
+    func complete(_ picture: inout ClusterPicture) {
+        var further: Set<Int32> = []
+        for doctor in own.otherDoctors {
+            let cluster = doctor.cluster
+            var findings = cluster.findings()
+            picture.blindSpots += doctor.blindSpots(of: cluster, beside: findings).map {
+                "in cluster \(doctor.id), \($0)"
+            }
+            for index in findings.indices { findings[index].place.cluster = doctor.id }
+            picture.findings += findings
+            further.formUnion(cluster.servers)
+        }
+        picture.findings = table.act { [found = picture.findings, uptime] in $0.settle(found, at: uptime) }
+        own.note(picture.findings)
+        table.act { $0 }.complete(&picture, seenFrom: own.node, further: further, doubt: own.doubt)
+        if own.isBusy {
+            picture.blindSpots.append(
+                "the links and tags of node \(own.node), because its management interface is busy with a list")
+        }
+        if uptime < .seconds(LocalLinks.silenceLimit + 5) {
+            picture.blindSpots.append("silent nodes, because the agent has just started")
+        }
+    }
+
+    /// Returns the answer of another agent, or a refusal with the reason why there is none.
+    @Sendable func pass(_ request: AgentMessage.Content, to node: Int32) async -> AgentMessage.Content {
         let known = table.act { $0 }
         guard let link = link.act({ $0 }), let peer = known.peers.first(where: { $0.node == node }) else {
             return .refusal(known.hosts[node]?.failure ?? known.absence)
@@ -72,16 +98,16 @@ final class OtherHosts: Sendable {
     // MARK: Reports
 
     private func askForReports(over link: AgentLink, port: Int) async throws {
-        let listed = own.report.listing?.peers
+        let listed = own.listedPeers
         for (id, peer) in listed ?? [:] {
             if let url = peer.url { await link.gossip.suggest(id, at: BINEndpoint(host: url.host, port: port)) }
         }
-        let members = await link.gossip.members.filter { $0.node != own.node }
+        let members = await link.agents(besides: own.node)
         _ = try await members.concurrentMap { member in
             guard let url = member.url else { return }
             await self.ask(AgentLink.Peer(node: member.node, url: url), hasLeft: member.status == .left, over: link)
         }
-        for id in table.act({ [uptime] in $0.expire(at: uptime) }) { doctor.forget(id) }
+        for id in table.act({ [uptime] in $0.expire(at: uptime) }) { for doctor in own.doctors { doctor.forget(id) } }
         if let listed { table.act { $0.keep(Set(listed.keys)) } }
     }
 
@@ -94,7 +120,7 @@ final class OtherHosts: Sendable {
             table.act { [uptime] table in
                 table.note(report, of: peer, at: uptime)
                 // Until the first comparison, the records count as not checked.
-                for kind in LiveCopies.kinds where isShared(kind, with: report) {
+                for kind in LiveCopies.kinds where own.report.shares(kind, with: report) {
                     table.compare(kind, with: peer.node) { _ in }
                 }
             }
@@ -103,6 +129,13 @@ final class OtherHosts: Sendable {
             } else {
                 doctor.noteSilence(of: peer.node, reason: report.failure)
             }
+            for doctor in own.otherDoctors {
+                guard let listing = report.otherListings[doctor.id] else {
+                    doctor.forget(peer.node)
+                    continue
+                }
+                doctor.note(listing, release: report.release, of: peer.node)
+            }
         } catch {
             table.act { $0.noteFailure("\(error)", of: peer) }
         }
@@ -110,17 +143,10 @@ final class OtherHosts: Sendable {
 
     // MARK: Comparisons
 
-    /// Returns whether another server must have the same records as this one. A silent server may.
-    private func isShared(_ kind: ClusterRecord.Kind, with other: HostReport) -> Bool {
-        let reports = [own.report, other]
-        return (kind != .contact || reports[0].site == other.site)
-            && reports.allSatisfy { $0.listing.map { $0.capabilities[kind.capability] != nil } ?? true }
-    }
-
     private func compare(over link: AgentLink) async throws {
         for kind in LiveCopies.kinds {
             _ = try await Array(table.act { $0.hosts }).concurrentMap { id, host in
-                guard self.isShared(kind, with: host.report) else {
+                guard self.own.report.shares(kind, with: host.report) else {
                     return self.table.act { $0.endComparison(of: kind, with: id) }
                 }
                 await self.compare(kind, with: id, host, over: link)
@@ -136,16 +162,23 @@ final class OtherHosts: Sendable {
     {
         do {
             guard host.isKnown else { throw AgentLink.Failure(description: host.failure) }
+            let peer = AgentLink.Peer(node: id, url: host.url)
+            let ownReading = own.report.readingAge.map { uptime - $0 }
+            let otherReading = host.report.readingAge.flatMap { age in host.heard.map { $0 - age } }
             var walk = DigestWalk(try await own.digest(of: kind))
             while case let questions = walk.questions, !questions.isEmpty {
-                let peer = AgentLink.Peer(node: id, url: host.url)
                 guard
                     case .compared(let answers) = try await link.ask(
                         peer, .compare(kind, questions), within: .seconds(5))
                 else { throw AgentFault.malformed }
                 try walk.take(answers)
             }
-            table.act { [uptime] in $0.compare(kind, with: id) { $0.note(walk.differences, at: uptime) } }
+            let readAt = [ownReading, otherReading].compactMap(\.self).min()
+            table.act { [uptime] in $0.compare(kind, with: id) { $0.note(walk.differences, readAt: readAt, at: uptime) }
+            }
+            guard let since = table.act({ $0.hosts[id]?.comparisons[kind]?.unconfirmedSince }) else { return }
+            if ownReading ?? since < since { own.console.requestCheck() }
+            if otherReading ?? since < since { _ = try? await link.ask(peer, .askReading, within: .seconds(2)) }
         } catch {
             table.act { [uptime] in $0.compare(kind, with: id) { $0.noteFailure("\(error)", at: uptime) } }
         }

@@ -19,10 +19,15 @@ final class OwnHost: SourceObserver {
 
     let node: Int32
     let console: LiveConsole
-    /// The clusters of the server that the agent does not watch.
-    let otherClusters: [Int32]
+    let logs: LogFeed
+    /// The observers of the server's other clusters. The console shows only their findings.
+    let otherDoctors: [ClusterDoctor]
+    private let latest = SharedValue<(server: Server, time: ContinuousClock.Instant)?>(nil)
+    private let guests = SharedValue<Set<Int32>>([])
     private let known: SharedValue<HostReport>
-    private let digests = SharedValue<[Kind: (digest: RecordDigest, time: ContinuousClock.Instant)]>([:])
+    private let digests = SharedValue<
+        [Kind: (digest: RecordDigest, time: ContinuousClock.Instant, readAt: ContinuousClock.Instant)]
+    >([:])
 
     /// How long a digest serves all agents that ask. What changes meanwhile is a difference that does not last.
     private static let digestLifetime = Duration.seconds(2)
@@ -34,8 +39,12 @@ final class OwnHost: SourceObserver {
         return String(validating: name.prefix { $0 != 0 }, as: UTF8.self) ?? ""
     }()
 
-    init(_ node: Int32, site: String, _ console: LiveConsole) {
-        otherClusters = Array(console.doctor.source.clusters.dropFirst())
+    init(_ node: Int32, site: String, _ console: LiveConsole, _ logs: LogFeed) {
+        let source = console.doctor.source
+        otherDoctors = source.clusters.filter { $0 != console.doctor.id }.map {
+            ClusterDoctor(of: $0, in: source, release: nil)
+        }
+        self.logs = logs
         var report = HostReport()
         (report.host, report.site) = (Self.name, site)
         (self.node, self.console, known) = (node, console, SharedValue(report))
@@ -43,15 +52,42 @@ final class OwnHost: SourceObserver {
 
     var interests: Interests { .health }
 
+    var doctors: [ClusterDoctor] { [console.doctor] + otherDoctors }
+
+    /// The latest answer of the server.
+    var server: Server? { latest.act { $0?.server } }
+
+    /// Whether the questions to the server wait behind a list, so that its latest answer proves nothing any more.
+    var isBusy: Bool { report.listing != nil && latest.act { $0.map { .now - $0.time > .seconds(15) } ?? false } }
+
+    /// The nodes that the server lists in any cluster, without known guests; nil while it is silent.
+    var listedPeers: [Int32: ClusterListing.Peer]? {
+        let (report, guests) = (report, guests.act { $0 })
+        return report.listing.map {
+            report.otherListings.values.reduce($0.peers) { $0.merging($1.peers) { first, _ in first } }
+        }?
+        .filter { !guests.contains($0.key) }
+    }
+
+    /// Notes that a node is a member of this toolkit.
+    func ignoreGuest(_ node: Int32) {
+        if guests.act({ $0.insert(node).inserted }) { for doctor in doctors { doctor.ignoreGuest(node) } }
+    }
+
     func note(_ event: SourceEvent) {
+        if case .server(let server, _) = event {
+            latest.act { $0 = (server, .now) }
+            for row in logs.members.rows.values { ignoreGuest(row.node) }
+        }
         known.act { report in
             switch event {
             case .server(let server, _):
                 (report.release, report.listing) = (server.release, server.clusters[console.doctor.id])
+                report.otherListings = server.clusters.filter { $0.key != console.doctor.id }
                 report.failure =
                     report.listing == nil ? Server.absence(from: console.doctor.id, in: server.clusters.keys) : ""
             case .silent(let interface, let error):
-                (report.listing, report.failure) = (nil, "\(interface.client): \(error)")
+                (report.listing, report.otherListings, report.failure) = (nil, [:], "\(interface.client): \(error)")
             default: break
             }
         }
@@ -65,43 +101,69 @@ final class OwnHost: SourceObserver {
         known.act { ($0.findings, $0.contacts, $0.dialogs) = (objects, contacts, dialogs) }
     }
 
-    var report: HostReport { known.act { $0 } }
+    var report: HostReport {
+        var report = known.act { $0 }
+        report.readingAge = logs.isUsed ? .now - console.readAt : nil
+        return report
+    }
 
     private var records: ClusterData.Node? { console.latest.nodes.first { $0.id == node } }
 
     /// Returns why the copy of a kind is not known to be right, as a phrase after "because"; nil if it is current.
     func doubt(about kind: ClusterRecord.Kind) -> String? {
-        let reason = console.doctor.copies.staleness(of: kind) ?? (records == nil ? "it has not been read" : nil)
+        doubt(about: kind, in: records)
+    }
+
+    private func doubt(about kind: Kind, in records: @autoclosure () -> ClusterData.Node?) -> String? {
+        let reason = console.doctor.copies.staleness(of: kind) ?? (records() == nil ? "it has not been read" : nil)
         return reason.map { "the copy of node \(node) may be stale: \($0)" }
     }
 
     /// Returns the digest of the server's records. Throws an error unless the copy is current.
     func digest(of kind: ClusterRecord.Kind) async throws -> RecordDigest {
-        let records = records
-        if let reason = doubt(about: kind) {
+        let readAt = console.readAt
+        // The records are fetched after the check, because a reading may end between the two.
+        var records: ClusterData.Node?
+        func fetch() -> ClusterData.Node? {
+            records = self.records
+            return records
+        }
+        if let reason = doubt(about: kind, in: fetch()) {
             digests.act { $0[kind] = nil }
             throw AgentLink.Failure(description: reason)
         }
-        if let (digest, time) = digests.act({ $0[kind] }), .now - time < Self.digestLifetime { return digest }
+        if let last = digests.act({ $0[kind] }), .now - last.time < Self.digestLifetime, last.readAt == readAt {
+            return last.digest
+        }
         let time = ContinuousClock.now
-        let digest = try await NIOThreadPool.singleton.runIfActive { RecordDigest(records?.entries(of: kind) ?? []) }
-        digests.act { $0[kind] = (digest, time) }
+        let digest = try await NIOThreadPool.singleton.runIfActive { [records] in
+            RecordDigest(records?.entries(of: kind) ?? [])
+        }
+        digests.act { $0[kind] = (digest, time, readAt) }
         return digest
     }
 
     func search(_ search: RecordSearch) async throws -> FoundRecords {
-        let (data, isCurrent) = (console.latest.only([node]), doubt(about: search.kind) == nil)
-        var found = try await NIOThreadPool.singleton.runIfActive { try data.page(search) }
-        found.isComplete = found.isComplete && isCurrent
-        return found
+        // A search that waits holds no copy, and finds the latest records.
+        try await NIOThreadPool.searches.runIfActive { [self] in
+            let isCurrent = doubt(about: search.kind) == nil
+            var found = try console.latest.only([node]).page(search)
+            found.isComplete = found.isComplete && isCurrent
+            return found
+        }
     }
 
     @Sendable func answer(_ request: AgentMessage.Content) async -> AgentMessage.Content {
         do {
             switch request {
+            case .askReport where isBusy: return .refusal("its management interface is busy with a list")
             case .askReport: return .report(report)
+            case .askReading:
+                if logs.isUsed { console.requestCheck() }
+                return .report(report)
             case .compare(let kind, let questions): return .compared(try await digest(of: kind).answers(to: questions))
             case .search(let question): return .found(try await search(question))
+            case .askChanges(let reader, let next): return logs.changes(for: reader, from: next)
             default: return .refusal("the agent of node \(node) has an earlier version")
             }
         } catch {

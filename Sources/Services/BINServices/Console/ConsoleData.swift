@@ -23,23 +23,31 @@ package struct ConsolePage: Sendable {
     package var next: String?
 }
 
-// A search looks at every record, so it runs outside of the concurrency pool.
+extension NIOThreadPool {
+    /// The thread for searches, which look at every record. In the shared pool, they would delay the votes on leases.
+    static let searches = {
+        let pool = NIOThreadPool(numberOfThreads: 1)
+        pool.start()
+        return pool
+    }()
+}
+
 extension ClusterData: ConsoleData {
     package func counts() -> [JSONValue] { nodes.map { $0.counts(isComplete: !partlySeen.contains($0.id)) } }
 
     package func contacts(ofUser name: String) async throws -> [JSONValue] {
-        try await NIOThreadPool.singleton.runIfActive { contacts(of: name).map(\.json) }
+        try await NIOThreadPool.searches.runIfActive { contacts(of: name).map(\.json) }
     }
 
     package func contacts(_ query: ConsoleQuery) async throws -> ConsolePage {
-        try await NIOThreadPool.singleton.runIfActive {
+        try await NIOThreadPool.searches.runIfActive {
             let page = contacts(containing: query.text, after: query.after, limit: query.limit)
             return ConsolePage(records: page.elements.map(\.json), next: page.next)
         }
     }
 
     package func dialogs(_ query: ConsoleQuery) async throws -> ConsolePage {
-        try await NIOThreadPool.singleton.runIfActive {
+        try await NIOThreadPool.searches.runIfActive {
             let page = dialogs(containing: query.text, after: query.after, limit: query.limit)
             return ConsolePage(records: page.elements.map(\.json), next: page.next)
         }

@@ -23,6 +23,8 @@ package final class LiveConsole: ConsoleModel {
     private let records = RecentAnswers<ClusterData>()
     private let isUnattended: Bool
     private let hosts = HostDirectory()
+    private let needsCheck = SharedValue(false)
+    private let readingStart = SharedValue(ContinuousClock.now)
     private let pastIncidents = SharedValue<[Incident]>([])
 
     /// The pause between two looks at the nodes and findings.
@@ -39,14 +41,15 @@ package final class LiveConsole: ConsoleModel {
         return pool
     }()
 
-    /// Begins to observe the first cluster of a source that does not run yet.
+    /// Begins to observe one cluster of a source that does not run yet.
     /// - Parameters:
+    ///   - cluster: nil for the first one.
     ///   - release: the release of all nodes; nil to detect it.
     ///   - memory: the maximum number of bytes for the past.
     ///   - file: keeps the packets that leave the memory.
     ///   - isUnattended: whether the console runs for good. It then asks for no long list, and reports less.
     init(
-        of source: any ClusterSource, release: Release?, memory: Int, history file: HistoryFile?,
+        of source: any ClusterSource, cluster: Int32? = nil, release: Release?, memory: Int, history file: HistoryFile?,
         events: EventLog = EventLog(), isUnattended: Bool = false
     ) {
         var past = MemberHistory(at: source.endpoint, release: release, memory: memory, since: .now)
@@ -65,7 +68,8 @@ package final class LiveConsole: ConsoleModel {
         }
         (self.history, self.file, self.events, self.isUnattended) = (history, file, events, isUnattended)
         doctor = ClusterDoctor(
-            of: source.clusters.first ?? 1, in: source, release: release, sparesServers: isUnattended, keeper: keeper)
+            of: cluster ?? source.clusters.first ?? 1, in: source, release: release, isAgent: isUnattended,
+            keeper: keeper)
     }
 
     /// Returns the services that keep the console up to date.
@@ -90,6 +94,12 @@ package final class LiveConsole: ConsoleModel {
         ]
     }
 
+    /// Lets the data be read again soon. They stay current meanwhile.
+    func requestCheck() { needsCheck.act { $0 = true } }
+
+    /// The start of the latest reading that has ended.
+    var readAt: ContinuousClock.Instant { readingStart.act { $0 } }
+
     /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
     private func fetchData() async throws {
         var known: Set<Int32> { Set(latest.nodes.map(\.id)) }
@@ -99,7 +109,7 @@ package final class LiveConsole: ConsoleModel {
             // Waits five seconds, unless the data must be read again earlier.
             for _ in 0..<10 {
                 try await Task.sleep(for: .milliseconds(500))
-                if doctor.copies.isDue, .now - last > doctor.copies.rest { break }
+                if doctor.copies.isDue || needsCheck.act({ $0 }), .now - last > doctor.copies.rest { break }
             }
             let donors = [ClusterRecord.Kind.contact, .dialog].flatMap(doctor.donors)
             let running = Set(await doctor.picture.nodes.filter(\.isRunning).map(\.id))
@@ -107,11 +117,16 @@ package final class LiveConsole: ConsoleModel {
             // A node that stopped is asked again after its return.
             asked.formIntersection(holders)
             var pause = known.isSuperset(of: holders) ? LiveConsole.syncPause : LiveCopies.retryPause
-            // Without the traffic, only lists show changes.
-            if staleness != nil, donors.contains(where: \.isListed) { pause = .seconds(10) }
-            if doctor.copies.isDue { pause = .zero }
+            // Without the traffic, only readings show changes. Servers log each sync.
+            if staleness != nil, doctor.source.member == nil, !donors.isEmpty {
+                pause = donors.contains(where: \.isListed) ? .seconds(10) : LiveCopies.retryPause
+            }
+            if doctor.copies.isDue || needsCheck.act({ $0 }) { pause = .zero }
             guard !asked.isSuperset(of: holders) || .now - last > max(pause, doctor.copies.rest) else { continue }
+            needsCheck.act { $0 = false }
+            let start = ContinuousClock.now
             try await doctor.compareData()
+            readingStart.act { $0 = start }
             (asked, last) = (holders, .now)
         }
     }

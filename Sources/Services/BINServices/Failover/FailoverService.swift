@@ -56,9 +56,7 @@ package struct FailoverService: Sendable {
             let plan = try FailoverPlan(path: path)
             let own = try plan.node(node)
             let member = try GossipNode(gossip(plan, own))
-            let voters = plan.nodes.map(\.id).sorted().map(String.init).joined(separator: " ")
-            try await member.set(FailoverSite.planKey, to: Array("voters \(voters) and lease \(plan.lease)".utf8))
-            if etcd.calls.isEmpty { for weakness in plan.weaknesses { output.complain("warning: \(weakness)") } }
+            try await announce(plan, in: member, output)
             part.services.append(listening(member))
             if let action = reload(member) { part.reloads.append(action) }
             let server = isWitness ? nil : own.server
@@ -69,6 +67,13 @@ package struct FailoverService: Sendable {
         site.access = access
         (part.site, part.check) = (site.respond, site.check)
         return part
+    }
+
+    /// Tells the other nodes of a plan, and the operator of its weaknesses.
+    func announce(_ plan: FailoverPlan, in gossip: GossipNode, _ output: any EventOutput) async throws {
+        let voters = plan.nodes.map(\.id).sorted().map(String.init).joined(separator: " ")
+        try await gossip.set(FailoverSite.planKey, to: Array("voters \(voters) and lease \(plan.lease)".utf8))
+        if etcd.calls.isEmpty { for weakness in plan.weaknesses { output.complain("warning: \(weakness)") } }
     }
 
     private func prepareMemory(_ output: any EventOutput) throws {
@@ -88,11 +93,12 @@ package struct FailoverService: Sendable {
     }
 
     /// Returns a failover node, and appends the services that it needs in the order in which they must start.
-    private func assemble(
+    /// - Parameter running: the member that the server obeys, if another part runs it.
+    func assemble(
         _ plan: FailoverPlan, at path: String, _ server: FailoverPlan.Server, _ gossip: GossipNode,
-        _ output: any EventOutput, into services: inout [any Service]
+        through running: ClusterNode? = nil, _ output: any EventOutput, into services: inout [any Service]
     ) throws -> FailoverNode {
-        let (cluster, own) = (try ClusterNode(member(plan, server)), try plan.node(node))
+        let (cluster, own) = (try running ?? ClusterNode(member(plan, server)), try plan.node(node))
         var configuration = FailoverNode.Configuration(
             cluster: plan.cluster, server: node, tags: plan.tags.map(\.name), lease: plan.lease)
         configuration.otherServers = plan.nodes.filter { $0.server != nil && $0.id != node }.map(\.id)
@@ -105,10 +111,12 @@ package struct FailoverService: Sendable {
         if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
         configuration.adopts = adopts
         configuration.orderFile = orderFile(plan, at: path, own)
-        let failover = FailoverNode(configuration, gossip: gossip, cluster: cluster, server: server.client)
-        let (comparison, events) = (PlanComparison(plan: plan, node: node, client: server.client), failover.events())
+        let client = server.client
+        let failover = FailoverNode(configuration, gossip: gossip, cluster: cluster, server: client)
+        let (comparison, events) = (PlanComparison(plan: plan, node: node, client: client), failover.events())
+        if running == nil { services.append(listening(cluster)) }
         services += [
-            listening(cluster), TagCommands(commands, events: failover.events(), holder: failover),
+            TagCommands(commands, events: failover.events(), holder: failover),
             Job.once { try await comparison.report(to: output) },
             Job.once { for await event in events { output.show(EventReport(event)) } },
         ]
@@ -127,13 +135,11 @@ package struct FailoverService: Sendable {
     }
 
     /// Returns the configuration of the member that the servers obey.
-    package func member(_ plan: FailoverPlan, _ server: FailoverPlan.Server) throws -> ClusterNode.Configuration {
+    func member(_ plan: FailoverPlan, _ server: FailoverPlan.Server) throws -> ClusterNode.Configuration {
         var member = MemberConfiguration(
             cluster: plan.cluster, node: server.member, url: server.memberURL, release: plan.release ?? .newest)
         member.becomeHarmless()
         member.comesUp = false
-        // Each PING makes a server probe its link, and log the failure.
-        member.timing.pingInterval = .seconds(600)
         member.nodes = plan.nodes.compactMap { node in node.server.map { NodeConfiguration(node: node.id, url: $0.url) }
         }
         var configuration = ClusterNode.Configuration(member: member)
@@ -147,7 +153,7 @@ package struct FailoverService: Sendable {
         return member
     }
 
-    private func gossip(_ plan: FailoverPlan, _ own: FailoverPlan.Node) throws -> GossipNode.Configuration {
+    func gossip(_ plan: FailoverPlan, _ own: FailoverPlan.Node) throws -> GossipNode.Configuration {
         var configuration = GossipNode.Configuration(member: gossipMember(plan, own))
         configuration.memory = memoryFile(plan, own)
         try prepareGossip(&configuration)
@@ -156,7 +162,7 @@ package struct FailoverService: Sendable {
 
     // MARK: Files
 
-    package func memoryFile(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> String? {
+    func memoryFile(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> String? {
         memoryFolder.map { "\($0)/\(name(plan, own))" }
     }
 

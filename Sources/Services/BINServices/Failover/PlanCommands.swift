@@ -26,6 +26,11 @@ package struct PlanCommands: Sendable {
         if let failure, fence > 0 { report(failure, of: text, tag.name) }
     }
 
+    /// Runs the commands `ended` of all tags at the same time.
+    func endAll() async {
+        await withDiscardingTaskGroup { tasks in for tag in plan.tags { tasks.addTask { await end(tag, fence: 0) } } }
+    }
+
     /// Runs the command `check`, and returns whether it succeeds.
     package func check() async -> Bool {
         guard let text = plan.check else { return true }

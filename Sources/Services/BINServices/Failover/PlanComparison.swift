@@ -16,6 +16,8 @@ package struct PlanComparison: Sendable {
     }
 
     package func differences() async throws(ManagementError) -> [String] {
+        // A client that knows the release need not keep the FIFO to itself (MI-3).
+        _ = try await client.release()
         let clusters = try await client.clusters(within: .seconds(5)) ?? [:]
         let listed = clusters[plan.cluster]?.peers.values.compactMap(\.url) ?? []
         var addresses: [BINEndpoint: SocketAddress] = [:]

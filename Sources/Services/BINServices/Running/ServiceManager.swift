@@ -7,18 +7,22 @@ import ServiceLifecycle
 struct ServiceManager: Service {
     private let path: String?
     private let interval: Duration
+    /// The timeout in microseconds that replaces a longer one of the unit.
+    private let shortened: Int64?
     private let isAlive: @Sendable () async -> Void
 
     /// - Parameters:
     ///   - variable: returns an environment variable.
+    ///   - watchdog: the longest timeout that the process can accept.
     ///   - isAlive: returns if the process works, and hangs if it hangs.
     init(
-        _ variable: (String) -> String? = environmentVariable,
+        _ variable: (String) -> String? = environmentVariable, watchdog: Duration? = nil,
         isAlive: @escaping @Sendable () async -> Void
     ) {
         path = variable("NOTIFY_SOCKET").flatMap { $0.hasPrefix("/") ? $0 : nil }
-        let timeout = variable("WATCHDOG_USEC").flatMap { Int64($0) } ?? 10_000_000
-        interval = .microseconds(max(10_000, timeout / 4))
+        let given = variable("WATCHDOG_USEC").flatMap { Int64($0) }
+        shortened = watchdog.map { Int64($0 / .microseconds(1)) }.flatMap { $0 < given ?? 0 ? $0 : nil }
+        interval = .microseconds(max(10_000, (shortened ?? given ?? 10_000_000) / 4))
         self.isAlive = isAlive
     }
 
@@ -28,6 +32,7 @@ struct ServiceManager: Service {
             return
         }
         tell("READY=1", at: path)
+        if let shortened { tell("WATCHDOG_USEC=\(shortened)", at: path) }
         await cancelWhenGracefulShutdown {
             while !Task.isCancelled {
                 await isAlive()

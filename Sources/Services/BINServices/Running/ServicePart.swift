@@ -17,6 +17,8 @@ package struct ServicePart: Sendable {
     var reloads: [Action] = []
     /// Returns if the part works, and hangs if it hangs.
     var check: Action = {}
+    /// The time after which systemd must end a process that hangs; nil for that of the unit.
+    var watchdog: Duration?
 }
 
 /// A service that is cancelled when its turn to stop comes. If it ends before, the process ends.

@@ -37,7 +37,8 @@ package struct ServiceRunner: Sendable {
     package func run(_ parts: [ServicePart], serving subject: String) async throws {
         var services: [any Service] = []
         if let http { services.append(try await listen(http, for: parts, subject)) }
-        services.append(ServiceManager { for part in parts { await part.check() } })
+        services.append(
+            ServiceManager(watchdog: parts.compactMap(\.watchdog).min()) { for part in parts { await part.check() } })
         // Without a terminal to lose, SIGHUP always means 'systemctl reload'.
         if case let reloads = parts.flatMap(\.reloads), !reloads.isEmpty || environmentVariable("NOTIFY_SOCKET") != nil
         {

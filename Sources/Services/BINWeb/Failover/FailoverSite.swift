@@ -55,7 +55,7 @@ public struct FailoverSite: Sendable {
             ]
             return .json(JSONValue.object(lists.map { ($0, .array($1)) }).text)
         case (.GET, "/metrics"):
-            for status in await statuses() { status.record(in: metrics) }
+            await measure()
             return .metrics(metrics)
         case (.GET, "/healthz"):
             let problem = await statuses().lazy.flatMap { $0.ownProblems + $0.problems }.first
@@ -84,6 +84,9 @@ public struct FailoverSite: Sendable {
                 .notFound, "unknown path; this server has /failover, /tags, /drained, /metrics and /healthz")
         }
     }
+
+    /// Brings the metrics up to date.
+    package func measure() async { for status in await statuses() { status.record(in: metrics) } }
 
     private func statuses() async -> [FailoverStatus] {
         var statuses: [FailoverStatus] = []

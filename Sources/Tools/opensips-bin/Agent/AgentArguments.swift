@@ -29,9 +29,10 @@ struct AgentArguments: ParsableArguments {
         return arguments
     }
 
+    var path: String? { file ?? ClusterFile.standard }
+
     /// Returns the configuration file with the options applied, and with complete paths.
     func settings() throws -> Provisioning {
-        let path = file ?? ClusterFile.standard
         var settings =
             try path.map { path in
                 try validating { try ProvisioningFile(path: path).read(cluster: nil, node: nil, release: nil) }
@@ -39,6 +40,7 @@ struct AgentArguments: ParsableArguments {
         settings.agent.http = http ?? settings.agent.http
         settings.agent.keyFile = settings.agent.keyFile.map { ClusterFile.resolve($0, from: path) }
         settings.agent.tokenFile = tokenFile ?? settings.agent.tokenFile.map { ClusterFile.resolve($0, from: path) }
+        settings.failover.planFile = settings.failover.planFile.map { ClusterFile.resolve($0, from: path) }
         return settings
     }
 

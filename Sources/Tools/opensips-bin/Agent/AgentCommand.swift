@@ -1,19 +1,14 @@
 import ArgumentParser
-import BINFormats
-import BINManagement
-import BINNode
 import BINProvisioning
 import BINServices
-import BINStore
 import BINWeb
-import BINWire
-import LibC
 
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agent",
-        abstract: "Watch the cluster from beside one server, with a page, an API and metrics. This changes nothing.",
-        subcommands: [AgentRunCommand.self], defaultSubcommand: AgentRunCommand.self)
+        abstract: "Watch the cluster from beside one server, with a page, an API and metrics.",
+        subcommands: [AgentRunCommand.self, AgentCheckCommand.self, AgentFenceCommand.self],
+        defaultSubcommand: AgentRunCommand.self)
 }
 
 struct AgentRunCommand: AsyncParsableCommand {
@@ -25,12 +20,16 @@ struct AgentRunCommand: AsyncParsableCommand {
             sudo opensips-bin agent --key-file gossip.keys --state /var/lib/opensips-bin
 
             Finds the server of this machine, or waits for it. Serves a page at http://127.0.0.1:5580, with /openapi.json, \
-            /metrics and /healthz. 'opensips-bin status' prints the same. Reading the traffic needs root, or CAP_NET_RAW.
+            /metrics and /healthz. 'opensips-bin status' prints the same. Reading the traffic needs root, or CAP_NET_RAW. \
+            The agent changes nothing, unless the configuration file gives it tags to move.
 
             With the same key on all hosts, the agents find each other by the servers' lists of nodes, at UDP and TCP port \
             5581. Each then shows all servers, searches their phones and calls, and reports those that differ.
 
-            The configuration file can have these keys, and 'mi', 'sip-address' and 'mirror':
+            If the servers list one node at bin:127.0.0.1:PORT, each agent joins its own server as that node. It then needs \
+            neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
+
+            The configuration file can have these keys, and 'mi', 'sip-address', 'mirror', 'tags' and 'failover':
 
             \(Self.example)
 
@@ -48,76 +47,43 @@ struct AgentRunCommand: AsyncParsableCommand {
             key-file: gossip.keys
             listen: bin:10.0.0.1:5581    # for other agents
             neighbours: [bin:10.0.0.2:5581]
+            row: 9=bin:127.0.0.1:5566    # or: none
         """
 
-    @OptionGroup var api: AgentArguments
+    @OptionGroup var options: AgentOptions
 
-    @Option(
-        help: "A file with the key that all agents share: 'openssl rand -hex 32' makes one. It is read again on SIGHUP."
-    )
-    var keyFile: String?
-
-    @Option(
-        help: "The folder in which the agent remembers the other agents. Default: $STATE_DIRECTORY, which systemd sets."
-    )
-    var state: String?
-
-    @OptionGroup(title: "Running servers") var servers: ServerArguments
-
-    @OptionGroup var certificates: PageCertificates
-
-    @OptionGroup var log: LogArguments
-
-    @Flag(help: "Print one JSON object per line.")
-    var json = false
-
-    func validate() throws { _ = try service() }
-
-    /// Returns the path of a file that systemd passes on; nil if there is none. The unit passes a blank one for a missing file.
-    private func credential(_ name: String) -> String? {
-        guard let path = environmentVariable("CREDENTIALS_DIRECTORY").map({ "\($0)/\(name)" }),
-            let start = try? WholeFile(path).contents(upTo: 2), start.count > 1
-        else { return nil }
-        return path
-    }
-
-    private func service() throws -> AgentService {
-        var service = AgentService(try api.settings())
-        let settings = service.settings.agent
-        service.settings.agent.tokenFile = settings.tokenFile ?? credential("token")
-        if let http = settings.http, !http.isLoopback, service.settings.agent.tokenFile == nil,
-            !certificates.restrictsClients
-        {
-            throw ValidationError("other machines can reach \(http): protect it with --token-file or --http-trust")
-        }
-        guard ([settings.url].compactMap { $0 } + settings.neighbours).allSatisfy({ $0.transport == .bin }) else {
-            throw ValidationError("the addresses of agents begin with bin:, because their key encrypts all packets")
-        }
-        if let keys = (keyFile ?? settings.keyFile ?? credential("gossip.keys")).map(KeyFile.init) {
-            try keys.check()
-            service.reload = keys.reload
-            service.prepareGossip = { [log] configuration in
-                configuration.logger = log.quietLogger
-                try keys.apply(to: &configuration)
-            }
-        } else if settings.url != nil || !settings.neighbours.isEmpty {
-            throw ValidationError("agents talk to each other only with a key: name its file with --key-file")
-        }
-        service.interfaces =
-            try servers.isRequested
-            ? servers.interfaces(nil) : service.settings.management.map { (nil, ManagementClient($0)) }
-        service.stateFolder = state ?? environmentVariable("STATE_DIRECTORY")
-        service.store = try service.settings.mirror.flatMap(StoreLocation.init(target:))
-        return service
-    }
+    func validate() throws { _ = try options.runningService() }
 
     func run() async throws {
-        let service = try service()
+        let (service, json) = (try options.runningService(), options.json)
         let settings = service.settings.agent
         let access = try ConsoleAccess(token: settings.tokenFile.map(token(in:)))
-        let runner = log.runner(
-            at: settings.http ?? AgentSettings.defaultHTTP, certificates, hasToken: settings.tokenFile != nil)
-        let part = try service.part(in: runner, access: access, EventPrinter(isJSON: json)) { $0.print(json: json) }
+        let runner = options.log.runner(
+            at: settings.http ?? AgentSettings.defaultHTTP, options.certificates, hasToken: settings.tokenFile != nil)
+        let part = try await service.part(in: runner, access: access, EventPrinter(isJSON: json)) {
+            $0.print(json: json)
+        }
         try await runner.run([part], serving: "page and metrics")
+    }
+}
+
+struct AgentFenceCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "fence",
+        abstract: "Make the server give up its tags after the agent has ended.",
+        discussion: """
+            opensips-bin agent fence
+
+            The packaged service runs this after each end of the agent. It does nothing without 'tags' in the configuration \
+            file. Otherwise it works as 'failover fence' does. It takes all options of 'agent run'.
+
+            Exit status: 0 no tag is active on the server; 1 the server did not confirm it; 2 wrong usage.
+            """)
+
+    @OptionGroup(visibility: .hidden) var options: AgentOptions
+
+    func run() async throws {
+        let failure = try await options.service().fence(within: .seconds(5), EventPrinter(isJSON: false))
+        if let failure { throw CommandFailure(failure) }
     }
 }

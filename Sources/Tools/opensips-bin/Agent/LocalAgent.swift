@@ -39,7 +39,7 @@ struct LocalAgent {
                 let source = try await state.source()
                 // The server itself also shows its other clusters, and the releases of nodes without an agent.
                 guard state.view["otherClusters"]?.array?.isEmpty != false else {
-                    throw CommandFailure("the agent watches only one cluster")
+                    throw CommandFailure("the agent lists the nodes of only one cluster")
                 }
                 guard source.servers.count > 1 else { throw CommandFailure("the agent knows no other server") }
                 return source

@@ -53,7 +53,9 @@ struct StatusCommand: AsyncParsableCommand {
         let place = view["node"]?.int32.map { "cluster \(view.plain("cluster")), seen from node \($0)" } ?? "seen"
         output.append("\(verdict): \(place) on \(view.plain("host").printable)\n")
         for finding in state.findings {
-            output.append("\(finding.severity.rawValue)  \(finding.rule.printable)  \(finding.summary.printable)\n")
+            let cluster = finding.place.cluster.map { "In cluster \($0): " } ?? ""
+            output.append(
+                "\(finding.severity.rawValue)  \(finding.rule.printable)  \(cluster)\(finding.summary.printable)\n")
         }
         var table = TextTable(["node", "host", "release", "agent", "phones", "calls", "links", "tags"])
         for node in nodes { table.append(row(of: node, in: state)) }

@@ -167,15 +167,7 @@ struct MembershipArguments: ParsableArguments {
     func security() throws -> TLSArguments { try security(provisioning()) }
 
     private func security(_ cluster: Provisioning) throws -> TLSArguments {
-        func resolved(_ name: String?) -> String? { name.map { ClusterFile.resolve($0, from: path) } }
-        var options = certificates
-        if options.certificate == nil {
-            options.certificate = resolved(cluster.certificate)
-            options.key = resolved(cluster.key)
-        }
-        if options.trust == nil, options.pin.isEmpty, !options.insecure { options.trust = resolved(cluster.trust) }
-        try options.validate()
-        return options
+        try certificates.completed(by: cluster, in: path)
     }
 
     func configuration(_ member: MemberConfiguration) throws -> ClusterNode.Configuration {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINNode
+import BINProvisioning
 import BINTransport
 import BINWire
 
@@ -27,6 +28,16 @@ struct TLSArguments: ParsableArguments {
         #if TLS
             try validating { _ = try options() }
         #endif
+    }
+
+    /// Returns the options with those of a configuration file that the command line does not give.
+    func completed(by file: Provisioning, in path: String?) throws -> TLSArguments {
+        func resolved(_ name: String?) -> String? { name.map { ClusterFile.resolve($0, from: path) } }
+        var options = self
+        if certificate == nil { (options.certificate, options.key) = (resolved(file.certificate), resolved(file.key)) }
+        if trust == nil, pin.isEmpty, !insecure { options.trust = resolved(file.trust) }
+        try options.validate()
+        return options
     }
 
     /// Throws an error if an endpoint uses TLS and an option for that is missing, or if this build has no TLS.

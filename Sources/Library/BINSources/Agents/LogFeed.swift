@@ -1,0 +1,201 @@
+package import AgentProtocol
+import BINCapture
+import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import BINWire
+import ManagementProtocol
+
+/// The part of a ``ServerSource`` that finds the changes and the gaps while the traffic shows none.
+///
+/// The server gets what its peers send as long as its links are undisturbed. So the logs of their agents stand in for its traffic.
+package final class LogFeed: Sendable {
+    typealias Kind = ClusterRecord.Kind
+    /// Returns the answer of the agent of a node, or a refusal.
+    package typealias Asking = @Sendable (AgentMessage.Content, Int32) async -> AgentMessage.Content
+
+    private struct State {
+        var ask: Asking = { _, _ in .refusal("this agent talks to no other") }
+        var own: Int32 = 0
+        var isUsed = false
+        var links = PeerLinks()
+        var merge = ChangeMerge()
+        var sockets: [Int32: PeerSockets]?
+        /// The time since which the traffic has a gap, and the latest one at which it could not be read at all.
+        var blind: (since: Duration?, unread: Duration?)
+        var asked: Set<Int32> = []
+        var gaps: [ClusterGap] = []
+
+        mutating func take(_ page: ChangePage, of node: Int32, askedAt: Duration, at now: Duration) {
+            guard !merge.take(page, of: node, askedAt: askedAt, at: now) else { return }
+            gaps.append(ClusterGap("the log of node \(node) was interrupted", node: node))
+        }
+    }
+
+    package let members: LoopbackMembers
+    private let guest: Int32?
+    private let state = SharedValue(State())
+
+    /// How long the traffic may lack the signs of a peer. By default, an idle server sends a PING every four seconds.
+    private static let patience = Duration.seconds(6)
+
+    /// - Parameter guest: a member that changes no record.
+    package init(_ members: LoopbackMembers, ignoring guest: Int32?) { (self.members, self.guest) = (members, guest) }
+
+    /// Whether the changes come from the logs at present.
+    package var isUsed: Bool { state.act { $0.isUsed } }
+
+    package func connect(_ ask: @escaping Asking) { state.act { $0.ask = ask } }
+
+    /// Answers the agent of a peer (AG-17).
+    package func changes(for reader: Int32, from next: Int64?) -> AgentMessage.Content {
+        let (own, links) = state.act { ($0.own, $0.links) }
+        if let reason = members.obstacle ?? links.obstacle(between: own, and: reader) { return .refusal(reason) }
+        var page = members.page(from: next)
+        page.run &+= links.breaks[reader] ?? 0
+        return .changes(page)
+    }
+
+    func note(_ sockets: [Int32: PeerSockets]?) { state.act { $0.sockets = sockets } }
+
+    // MARK: Reading
+
+    /// Runs the members, and reads the logs of the peers, until the task is cancelled.
+    func run() async {
+        await withDiscardingTaskGroup { [members] tasks in
+            tasks.addTask { await members.run() }
+            while (try? await Task.sleep(for: .milliseconds(200))) != nil {
+                let due = state.act { state in
+                    state.merge.nodes.filter { $0 != state.own && state.asked.insert($0).inserted }
+                }
+                for node in due { tasks.addTask { await self.read(node) } }
+            }
+        }
+    }
+
+    private func read(_ node: Int32) async {
+        defer { state.act { _ = $0.asked.remove(node) } }
+        var hasMore = true
+        while hasMore, !Task.isCancelled {
+            let (ask, own, next) = state.act { ($0.ask, $0.own, $0.merge.next(of: node)) }
+            let askedAt = members.uptime
+            switch await ask(.askChanges(reader: own, next: next), node) {
+            case .changes(let page):
+                state.act { $0.take(page, of: node, askedAt: askedAt, at: members.uptime) }
+                hasMore = page.hasMore && !page.changes.isEmpty && state.act { $0.merge.nodes.contains(node) }
+            case .refusal(let reason): return state.act { $0.merge.noteFailure(reason, of: node) }
+            default: return state.act { $0.merge.noteFailure("\(AgentFault.malformed)", of: node) }
+            }
+        }
+    }
+
+    // MARK: Changes and gaps
+
+    /// Passes on the changes that are due, and returns the gaps and doubts that last.
+    /// - Parameter traffic: the gaps and doubts of the traffic.
+    func tick(_ server: Server, traffic: [SourceEvent], to observers: SourceObservers) -> [SourceEvent] {
+        let (now, own, rows) = (members.uptime, server.id ?? 0, members.rows)
+        let shared = Set(Kind.allCases.compactMap(server.cluster(sharing:)))
+        let peers = shared.flatMap { cluster in
+            (server.clusters[cluster]?.peers ?? [:]).filter { $0.key != rows[cluster]?.node && $0.key != guest }
+        }
+        let isBlind = traffic.contains { if case .gap = $0 { true } else { false } }
+        let (isUsed, gaps) = state.act { state in
+            state.own = own
+            state.blind.since = isBlind ? state.blind.since ?? now : nil
+            let isUnread = state.blind.unread.map { now - $0 < .seconds(3) } ?? false
+            let isUsed = !rows.isEmpty && state.blind.since.map { isUnread || now - $0 > Self.patience } == true
+            let changed = state.links.note(peers.map { ($0, $1) }, state.sockets ?? [:])
+            var gaps = exchange(&state.gaps, with: [])
+            gaps += changed.map { ClusterGap("the link between the nodes \(own) and \($0) has changed", node: $0) }
+            if !isUsed { gaps = [] }
+            if exchange(&state.isUsed, with: isUsed) != isUsed {
+                gaps.append(ClusterGap("the source of the changes has switched"))
+            }
+            state.merge.expect(isUsed ? state.links.reachable.union([own]) : [])
+            return (isUsed, gaps)
+        }
+        for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
+        let waits = Kind.allCases.compactMap { kind -> SourceEvent? in
+            if case .wait(let gap) = members.reading(of: kind) { .gap(gap, [kind]) } else { nil }
+        }
+        guard isUsed else { return traffic + waits }
+        let obstacle = pass(on: server, peers, to: observers)
+        let logged = rows.keys.filter { obstacle == nil && members.obstacle(in: $0) == nil }.map(SourceEvent.logged)
+        return Kind.allCases.map { .unproved(nil, $0) } + logged + waits
+            + (obstacle.map { [.gap($0, Kind.allCases)] } ?? [])
+    }
+
+    /// Returns why the changes are not complete; nil if they are.
+    private func pass(
+        on server: Server, _ peers: [(key: Int32, value: ClusterListing.Peer)], to observers: SourceObservers
+    ) -> ClusterGap? {
+        let (now, own, ownObstacle) = (members.uptime, server.id ?? 0, members.obstacle)
+        let (changes, gaps, obstacle) = state.act { state in
+            var page: ChangePage
+            repeat {
+                page = members.page(from: state.merge.next(of: own))
+                state.take(page, of: own, askedAt: members.uptime, at: members.uptime)
+            } while page.hasMore
+            let link = state.links.reachable.sorted().lazy.compactMap { [links = state.links] in
+                links.obstacle(between: own, and: $0)
+            }.first
+            let log = state.merge.obstacle(at: now).map { "the changes of node \($0.node) do not arrive: \($0.reason)" }
+            let sockets = state.sockets == nil ? "the sockets of this machine cannot be read" : nil
+            return (
+                state.merge.release(at: now), exchange(&state.gaps, with: []), ownObstacle ?? sockets ?? link ?? log
+            )
+        }
+        for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
+        var addresses: [Int32: IPAddress] = [:]
+        for (id, peer) in peers { addresses[id] = peer.url.flatMap { IPAddress($0.host) } }
+        addresses[own] = server.clusters.keys.lazy.compactMap(members.member(in:)).first.flatMap {
+            IPAddress($0.server.host)
+        }
+        for (node, packet) in changes {
+            let bytes = packet.span.bytes
+            guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3),
+                let opened = try? OpenedPacket(bytes, header),
+                let kind = opened.capability.validatedString().flatMap(Kind.init(capability:)), opened.node == node,
+                opened.cluster == server.cluster(sharing: kind)
+            else { continue }
+            let source = IPEndpoint(addresses[node] ?? .unspecified, port: 0)
+            if obstacle == nil {
+                observers.receive(
+                    bytes, header, from: PacketOrigin(time: .now, transport: .tcp, source: source, destination: source))
+            }
+            observers.change(bytes, header, of: kind, by: node, at: source.address)
+        }
+        if !changes.isEmpty { observers.note(.pause) }
+        return obstacle.map { ClusterGap($0) }
+    }
+
+    /// Returns the observers of the traffic. They get its changes and gaps only while the logs are not used.
+    func gate(before observers: SourceObservers) -> SourceObservers {
+        var gate = SourceObservers()
+        gate.add(Gate(feed: self, observers: observers))
+        return gate
+    }
+
+    private struct Gate: SourceObserver {
+        let feed: LogFeed
+        let observers: SourceObservers
+
+        var interests: Interests { observers.interests }
+
+        func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+            observers.receive(bytes, header, from: origin)
+        }
+
+        func change(_ bytes: RawSpan, _ header: PacketHeader, of kind: Kind?, by node: Int32, at address: IPAddress) {
+            if !feed.isUsed { observers.change(bytes, header, of: kind, by: node, at: address) }
+        }
+
+        func note(_ event: SourceEvent) {
+            if case .noTraffic = event { feed.state.act { $0.blind.unread = feed.members.uptime } }
+            if case .gap = event, feed.isUsed { return }
+            observers.note(event)
+        }
+    }
+}

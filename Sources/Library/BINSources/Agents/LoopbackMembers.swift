@@ -1,0 +1,222 @@
+import AgentProtocol
+import BINManagement
+package import BINMember
+import BINMessages
+import BINReplica
+import BINTransport
+package import BINWire
+import ClusterProtocol
+package import ManagementProtocol
+
+/// An agent as a member of its own server, once for each cluster that has a ``LoopbackRow``.
+///
+/// A member gets syncs of all records of the server, but only the changes that begin there. It logs them for the other agents.
+package final class LoopbackMembers: SourceObserver {
+    typealias Kind = ClusterRecord.Kind
+    /// Gives a member its certificates and its logger.
+    package typealias Preparation = @Sendable (inout ClusterNode.Configuration) throws -> Void
+
+    /// The way to get all records of a kind.
+    enum Reading {
+        case sync
+        /// A sync will probably be possible soon.
+        case wait(ClusterGap)
+        case list
+    }
+
+    private struct Seat {
+        let row: LoopbackRow
+        var member: (source: MemberSource, server: BINEndpoint)?
+        /// Why the member cannot run. It is not started again, because another program may own the row.
+        var failure: String?
+        /// The latest gap. One that lasts is repeated with each tick.
+        var gap: (reason: String, time: Duration)?
+        /// The latest times at which a sync was possible, or at which the server was not.
+        var settledAt: [Kind: Duration]
+    }
+
+    private struct State {
+        var server: Server?
+        var seats: [Int32: Seat] = [:]
+        var log = ChangeLog(run: .random(in: .min ... .max))
+    }
+
+    private let choice: LoopbackRow.Choice
+    private let prepare: Preparation
+    private let state = SharedValue(State())
+    private let answers = AsyncStream.makeStream(of: Server.self, bufferingPolicy: .bufferingNewest(1))
+    private let start = ContinuousClock.now
+
+    /// How long a list is put off for a sync.
+    private static let patience = Duration.seconds(15)
+
+    package init(_ choice: LoopbackRow.Choice, prepare: @escaping Preparation) {
+        (self.choice, self.prepare) = (choice, prepare)
+    }
+
+    var uptime: Duration { .now - start }
+
+    /// The rows that are used, by cluster.
+    package var rows: [Int32: LoopbackRow] { state.act { $0.seats.mapValues(\.row) } }
+
+    /// Returns the running member of a cluster, and the endpoint of its server.
+    package func member(in cluster: Int32) -> (node: ClusterNode, server: BINEndpoint)? {
+        state.act { $0.seats[cluster].flatMap { $0.failure == nil ? $0.member : nil } }.map { ($0.node, $1) }
+    }
+
+    /// Returns why the member of a cluster misses changes, as a phrase after "because"; nil if it gets all.
+    package func obstacle(in cluster: Int32) -> String? {
+        let (server, seat) = state.act { ($0.server, $0.seats[cluster]) }
+        let (name, listing) = (server?.name ?? "the server", server?.clusters[cluster] ?? ClusterListing())
+        guard let seat else { return "\(name) has no row for the agents in cluster \(cluster)" }
+        if let failure = seat.failure { return failure }
+        guard choice.row(in: listing) == seat.row else { return "the row \(seat.row) has changed; restart the agent" }
+        guard seat.member != nil else { return "the BIN address of \(name) is unknown until it has a link" }
+        guard let gap = seat.gap, uptime - gap.time < .milliseconds(500) else { return nil }
+        guard let own = listing.peers[seat.row.node] else { return "\(name) does not list \(seat.row)" }
+        if own.link == "Up" { return gap.reason }
+        return listing.hasLink(besides: seat.row)
+            ? "\(name) has no link to \(seat.row)" : "the agent joins only after \(name) has a link to another server"
+    }
+
+    /// Why the log lacks changes at present; nil if it is complete.
+    var obstacle: String? {
+        guard let server = state.act({ $0.server }) else { return "the server has not answered yet" }
+        return Set(Kind.allCases.compactMap(server.cluster(sharing:))).sorted().lazy.compactMap(obstacle(in:)).first
+    }
+
+    func page(from next: Int64?) -> ChangePage { state.act { $0.log.page(from: next, at: uptime) } }
+
+    // MARK: Syncs
+
+    func reading(of kind: Kind) -> Reading {
+        guard let (cluster, seat) = seat(sharing: kind), seat.failure == nil else { return .list }
+        if seat.member?.source.donors(of: kind).isEmpty == false { return .sync }
+        guard uptime - (seat.settledAt[kind] ?? .zero) < Self.patience else { return .list }
+        return .wait(ClusterGap(obstacle(in: cluster) ?? "the server has not synced its \(kind)s"))
+    }
+
+    func sync(_ kind: Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws {
+        try await seat(sharing: kind)?.1.member?.source.sync(kind, from: node, receive)
+    }
+
+    private func seat(sharing kind: Kind) -> (Int32, Seat)? {
+        state.act { state in
+            guard kind.subject != nil, let cluster = state.server?.cluster(sharing: kind) else { return nil }
+            return state.seats[cluster].map { (cluster, $0) }
+        }
+    }
+
+    // MARK: Joining
+
+    package var interests: Interests { .gaps }
+
+    package func note(_ event: SourceEvent) {
+        let settled = Dictionary(uniqueKeysWithValues: Kind.allCases.map { ($0, uptime) })
+        switch event {
+        case .server(let server, _):
+            state.act { state in
+                state.server = server
+                for (cluster, listing) in server.clusters {
+                    guard let row = choice.row(in: listing), state.seats[cluster]?.row != row else { continue }
+                    let isFree = state.seats[cluster].map { $0.member == nil || $0.failure != nil } ?? true
+                    if isFree { state.seats[cluster] = Seat(row: row, settledAt: settled) }
+                }
+            }
+            answers.continuation.yield(server)
+        case .silent: state.act { for cluster in $0.seats.keys { $0.seats[cluster]?.settledAt = settled } }
+        default: break
+        }
+    }
+
+    /// Runs the members until the task is cancelled.
+    func run() async {
+        await withDiscardingTaskGroup { tasks in
+            for await server in answers.stream {
+                for (cluster, seat) in state.act({ $0.seats }) where seat.failure == nil {
+                    guard let source = seat.member?.source else {
+                        guard let source = await join(cluster, as: seat.row, beside: server) else { continue }
+                        tasks.addTask { await self.run(source, in: cluster) }
+                        continue
+                    }
+                    let listing = server.clusters[cluster] ?? ClusterListing()
+                    if choice.row(in: listing) != seat.row {
+                        await source.node.setComesUp(false)
+                    } else if listing.hasLink(besides: seat.row) {
+                        await source.node.setComesUp(true)
+                    }
+                }
+            }
+        }
+    }
+
+    private func run(_ source: MemberSource, in cluster: Int32) async {
+        do { try await source.run() } catch { state.act { $0.seats[cluster]?.failure = "\(error)" } }
+    }
+
+    /// Returns a member that stays down at first (GU-9); nil if the address of the server is unknown.
+    private func join(_ cluster: Int32, as row: LoopbackRow, beside server: Server) async -> MemberSource? {
+        let ends = await LocalTraffic(of: server, within: .seconds(5)).ownEndpoints()
+        guard let id = server.id, let end = ends.first(where: { $0.transport == row.url.transport }) ?? ends.first
+        else {
+            return nil
+        }
+        var member = MemberConfiguration(
+            cluster: cluster, node: row.node, url: row.url, release: server.release ?? .newest)
+        var node = NodeConfiguration(node: id, url: end)
+        node.addresses = ends.compactMap { IPAddress($0.host) }
+        (member.nodes, member.sharesID, member.comesUp) = ([node], true, false)
+        do {
+            guard end.transport == row.url.transport else {
+                throw ServerFailure("the row \(row) needs the scheme of the server, which listens at \(end)")
+            }
+            var configuration = ClusterNode.Configuration(member: member)
+            try prepare(&configuration)
+            let source = try MemberSource(configuration)
+            source.add(Listener(cluster: cluster, members: self))
+            state.act { $0.seats[cluster]?.member = (source, end) }
+            note(gap: "the agent has just joined", in: cluster)
+            return source
+        } catch {
+            state.act { $0.seats[cluster]?.failure = "\(error)" }
+            return nil
+        }
+    }
+
+    private func note(gap reason: String, in cluster: Int32) {
+        state.act { state in
+            state.seats[cluster]?.gap = (reason, uptime)
+            if Kind.allCases.contains(where: { state.server?.cluster(sharing: $0) == cluster }) {
+                state.log.interrupt()
+            }
+        }
+    }
+
+    private struct Listener: SourceObserver {
+        let cluster: Int32
+        let members: LoopbackMembers
+
+        var interests: Interests { [.changes, .gaps] }
+
+        func change(_ bytes: RawSpan, _: PacketHeader, of _: Kind?, by _: Int32, at _: IPAddress) {
+            let packet = bytes.array
+            members.state.act { $0.log.append(packet, at: members.uptime) }
+        }
+
+        func note(_ event: SourceEvent) {
+            switch event {
+            case .gap(let gap, _), .unproved(let gap?, _): members.note(gap: gap.reason, in: cluster)
+            case .tick:
+                for kind in Kind.allCases {
+                    guard case .sync = members.reading(of: kind) else { continue }
+                    members.state.act { $0.seats[cluster]?.settledAt[kind] = members.uptime }
+                }
+            default: break
+            }
+        }
+    }
+}
+
+extension ClusterListing {
+    fileprivate func hasLink(besides row: LoopbackRow) -> Bool { peers.contains { $0 != row.node && $1.link == "Up" } }
+}

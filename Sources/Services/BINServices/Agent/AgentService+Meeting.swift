@@ -1,0 +1,107 @@
+import BINGossip
+import BINManagement
+import BINMember
+import BINNode
+import BINProvisioning
+import BINWeb
+import BINWire
+import ManagementProtocol
+import ServiceLifecycle
+
+// The gossip of an agent. It carries the reports and searches of the agents, and their votes on tags.
+
+extension AgentService {
+    /// The place of an agent in the gossip.
+    struct Seat: Sendable {
+        let cluster: Int32
+        let node: Int32
+        let url: BINEndpoint
+        /// The tags on which the agent votes; nil for none.
+        var plan: FailoverPlan?
+        var isWitness = false
+    }
+
+    /// Returns the service that takes part in the gossip.
+    /// - Parameter stated: nil to wait until the server shows the place of this agent.
+    func meeting(
+        at stated: Seat?, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ access: ConsoleAccess,
+        _ output: any EventOutput
+    ) -> some Service {
+        Stages<Seat> {
+            if let stated { return stated }
+            let own = try await model.hosts().own
+            if let seat = try seat(inPlanAs: own.node) { return seat }
+            return seat(of: own.node, in: own.console.doctor.id, at: try await address(beside: own))
+        } then: { seat in
+            let configuration = try gossip(at: seat)
+            let link = try AgentLink(configuration)
+            model.parts.act { $0.gossip = link.gossip }
+            output.complain("other agents reach this one at \(seat.url)")
+            var services: [any Service] = [
+                complaints(of: link.gossip, output),
+                Listening(service: link.gossip, failure: "cannot listen for other agents at \(seat.url)"),
+            ]
+            let reports = Stages(wait: model.hosts) { hosts in
+                try await ServiceRunner.run(
+                    hosts.others.jobs(over: link, port: seat.url.port), logger: configuration.logger)
+            }
+            if !seat.isWitness { services.append(reports) }
+            services += try await failover(at: seat, over: link.gossip, model, metrics, access, output)
+            try await ServiceRunner.run(services, logger: configuration.logger)
+        }
+    }
+
+    func seat(of node: Int32, in cluster: Int32, at url: BINEndpoint) -> Seat {
+        Seat(cluster: cluster, node: node, url: url, plan: settings.failover.plan(for: node, at: url, in: cluster))
+    }
+
+    /// Waits until it is known at which address other hosts reach this one.
+    private func address(beside own: OwnHost) async throws -> BINEndpoint {
+        while true {
+            if let url = settings.agent.url { return url }
+            if let server = own.server,
+                let end = await LocalTraffic(of: server, within: .seconds(5)).ownEndpoints().first
+            {
+                return BINEndpoint(host: end.host, port: AgentSettings.defaultPort)
+            }
+            try await Task.sleep(for: .seconds(2))
+        }
+    }
+
+    private func gossip(at seat: Seat) throws -> GossipNode.Configuration {
+        var configuration = GossipNode.Configuration(
+            member: .init(cluster: seat.cluster, node: seat.node, url: seat.url))
+        configuration.memory = stateFolder.map { "\($0)/agent-\(seat.cluster)-\(seat.node)" }
+        if let plan = seat.plan {
+            configuration = try failoverService(of: seat.node).gossip(plan, plan.node(seat.node))
+        }
+        configuration.member.neighbours += settings.agent.neighbours.filter { $0 != seat.url }
+        try prepareGossip?(&configuration)
+        return configuration
+    }
+
+    private func complaints(of gossip: GossipNode, _ output: any EventOutput) -> Job {
+        let events = gossip.events()
+        return Job.once {
+            var said: Set<String> = []
+            for await event in events {
+                if case .memberUp = event.event { said = [] }
+                if let sentence = event.event.complaintOfAgent, said.insert(sentence).inserted {
+                    output.complain(sentence)
+                }
+            }
+        }
+    }
+}
+
+extension GossipEvent {
+    /// The sentence about a mistake of the operator that this event shows.
+    fileprivate var complaintOfAgent: String? {
+        switch self {
+        case .refused(.unreadable): "a packet cannot be decrypted: each agent needs the same key file"
+        case .refused(.wrongClock): "the clock of another agent differs by more than five minutes, so it is not heard"
+        case .identityConflict: "another agent has the node id of this one: run one agent beside each server"
+        default: nil
+        }
+    }
+}

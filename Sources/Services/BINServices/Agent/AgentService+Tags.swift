@@ -1,0 +1,141 @@
+import BINManagement
+import BINMember
+import BINMessages
+import BINNode
+import BINProvisioning
+import BINSources
+import BINWeb
+import BINWire
+import ManagementProtocol
+import ServiceLifecycle
+
+// Failover inside an agent. With a plan, it uses the ports and members of that plan. Otherwise it uses those of the agent.
+
+extension AgentService {
+    /// The cluster of the tags, if the settings state it.
+    var tagCluster: Int32? { settings.failover.isEmpty ? nil : plan?.cluster ?? settings.failover.cluster }
+
+    func failoverService(of node: Int32) -> FailoverService {
+        var service = FailoverService(node: node)
+        // Without a memory, each start would leave the tags unguarded.
+        (service.memoryFolder, service.adopts) = (stateFolder, stateFolder != nil)
+        (service.prepareMember, service.logger) = (prepareMember, logger)
+        return service
+    }
+
+    /// Returns the place of an agent that needs no server to know it: a witness, or a node of a plan.
+    func statedSeat() async throws -> Seat? {
+        let nodes = plan?.nodes ?? settings.failover.common.nodes
+        var own = nodes.filter { $0.id == node }
+        if node == nil {
+            for other in nodes where other.server != nil || interfaces.isEmpty {
+                if await LocalTraffic.isOwn(other.gossip.host) { own.append(other) }
+            }
+        }
+        guard own.count == 1, let own = own.first else { return try node.flatMap(seat(inPlanAs:)) }
+        if let seat = try seat(inPlanAs: own.id) { return seat }
+        var seat = seat(of: own.id, in: tagCluster ?? 1, at: settings.agent.url ?? own.gossip)
+        seat.isWitness = true
+        return seat
+    }
+
+    /// Returns nil without a plan file.
+    func seat(inPlanAs node: Int32) throws -> Seat? {
+        guard let plan else { return nil }
+        let own = try plan.node(node)
+        return Seat(cluster: plan.cluster, node: node, url: own.gossip, plan: plan, isWitness: own.server == nil)
+    }
+
+    /// Returns the management interfaces among which the agent looks for its server.
+    func interfaces(at seat: Seat?) -> [ServerGroup.Interface] {
+        guard interfaces.isEmpty, let seat, let server = try? seat.plan?.node(seat.node).server else {
+            return interfaces
+        }
+        return [(seat.node, server.client)]
+    }
+
+    /// Lets the gossip vote, and returns the services that move the tags of the server.
+    func failover(
+        at seat: Seat, over gossip: GossipNode, _ model: AgentConsole, _ metrics: PrometheusRegistry,
+        _ access: ConsoleAccess, _ output: any EventOutput
+    ) async throws -> [any Service] {
+        guard let plan = seat.plan else { return [] }
+        let service = failoverService(of: seat.node)
+        for tag in plan.tags { await gossip.setCandidate(false, for: tag.name) }
+        try await service.announce(plan, in: gossip, output)
+        @Sendable func publish(_ node: FailoverNode?) {
+            var site = FailoverSite([.init(plan.cluster, gossip, node)], metrics: metrics)
+            site.access = access
+            model.parts.act { [site] in ($0.failover, $0.tagObstacle) = (site, nil) }
+        }
+        publish(nil)
+        let stated = try plan.node(seat.node).server
+        guard stated != nil || plan.tags.contains(where: { $0.preference.contains(seat.node) }) else { return [] }
+        let stages = Stages<(server: FailoverPlan.Server, member: ClusterNode?)> {
+            if let stated { return (stated, nil) }
+            return try await member(in: plan.cluster, of: model)
+        } then: { server, member in
+            var services: [any Service] = []
+            let plan = plan.giving(seat.node, server)
+            publish(try service.assemble(plan, at: "agent", server, gossip, through: member, output, into: &services))
+            try await ServiceRunner.run(services, logger: logger)
+        }
+        return [stages]
+    }
+
+    /// Waits until the agent is a member of its server, because only a member can take a tag away.
+    private func member(in cluster: Int32, of model: AgentConsole) async throws -> (FailoverPlan.Server, ClusterNode?) {
+        let own = try await model.hosts().own
+        let members = own.logs.members
+        while true {
+            if let (node, url) = members.member(in: cluster), let row = members.rows[cluster], let server = own.server,
+                server.clusters[cluster]?.peers[row.node] != nil, await node.waitUntilListening()
+            {
+                return (planned(server, at: url, row), node)
+            }
+            model.parts.act { $0.tagObstacle = members.obstacle(in: cluster) }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    private func planned(_ server: Server, at url: BINEndpoint, _ row: LoopbackRow) -> FailoverPlan.Server {
+        FailoverPlan.Server(
+            url: url, management: server.client.address, member: row.node, memberURL: row.url,
+            sip: settings.failover.sip)
+    }
+
+    /// Ends the work of all tags, and makes the server give them up, after the agent has ended.
+    /// - Returns: why the server may still have a tag; nil if it has none.
+    package func fence(within limit: Duration, _ output: any EventOutput) async throws -> String? {
+        guard !settings.failover.isEmpty else { return nil }
+        if let seat = try await statedSeat(), let plan = seat.plan {
+            return try await failoverService(of: seat.node).fence(plan, within: limit, output)
+        }
+        guard let group = try? await server(among: interfaces, timeout: .seconds(1)), let server = group.servers.first,
+            let id = server.id
+        else {
+            await PlanCommands(plan: plan ?? settings.failover.common, node: node ?? 0, printer: output).endAll()
+            return "the server does not answer, so it keeps any tag that it has"
+        }
+        if let plan { return try await failoverService(of: id).fence(plan, within: limit, output) }
+        let cluster = try group.clusters(only: tagCluster).first ?? 1
+        guard let row = server.clusters[cluster].flatMap(rowChoice.row),
+            let url = await LocalTraffic(of: server, within: .seconds(1)).ownEndpoints().first,
+            let plan = seat(
+                of: id, in: cluster,
+                at: settings.agent.url ?? BINEndpoint(host: url.host, port: AgentSettings.defaultPort)
+            ).plan,
+            plan.tags.contains(where: { $0.preference.contains(id) })
+        else { return nil }
+        return try await failoverService(of: id).fence(
+            plan.giving(id, planned(server, at: url, row)), within: limit, output)
+    }
+}
+
+extension FailoverPlan {
+    fileprivate func giving(_ node: Int32, _ server: Server) -> FailoverPlan {
+        var plan = self
+        for index in nodes.indices where nodes[index].id == node { plan.nodes[index].server = server }
+        return plan
+    }
+}

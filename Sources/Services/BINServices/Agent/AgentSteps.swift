@@ -1,0 +1,139 @@
+import BINFormats
+import BINMessages
+import BINProvisioning
+import BINSources
+import BINWire
+import ManagementProtocol
+
+/// The steps by which an operator gives an agent more to do, for `agent check`.
+struct AgentSteps: Sendable {
+    struct Step: Equatable {
+        let name: String
+        let isActive: Bool
+        let state: String
+        /// What to do, line by line, and what that costs; nil if nothing is to do.
+        var next: [String]?
+        var cost: String?
+
+        var json: JSONValue {
+            [
+                "name": .string(name), "active": .bool(isActive), "state": .string(state),
+                "next": next.map { .array($0.map { .string($0) }) } ?? .null, "cost": cost.map { .string($0) } ?? .null,
+            ]
+        }
+    }
+
+    let hasKey: Bool
+    let hasTags: Bool
+    let hasMirror: Bool
+    let row: LoopbackRow.Choice
+
+    private static let restart = "sudo systemctl restart opensips-bin"
+
+    static func server(_ node: Int32?, problem: String?) -> Step {
+        guard let problem else { return Step(name: "server", isActive: true, state: "node \(node ?? 0) answers") }
+        return Step(
+            name: "server", isActive: false, state: problem,
+            next: ["Start OpenSIPS, or name its management interface as 'mi' in the configuration file."], cost: "none")
+    }
+
+    /// - Parameter unknown: the other servers whose agents do not answer, each with the reason.
+    func key(others: Int, unknown: [(node: Int32, reason: String)]) -> Step {
+        let cost =
+            "UDP and TCP port \(AgentSettings.defaultPort) must be open between the hosts. The servers notice nothing"
+        guard hasKey else {
+            let next = [
+                "Make a key, copy it to the same place on all hosts, and restart each agent:",
+                "sudo sh -c 'umask 077; openssl rand -hex 32 >/etc/opensips-bin/gossip.keys'", Self.restart,
+            ]
+            return Step(name: "key", isActive: false, state: "the agent knows only this host", next: next, cost: cost)
+        }
+        guard let first = unknown.first else {
+            return Step(name: "key", isActive: true, state: "connected with \(others.counted("other agent"))")
+        }
+        return Step(
+            name: "key", isActive: false, state: "node \(first.node) is unknown, because \(first.reason)",
+            next: ["Run an agent with the same key beside node \(unknown.map { "\($0.node)" }.listed)."], cost: cost)
+    }
+
+    /// - Parameter obstacle: returns why the member in a cluster misses changes.
+    func row(
+        of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackRow], obstacle: (Int32) -> String?
+    ) -> Step {
+        guard row != .none else {
+            return Step(name: "row", isActive: false, state: "switched off in the configuration file")
+        }
+        guard let (cluster, listing) = clusters.filter({ used[$0.key] == nil }).min(by: { $0.key < $1.key }) else {
+            let reason = clusters.keys.sorted().lazy.compactMap(obstacle).first
+            let rows = Set(used.values.map(\.description)).sorted().listed
+            return Step(name: "row", isActive: reason == nil, state: reason ?? "a member of its server as \(rows)")
+        }
+        if let taken = listing.loopbackRow {
+            return Step(
+                name: "row", isActive: false, state: "'id' in the configuration file gives \(taken) to other commands",
+                next: ["Unless they need it, add this below 'agent:', and restart the agent:", "  row: \(taken)"],
+                cost: "commands that join as node \(taken.node) then need another row")
+        }
+        let peers = clusters.values.flatMap(\.peers)
+        let id = used.values.first?.node ?? (9...).first { id in id != node && !peers.contains { $0.key == id } } ?? 9
+        let port = (LoopbackRow.usualPort...).first { port in !peers.contains { $0.value.url?.port == port } } ?? 0
+        let isEncrypted = listing.peers.values.contains { $0.url?.transport == .bins }
+        let url = BINEndpoint(isEncrypted ? .bins : .bin, host: "127.0.0.1", port: port)
+        var next =
+            isEncrypted
+            ? ["Name a certificate in the configuration file of each host, as 'certificate', 'key' and 'trust'."] : []
+        var cost =
+            "each server syncs its dialogs once, and sends one more packet per change. Local processes can speak as this node"
+        if !listing.isDynamic {
+            next += [
+                "Add one row for all agents, and reload the table on each server at a quiet time:",
+                "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(cluster), \(id), '\(url)');",
+                "opensips-cli -x mi clusterer_reload",
+            ]
+            cost = "the reload restarts the links, and changes of that moment are lost. Then " + cost
+        } else if clusters.count == 1 {
+            next += [
+                "Add this to the configuration file of each host, and restart each agent:", "agent:",
+                "  row: \(id)=\(url)",
+            ]
+        } else {
+            next += [
+                "Add this to the script of each server, and restart them one by one:",
+                "modparam(\"clusterer\", \"neighbor_node_info\", \"cluster_id=\(cluster), node_id=\(id), url=\(url)\")",
+            ]
+        }
+        return Step(
+            name: "row", isActive: false, state: "the server has none in cluster \(cluster)", next: next, cost: cost)
+    }
+
+    /// - Parameters:
+    ///   - servers: the ids of all servers, this one first.
+    ///   - obstacle: why configured tags are not moved.
+    func tags(_ tags: [String], servers: [Int32], obstacle: String?) -> Step {
+        if hasTags { return Step(name: "tags", isActive: obstacle == nil, state: obstacle ?? "the agents move them") }
+        guard let tag = tags.min() else {
+            return Step(name: "tags", isActive: false, state: "the server has no sharing tags")
+        }
+        var next = [
+            "Configure the tag as backup on all servers. Add the same lines to the configuration file of each host, with the best "
+                + "server first, and restart each agent:", "tags:",
+            "  - {name: \(JSONValue.string(tag).text), preference: \(servers.sorted())}",
+        ]
+        if servers.count == 2 {
+            next += [
+                "failover:", "  witnesses: [{id: \((servers.max() ?? 0) &+ 100), ip: ADDRESS-OF-A-THIRD-MACHINE}]",
+            ]
+        }
+        return Step(
+            name: "tags", isActive: false, state: "the agents do not move them", next: next,
+            cost:
+                "two OPTIONS requests per second to each server. A server without a majority of the agents loses the tag"
+        )
+    }
+
+    func mirror(problem: String?) -> Step {
+        Step(
+            name: "mirror", isActive: hasMirror && problem == nil,
+            state: hasMirror ? problem ?? "current" : "not configured")
+    }
+}

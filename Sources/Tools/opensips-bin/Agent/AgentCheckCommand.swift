@@ -1,0 +1,38 @@
+import ArgumentParser
+import BINFormats
+import BINWire
+import ManagementProtocol
+
+struct AgentCheckCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check",
+        abstract: "Show which steps of the agent's set-up are active, and the next one with its cost.",
+        discussion: """
+            opensips-bin agent check
+
+            Asks the running agent. The steps are server, key, row, tags and mirror. With --json each line is a step, with \
+            name, active, state, next and cost.
+
+            Exit status: 0 the agent answers, 1 it does not, 2 wrong usage.
+            """)
+
+    @OptionGroup var agent: AgentArguments
+
+    @Flag(help: "Print one JSON object per line.")
+    var json = false
+
+    func run() async throws {
+        guard let steps = try await agent.state().view["steps"]?.array else {
+            throw CommandFailure("the running agent has an earlier version: restart it")
+        }
+        printTable(steps, ["step", "active", "state"], json: json) {
+            [$0.plain("name"), $0["active"] == .bool(true) ? "yes" : "no", $0.plain("state")]
+        }
+        guard !json, let step = steps.first(where: { $0["next"]?.array != nil }) else { return }
+        let lines = (step["next"]?.array ?? []).compactMap(\.string).map { line in
+            // The lines that are no sentences are to be typed.
+            (line.hasSuffix(".") || line.hasSuffix(":") && line.contains(" ") ? "" : "    ") + line.printable
+        }
+        Terminal.write("\nNext: \(lines.joined(separator: "\n"))\nCost: \(step.plain("cost").printable).\n")
+    }
+}
