@@ -1,7 +1,7 @@
-# Two OpenSIPS servers, each with a failover process beside it, and a witness.
+# Two OpenSIPS servers, each with an agent beside it, and a witness.
 #
 #   docker compose up
-#   docker compose exec failover1 opensips-bin failover status
+#   docker compose exec agent1 opensips-bin status
 #   docker compose kill sip1                # the tag moves to server 2 in two to three seconds
 x-server: &server
   build:
@@ -12,34 +12,34 @@ x-server: &server
   volumes: ["./opensips.cfg:/etc/opensips/opensips.cfg:ro"]
   restart: unless-stopped
 
-x-failover: &failover
+x-agent: &agent
   image: opensips-bin
-  volumes: ["./failover.yaml:/etc/failover.yaml:ro", "./gossip.keys:/etc/gossip.keys:ro"]
+  volumes: ["./agent.yaml:/etc/opensips-bin/config.yaml:ro", "./gossip.keys:/etc/gossip.keys:ro"]
   restart: unless-stopped
 
 services:
-  # Each server shares the network of its failover process, which reaches the management interface on 127.0.0.1.
+  # Each server shares the network of its agent, which reaches the management interface on 127.0.0.1.
   sip1:
     <<: *server
     command: ["-p", "sed s/NODE/1/g"]
-    network_mode: service:failover1
-  failover1:
-    <<: *failover
-    command: failover --plan /etc/failover.yaml --key-file /etc/gossip.keys --http 8080 --id 1
+    network_mode: service:agent1
+  agent1:
+    <<: *agent
+    command: agent
     networks: {cluster: {ipv4_address: 10.5.0.11}}
 
   sip2:
     <<: *server
     command: ["-p", "sed -e s/NODE/2/g -e s/,.flags=seed//"]
-    network_mode: service:failover2
-  failover2:
-    <<: *failover
-    command: failover --plan /etc/failover.yaml --key-file /etc/gossip.keys --http 8080 --id 2
+    network_mode: service:agent2
+  agent2:
+    <<: *agent
+    command: agent
     networks: {cluster: {ipv4_address: 10.5.0.12}}
 
   witness:
-    <<: *failover
-    command: failover --plan /etc/failover.yaml --key-file /etc/gossip.keys --http 8080 --id 3 --witness
+    <<: *agent
+    command: agent --id 3
     networks: {cluster: {ipv4_address: 10.5.0.13}}
 
 networks:

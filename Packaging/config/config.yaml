@@ -8,6 +8,8 @@ cluster: 1
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
 #mirror: /var/lib/opensips-bin/mirror.db
+#tags:                              # the same on all hosts; 'opensips-bin agent check' says what they need
+#  - {name: vip, preference: [1, 2, 3]}
 
 # This machine as a member of the cluster. No server may have its id, and servers with a database need a row for it. If several
 # services run at the same time, give each its own, such as OPTIONS="--id 10 --listen bin:10.0.0.9:5556" in /etc/default.

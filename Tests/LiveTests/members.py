@@ -154,7 +154,10 @@ def members_find_a_difference_and_are_no_route(cluster):
     rules = "".join(f"ip saddr {address(a)} ip daddr {address(b)} tcp {port}port 5555 tcp flags & rst == 0 "
                     "reject with tcp reset;" for a, b in [(1, 2), (2, 1), (2, 3), (3, 2)] for port in "sd")
     with library.filtered(rules):
-        wait("server 1 has no route to server 2", lambda: first.links()[2]["next_hop"] == "none", 40)
+        for _ in range(15):
+            time.sleep(1)
+            assert str(first.links()[2]["next_hop"]) != str(ROW), "server 1 routes through its agent"
+        assert status(cluster, 1)["state"] != "healthy"
         second.register("missed")
         time.sleep(1)
     cluster.settle()

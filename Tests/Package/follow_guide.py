@@ -1,0 +1,131 @@
+"""Installs the package, and does what Guides/agent.md says. `boot` runs this as root, in a machine that is thrown away."""
+
+import json
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+CHECKOUT = sys.argv[1] if len(sys.argv) > 1 else None
+CONFIG = Path("/etc/opensips-bin/config.yaml")
+STAND_IN = """[Service]
+User=opensips
+RuntimeDirectory=opensips
+RuntimeDirectoryMode=775
+ExecStart=/usr/bin/python3 /test/stand_in.py
+"""
+
+
+def run(command, status=0):
+    result = subprocess.run(command, shell=True, capture_output=True, text=True, timeout=120)
+    assert status in (None, result.returncode), f"{command}: {result.returncode}\n{result.stdout}{result.stderr}"
+    return result.stdout
+
+
+def wait(description, condition, seconds=90):
+    end = time.monotonic() + seconds
+    while not condition():
+        assert time.monotonic() < end, f"not within {seconds} s: {description}"
+        time.sleep(0.3)
+    print("ok:", description)
+
+
+def step(name):
+    steps = map(json.loads, run("opensips-bin agent check --json", None).splitlines())
+    return next((step for step in steps if step["name"] == name), {"active": False})
+
+
+def unit(name, key):
+    return run(f"systemctl show --value --property {key} {name}").strip()
+
+
+def configure(text):
+    CONFIG.write_text(CONFIG.read_text() + text + "\n")
+    run("systemctl restart opensips-bin")
+
+
+def prepare_servers():
+    """Installs the unit of server 1, and starts server 2 beside it."""
+    run("id opensips || useradd --system opensips")
+    if not CHECKOUT:
+        return Path("/etc/systemd/system/opensips.service").write_text(STAND_IN)
+    run(f"mkdir -p /etc/opensips; ln -sf {CHECKOUT}/opensips /usr/sbin; ip address add 10.9.0.1/32 dev lo;"
+        f"ip address add 10.9.0.2/32 dev lo; cp {CHECKOUT}/packaging/debian/opensips.service /etc/systemd/system")
+    modules = "proto_udp proto_bin signaling sl tm clusterer usrloc registrar mi_fifo".split()
+    for node, name, fifo in ((1, "opensips", "/run/opensips/opensips_fifo"), (2, "second", "/run/second")):
+        parameters = [
+            ("mi_fifo", "fifo_name", fifo), ("mi_fifo", "fifo_mode", 0o666), ("clusterer", "my_node_id", node),
+            ("clusterer", "db_mode", 0), ("clusterer", "sharing_tag", "vip/1=backup"),
+            ("clusterer", "my_node_info", f"cluster_id=1, url=bin:10.9.0.{node}:5555, flags=seed"),
+            ("clusterer", "neighbor_node_info", f"cluster_id=1, node_id={3 - node}, url=bin:10.9.0.{3 - node}:5555"),
+            ("usrloc", "working_mode_preset", "full-sharing-cluster"), ("usrloc", "location_cluster", 1)]
+        lines = [f"socket=udp:10.9.0.{node}:5060", f"socket=bin:10.9.0.{node}:5555", f'mpath="{CHECKOUT}/modules/"']
+        lines += [f'loadmodule "{module}.so"' for module in modules]
+        lines += [f"modparam({json.dumps(parameter)[1:-1]})" for parameter in parameters]
+        Path(f"/etc/opensips/{name}.cfg").write_text("\n".join([*lines, 'route { save("location"); }', ""]))
+    run("systemd-run --property Type=forking /usr/sbin/opensips -f /etc/opensips/second.cfg")
+
+
+def reloads(name):
+    process = unit(name, "MainPID")
+    run(f"systemctl reload {name}")
+    time.sleep(2)
+    wait(f"{name} survives a reload", lambda: unit(name, "MainPID") == process != "0", 0)
+
+
+def may_speak_as_agent(user):
+    program = "import socket; socket.create_connection(('10.9.0.1', 5555), 5, ('127.0.0.1', 0)); print(1)"
+    return bool(run(f'setpriv --reuid {user} /usr/bin/python3 -c "{program}"', None))
+
+
+def has_tag():
+    return any(json.loads(line)["node"] == 1 for line in run("opensips-bin tag --local --json", None).splitlines())
+
+
+def follow_guide():
+    prepare_servers()
+    run("dpkg --install /test/package.deb")
+    wait("the package starts nothing", lambda: unit("opensips-bin", "ActiveState") == "inactive", 0)
+    run("systemctl enable --now opensips-bin")
+    wait("the agent waits for its server", lambda: "silent-server" in run("opensips-bin status", None))
+    run("systemctl start opensips")
+    wait("the agent finds its server", lambda: step("server")["active"])
+    assert run(f"ps -o uid= -p {unit('opensips-bin', 'MainPID')}").strip() != "0"
+    reloads("opensips-bin")
+    run("systemctl enable --now opensips-bin-console")
+    reloads("opensips-bin-console")
+
+    for command in step("key")["next"][1:]:
+        run(command.removeprefix("sudo "))
+    wait("the agent has the key", lambda: step("key").get("state", "").startswith("node 2 is unknown"))
+    run("sh -c 'umask 077; openssl rand -hex 16 >/etc/opensips-bin/token'")
+    configure("agent:\n  http: 0.0.0.0:5580")
+    wait("root reads the token", lambda: step("server")["active"])
+    run("setpriv --reuid 65534 opensips-bin status", 1)
+    if CHECKOUT:
+        with_real_servers()
+    assert unit("opensips-bin", "NRestarts") == "0"
+    run("dpkg --purge opensips-bin")
+    left = run("pgrep -ax opensips-bin; ls -d /var/lib/opensips-bin*; nft list tables | grep opensips", None)
+    assert not left, f"the purge has left {left}"
+
+
+def with_real_servers():
+    run("systemctl enable --now opensips-bin-mirror")
+    reloads("opensips-bin-mirror")
+    configure(step("row")["next"][-1])
+    wait("the agent is a member of its server", lambda: step("row")["active"])
+    wait("other users cannot speak as the agent", lambda: may_speak_as_agent(0) and not may_speak_as_agent(65534), 0)
+    configure("tags: [{name: vip, preference: [1]}]")
+    wait("the server gets its tag", has_tag)
+    run("systemctl kill --signal STOP --kill-whom main opensips-bin")
+    wait("the server loses the tag when its agent hangs", lambda: not has_tag(), 5)
+    wait("the server gets the tag again", has_tag)
+    run("systemctl restart opensips-bin")
+
+
+try:
+    follow_guide()
+except BaseException:
+    print(run("opensips-bin agent check; opensips-bin status; journalctl --no-pager -n 60 -u 'opensips*'", None))
+    raise
