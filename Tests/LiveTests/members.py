@@ -157,11 +157,11 @@ def members_find_a_difference_and_are_no_route(cluster):
         for _ in range(15):
             time.sleep(1)
             assert str(first.links()[2]["next_hop"]) != str(ROW), "server 1 routes through its agent"
-        assert status(cluster, 1)["state"] != "healthy"
+        assert status(cluster, 1)["state"] != "healthy", "the cut does not show"
         second.register("missed")
-        time.sleep(1)
+        time.sleep(3)
     cluster.settle()
-    assert "missed" not in first.users()
+    assert "missed" not in first.users(), "the change has arrived after the cut"
 
     def is_reported(node):
         return [(f["rule"], "missed" in str(f["evidence"])) for f in get(node, "/v1/findings")["findings"]] == [

@@ -46,6 +46,8 @@ package struct PeerLinks: Sendable {
     /// Returns why packets between the server and a peer may be lost at present, as a phrase after "because".
     package func obstacle(between own: Int32, and peer: Int32) -> String? {
         guard let link = links[peer], link.isDirect else { return "node \(own) has no direct link to node \(peer)" }
+        // A busy server keeps calling a link up while each of its connections fails (CL-85).
+        guard !link.sockets.ports.isEmpty else { return "node \(own) has no connection with node \(peer)" }
         return link.sockets.blockedBytes > 0 ? "node \(peer) does not acknowledge the packets of node \(own)" : nil
     }
 }

@@ -10,7 +10,8 @@ import Testing
     private func clock(of node: Int32, _ time: Int) -> Duration { .milliseconds(time) + .seconds(node == 2 ? 3600 : 0) }
 
     private mutating func change(_ byte: UInt8, on node: Int32, at time: Int) {
-        logs[node]?.append([byte], at: clock(of: node, time))
+        let now = clock(of: node, time)
+        logs[node]?.append([byte], at: now)
     }
 
     /// The request takes no time, and its answer takes `delay`.

@@ -30,6 +30,8 @@ import Testing
         #expect(changes(peer()) == [2] && links.breaks[2] == 2)
         sockets.blockedBytes = 10
         #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2)?.contains("acknowledge") == true)
+        sockets = PeerSockets()
+        #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2)?.contains("no connection") == true)
         #expect(changes(peer(link: "Down")) == [2] && links.obstacle(between: 1, and: 2)?.contains("no direct") == true)
         #expect(changes(peer(link: "Down", isReachable: false)) == [2] && links.reachable.isEmpty)
     }

@@ -38,8 +38,10 @@ extension FuzzProperty {
             default:
                 let peer = ClusterListing.Peer(
                     url: nil, link: amount < 4 ? "Up" : "Down", isEnabled: true, isReachable: amount < 6)
-                _ = links.note([(node, peer)], [:])
-                try require(links.note([(node, peer)], [:]).isEmpty, "an unchanged link is a break")
+                var sockets = PeerSockets()
+                sockets.ports = [UInt16(amount)]
+                _ = links.note([(node, peer)], [node: sockets])
+                try require(links.note([(node, peer)], [node: sockets]).isEmpty, "an unchanged link is a break")
                 try require((links.obstacle(between: 9, and: node) == nil) == (amount < 4), "a link is misjudged")
             }
         }
