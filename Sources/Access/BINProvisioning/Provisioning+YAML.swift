@@ -51,9 +51,10 @@ extension Provisioning {
             case .tags where value.word != nil && !value.isNull: moved.planFile = value.word
             case .tags:
                 for item in try value.list({ (item) throws(ProvisioningError) in item }) {
-                    // A tag of a member has only a name and a state.
-                    let isOwn = item["active"] != nil || item.keys.allSatisfy { $0 == "name" }
-                    if isOwn { tags.append(try TagConfiguration(item)) } else { moved.tags.append(item) }
+                    let isMoved = item.keys.contains {
+                        $0.nearest(in: ["preference", "back-after", "started", "ended"]) != nil
+                    }
+                    if isMoved { moved.tags.append(item) } else { tags.append(try TagConfiguration(item)) }
                 }
             case .failover: moved.settings = value.isNull ? nil : value
             case .bridgesIn: bridgesIn = try value.list(InwardBridge.init)

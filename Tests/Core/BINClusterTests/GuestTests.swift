@@ -152,7 +152,8 @@ import Testing
         #expect(view(of: 9)?.link == .down)
         simulation.act(9) { $0.setComesUp(true, at: $1) }
         simulation.run(for: .seconds(2))
-        #expect(view(of: 9)?.link == .up && view(of: 9)?.neighbours == [])
+        #expect(view(of: 9)?.link == .up)
+        #expect(simulation.members[2]?.snapshot.nodes.first { $0.node == 9 }?.neighbours == [])
         #expect(simulation.events[9]?.contains { if case .refused = $0 { true } else { false } } == false)
         simulation.act(9) { $0.connectionClosed(to: 1, at: $1) }
         simulation.run(for: .seconds(20))

@@ -29,6 +29,13 @@ final class AgentConsole: ConsoleModel {
         var failover: FailoverSite?
         /// Why the server cannot get its tags, as a phrase after "because".
         var tagObstacle: String?
+        /// The voters on tags that the gossip does not hear.
+        var silentVoters: [Int32] = []
+
+        /// Why the tags may not move after a failure, as a phrase after "because".
+        var tagDoubt: String? {
+            tagObstacle ?? silentVoters.first.map { "the voter \($0) is not heard" }
+        }
     }
 
     let state = SharedValue(State.waiting(nil))
@@ -100,7 +107,7 @@ final class AgentConsole: ConsoleModel {
             steps.row(of: own.node, own.server?.clusters ?? [:], used: members.rows, obstacle: members.obstacle(in:)),
             steps.tags(
                 Array((report.listing?.tags ?? [:]).keys), servers: [own.node] + peers,
-                obstacle: parts.tagObstacle ?? unused),
+                obstacle: parts.tagDoubt ?? unused),
             steps.mirror(problem: parts.mirror?.problem()),
         ]
         return .array(list.map(\.json))

@@ -1,3 +1,4 @@
+import BINGossip
 import BINManagement
 import BINMember
 import BINMessages
@@ -69,8 +70,15 @@ extension AgentService {
             model.parts.act { [site] in ($0.failover, $0.tagObstacle) = (site, nil) }
         }
         publish(nil)
+        let roll = Job {
+            while true {
+                let alive = await gossip.members.filter { $0.status == .alive }.map(\.node)
+                model.parts.act { $0.silentVoters = plan.nodes.map(\.id).filter { !alive.contains($0) } }
+                try await Task.sleep(for: .seconds(1))
+            }
+        }
         let stated = try plan.node(seat.node).server
-        guard stated != nil || plan.tags.contains(where: { $0.preference.contains(seat.node) }) else { return [] }
+        guard stated != nil || plan.tags.contains(where: { $0.preference.contains(seat.node) }) else { return [roll] }
         let stages = Stages<(server: FailoverPlan.Server, member: ClusterNode?)> {
             if let stated { return (stated, nil) }
             return try await member(in: plan.cluster, of: model)
@@ -80,7 +88,7 @@ extension AgentService {
             publish(try service.assemble(plan, at: "agent", server, gossip, through: member, output, into: &services))
             try await ServiceRunner.run(services, logger: logger)
         }
-        return [stages]
+        return [roll, stages]
     }
 
     /// Waits until the agent is a member of its server, because only a member can take a tag away.
