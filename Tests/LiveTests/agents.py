@@ -195,7 +195,7 @@ def calls_and_tags_of_a_second_cluster_count(cluster):
     library.traffic(cluster.phones, random.Random(2), 5, NODES)
     time.sleep(1)
     calls = get(2, "/v1/dialogs?limit=1000")["dialogs"]
-    assert calls and {call["callid"] for call in calls} == cluster.servers[0].calls(), (calls, cluster.servers[0].calls())
+    assert calls and {call["callid"] for call in calls} == cluster.servers[0].calls(), calls
     assert all(call["nodes"] == list(NODES) for call in calls), calls
     cluster.servers[2].ask("clusterer_set_status", cluster_id=2, status=0)
     wait("a fault of the second cluster is a finding",

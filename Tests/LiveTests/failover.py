@@ -319,8 +319,8 @@ def agents_replace_the_processes_one_by_one(cluster):
     config.write_text(f"tags: {cluster.file.name}\nagent: {{key-file: {key}}}\n")
     for n in (3, 2, 1):
         cluster.nodes[n].stop()
-        cluster.tools.append(Tool(cluster.directory, [
-            "agent", "--config", str(config), "--id", str(n), "--http", str(8080 + n), "--state", f"{cluster.folder}/{n}"]))
+        options = ["--config", config, "--id", n, "--http", 8080 + n, "--state", cluster.folder / str(n)]
+        cluster.tools.append(Tool(cluster.directory, ["agent", *map(str, options)]))
         wait("all nodes are well", lambda: all(health(n) == 200 for n in (1, 2, 3)), 45)
         for target in (2, 1):
             cluster.move(target)

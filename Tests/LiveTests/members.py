@@ -9,6 +9,7 @@ import json
 import os
 import random
 import re
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -72,6 +73,8 @@ class Cluster(agents.Cluster):
         busy.Server.auto_sync = False
         for server in self.servers:
             server.edit = lambda text, node=server.node: with_rows(text, node)
+        for node in NODES:
+            shutil.rmtree(f"{self.directory}/state{node}", ignore_errors=True)
         self.restart()
         self.settle()
         self.phones, self.scheme, self.settings = Phones(), scheme, settings
@@ -222,8 +225,23 @@ def agents_move_tags_with_their_row(cluster):
     wait("server 2 has the tag again", lambda: owners(cluster) == [2], 1.5)
     cluster.agent(1)
     wait_for_health(cluster)
+    assert steps(1)["tags"]["active"], steps(1)
     cluster.servers[1].kill()
     wait("the tag leaves the dead server", lambda: owners(cluster) == [1], 5)
+
+
+def mistakes_about_tags_are_not_healthy(cluster):
+    started = cluster.begin()
+    mistakes = {
+        "the voter 4 is not heard": "tags: [{name: vip, preference: [1, 2]}]\nfailover: {witnesses: [3, 4]}",
+        "no tag vpi, but vip": "tags: [{name: vpi, preference: [1, 2, 3]}]"}
+    for words, settings in mistakes.items():
+        cluster.settings = settings
+        for agent in started:
+            agent.stop()
+        started = [cluster.agent(node) for node in NODES]
+        wait(words, lambda words=words: words in str(status(cluster, 2).get("notChecked")), 30)
+        assert not steps(2)["tags"]["active"]
 
 
 if __name__ == "__main__":
@@ -232,4 +250,5 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(Cluster, [
             members_need_neither_capture_nor_lists, members_find_a_difference_and_are_no_route,
-            a_restarted_server_syncs_beside_a_member, members_work_with_tls, agents_move_tags_with_their_row]))
+            a_restarted_server_syncs_beside_a_member, members_work_with_tls, agents_move_tags_with_their_row,
+            mistakes_about_tags_are_not_healthy]))

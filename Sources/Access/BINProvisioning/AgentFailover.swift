@@ -30,6 +30,9 @@ package struct AgentFailover: Sendable {
         return plan
     }
 
+    /// Returns whether a node is a witness, or in the preference of a tag.
+    package func names(_ node: Int32) -> Bool { (common.nodes.map(\.id) + voters + servers).contains(node) }
+
     private var servers: Set<Int32> { Set(common.tags.flatMap(\.preference)) }
 
     /// - Parameters:

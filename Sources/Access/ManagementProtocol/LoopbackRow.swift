@@ -53,5 +53,5 @@ extension ClusterListing {
 }
 
 extension BINEndpoint {
-    fileprivate var isLoopback: Bool { HostAndPort(host, port).isLoopback }
+    package var isLoopback: Bool { HostAndPort(host, port).isLoopback }
 }

@@ -276,6 +276,14 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(cluster.findings().isEmpty)
     }
 
+    @Test(arguments: ["127.0.0.1", "10.0.0.9"]) func `the row of the agents hides no tag without an owner`(host: String)
+    {
+        var (cluster, report) = (cluster(1, 2), ServerReport(at: time(60)))
+        (report.tags, report.links[9], report.urls[9]) = (["vip/1": false], "Up", BINEndpoint(host: host, port: 5566))
+        (cluster.live.servers, cluster.roles[9]) = ([1: report, 2: report], .observer)
+        #expect(cluster.findings().map(\.rule) == (host == "127.0.0.1" ? ["tag-active-nowhere"] : []))
+    }
+
     @Test func `a finding is over after it was absent for some seconds`() {
         var cluster = cluster(1, 2)
         var report = ServerReport(at: time(60))

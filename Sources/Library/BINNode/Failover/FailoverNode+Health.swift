@@ -37,7 +37,8 @@ extension FailoverNode {
                 failures += 1
                 if failures == 3 {
                     configuration.logger.warning(
-                        "no SIP answer from \(sip.address), so stuck SIP workers go unnoticed: set 'sip' in the plan")
+                        "no SIP answer from \(sip.address), so stuck SIP workers go unnoticed: set 'sip' to its address"
+                    )
                 }
             }
             try? await Task.sleep(until: failures < 3 || counts ? next : next + .seconds(10))

@@ -70,7 +70,8 @@ package final class LoopbackMembers: SourceObserver {
         let (name, listing) = (server?.name ?? "the server", server?.clusters[cluster] ?? ClusterListing())
         guard let seat else { return "\(name) has no row for the agents in cluster \(cluster)" }
         if let failure = seat.failure { return failure }
-        guard choice.row(in: listing) == seat.row else { return "the row \(seat.row) has changed; restart the agent" }
+        guard let row = choice.row(in: listing) else { return "\(name) no longer lists \(seat.row)" }
+        guard row == seat.row else { return "the row \(seat.row) has changed; restart the agent" }
         guard seat.member != nil else { return "the BIN address of \(name) is unknown until it has a link" }
         guard let gap = seat.gap, uptime - gap.time < .milliseconds(500) else { return nil }
         guard let own = listing.peers[seat.row.node] else { return "\(name) does not list \(seat.row)" }
@@ -151,7 +152,7 @@ package final class LoopbackMembers: SourceObserver {
     }
 
     private func run(_ source: MemberSource, in cluster: Int32) async {
-        do { try await source.run() } catch { state.act { $0.seats[cluster]?.failure = "\(error)" } }
+        do { try await source.run() } catch { state.act { $0.seats[cluster]?.failure = "the agent \(error)" } }
     }
 
     /// Returns a member that stays down at first (GU-9); nil if the address of the server is unknown.
@@ -167,6 +168,12 @@ package final class LoopbackMembers: SourceObserver {
         node.addresses = ends.compactMap { IPAddress($0.host) }
         (member.nodes, member.sharesID, member.comesUp) = ([node], true, false)
         do {
+            // The agent would otherwise speak in the name of a server.
+            if let listed = server.clusters[cluster]?.peers[row.node]?.url,
+                listed.port != row.url.port || !listed.isLoopback
+            {
+                throw ServerFailure("node \(row.node) is at \(listed), so the row needs another id")
+            }
             guard end.transport == row.url.transport else {
                 throw ServerFailure("the row \(row) needs the scheme of the server, which listens at \(end)")
             }

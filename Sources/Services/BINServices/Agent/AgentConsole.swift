@@ -29,13 +29,8 @@ final class AgentConsole: ConsoleModel {
         var failover: FailoverSite?
         /// Why the server cannot get its tags, as a phrase after "because".
         var tagObstacle: String?
-        /// The voters on tags that the gossip does not hear.
-        var silentVoters: [Int32] = []
-
-        /// Why the tags may not move after a failure, as a phrase after "because".
-        var tagDoubt: String? {
-            tagObstacle ?? silentVoters.first.map { "the voter \($0) is not heard" }
-        }
+        /// Why the tags may not move after a failure, in the same form.
+        var tagDoubt: String?
     }
 
     let state = SharedValue(State.waiting(nil))
@@ -101,13 +96,14 @@ final class AgentConsole: ConsoleModel {
         let peers = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
         let unused =
             parts.failover == nil ? "this agent does not vote: it is not connected yet, or in no preference" : nil
+        let tags = (own.server?.clusters ?? [:]).flatMap { id, listing in listing.tags.keys.map { "\($0)/\(id)" } }
         let list = [
             AgentSteps.server(own.node, problem: report.listing == nil ? report.failure : nil),
             steps.key(others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, $0) } }),
             steps.row(of: own.node, own.server?.clusters ?? [:], used: members.rows, obstacle: members.obstacle(in:)),
             steps.tags(
-                Array((report.listing?.tags ?? [:]).keys), servers: [own.node] + peers,
-                obstacle: parts.tagDoubt ?? unused),
+                tags, servers: [own.node] + peers,
+                obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
             steps.mirror(problem: parts.mirror?.problem()),
         ]
         return .array(list.map(\.json))

@@ -1,3 +1,4 @@
+import BINFailover
 import BINGossip
 import BINManagement
 import BINMember
@@ -70,39 +71,59 @@ extension AgentService {
             model.parts.act { [site] in ($0.failover, $0.tagObstacle) = (site, nil) }
         }
         publish(nil)
-        let roll = Job {
+        let doubts = Job {
             while true {
-                let alive = await gossip.members.filter { $0.status == .alive }.map(\.node)
-                model.parts.act { $0.silentVoters = plan.nodes.map(\.id).filter { !alive.contains($0) } }
+                let doubt = await model.parts.act { $0.failover }?.doubt()
+                model.parts.act { $0.tagDoubt = doubt }
                 try await Task.sleep(for: .seconds(1))
             }
         }
         let stated = try plan.node(seat.node).server
-        guard stated != nil || plan.tags.contains(where: { $0.preference.contains(seat.node) }) else { return [roll] }
+        guard stated != nil || plan.tags.contains(where: { $0.preference.contains(seat.node) }) else { return [doubts] }
         let stages = Stages<(server: FailoverPlan.Server, member: ClusterNode?)> {
             if let stated { return (stated, nil) }
-            return try await member(in: plan.cluster, of: model)
+            try await gossip.set(FailoverNode.serverKey, to: Array(TagKeeper.Readiness.unknown.word.utf8))
+            return try await member(for: plan, of: model)
         } then: { server, member in
             var services: [any Service] = []
-            let plan = plan.giving(seat.node, server)
-            publish(try service.assemble(plan, at: "agent", server, gossip, through: member, output, into: &services))
+            if member != nil {
+                services.append(Job { try await watchRow(for: plan, of: model, output) })
+            }
+            let own = plan.giving(seat.node, server)
+            publish(try service.assemble(own, at: "agent", server, gossip, through: member, output, into: &services))
             try await ServiceRunner.run(services, logger: logger)
         }
-        return [roll, stages]
+        return [doubts, stages]
     }
 
     /// Waits until the agent is a member of its server, because only a member can take a tag away.
-    private func member(in cluster: Int32, of model: AgentConsole) async throws -> (FailoverPlan.Server, ClusterNode?) {
+    private func member(for plan: FailoverPlan, of model: AgentConsole) async throws -> (
+        FailoverPlan.Server, ClusterNode?
+    ) {
         let own = try await model.hosts().own
         let members = own.logs.members
         while true {
-            if let (node, url) = members.member(in: cluster), let row = members.rows[cluster], let server = own.server,
-                server.clusters[cluster]?.peers[row.node] != nil, await node.waitUntilListening()
+            let obstacle = own.obstacle(to: plan)
+            if obstacle == nil, let (node, url) = members.member(in: plan.cluster),
+                let row = members.rows[plan.cluster],
+                let server = own.server, await node.waitUntilListening()
             {
                 return (planned(server, at: url, row), node)
             }
-            model.parts.act { $0.tagObstacle = members.obstacle(in: cluster) }
+            model.parts.act { $0.tagObstacle = obstacle }
             try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    /// Reports it when the server ceases to obey the agent, as after the removal of the row.
+    private func watchRow(for plan: FailoverPlan, of model: AgentConsole, _ output: any EventOutput) async throws {
+        let own = try await model.hosts().own
+        while true {
+            let obstacle = own.obstacle(to: plan)
+            if model.parts.act({ exchange(&$0.tagObstacle, with: obstacle) }) == nil, let obstacle {
+                output.complain("warning: the agent cannot take tags from its server, because \(obstacle)")
+            }
+            try await Task.sleep(for: .seconds(1))
         }
     }
 
@@ -127,16 +148,34 @@ extension AgentService {
         }
         if let plan { return try await failoverService(of: id).fence(plan, within: limit, output) }
         let cluster = try group.clusters(only: tagCluster).first ?? 1
-        guard let row = server.clusters[cluster].flatMap(rowChoice.row),
-            let url = await LocalTraffic(of: server, within: .seconds(1)).ownEndpoints().first,
-            let plan = seat(
-                of: id, in: cluster,
-                at: settings.agent.url ?? BINEndpoint(host: url.host, port: AgentSettings.defaultPort)
-            ).plan,
+        let url = await LocalTraffic(of: server, within: .seconds(1)).ownEndpoints().first
+        let gossip = settings.agent.url ?? BINEndpoint(host: url?.host ?? "", port: AgentSettings.defaultPort)
+        guard let plan = seat(of: id, in: cluster, at: gossip).plan, let listing = server.clusters[cluster],
             plan.tags.contains(where: { $0.preference.contains(id) })
         else { return nil }
+        guard let row = rowChoice.row(in: listing), let url else {
+            await PlanCommands(plan: plan, node: id, printer: output).endAll()
+            return plan.tags.first { listing.tags["\($0.name)"] == true }.map {
+                "the server keeps the tag \($0.name), because it lists no row for the agents, or its address is unknown"
+            }
+        }
         return try await failoverService(of: id).fence(
             plan.giving(id, planned(server, at: url, row)), within: limit, output)
+    }
+}
+
+extension OwnHost {
+    /// Returns why the agent cannot move the tags of a plan on its server, as a phrase after "because".
+    fileprivate func obstacle(to plan: FailoverPlan) -> String? {
+        let (clusters, members) = (server?.clusters ?? [:], logs.members)
+        for tag in plan.tags.map({ "\($0.name)" }) where clusters[plan.cluster]?.tags[tag] == nil {
+            guard let other = clusters.filter({ $1.tags[tag] != nil }).keys.min() else { continue }
+            return "the server has the tag \(tag) only in cluster \(other); name it \(tag)/\(other)"
+        }
+        let isListed =
+            members.rows[plan.cluster].map { clusters[plan.cluster]?.peers[$0.node]?.isEnabled == true } == true
+        if isListed, members.member(in: plan.cluster) != nil { return nil }
+        return members.obstacle(in: plan.cluster) ?? "the server does not list the row of the agents"
     }
 }
 

@@ -184,7 +184,7 @@ package struct AgentService: Sendable {
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
         var services: [any Service] = live.jobs { picture in
             others.complete(&picture)
-            if let reason = model.parts.act({ $0.tagDoubt }) {
+            if let reason = model.parts.act({ $0.tagObstacle ?? $0.tagDoubt }) {
                 picture.blindSpots.append("the failover, because \(reason)")
             }
         } report: {

@@ -30,6 +30,8 @@ struct AgentSteps: Sendable {
 
     private static let restart = "sudo systemctl restart opensips-bin"
 
+    private static let mend = "If the state of the first inactive step lasts, mend its cause, and restart the agent."
+
     static func server(_ node: Int32?, problem: String?) -> Step {
         guard let problem else { return Step(name: "server", isActive: true, state: "node \(node ?? 0) answers") }
         return Step(
@@ -66,7 +68,10 @@ struct AgentSteps: Sendable {
         guard let (cluster, listing) = clusters.filter({ used[$0.key] == nil }).min(by: { $0.key < $1.key }) else {
             let reason = clusters.keys.sorted().lazy.compactMap(obstacle).first
             let rows = Set(used.values.map(\.description)).sorted().listed
-            return Step(name: "row", isActive: reason == nil, state: reason ?? "a member of its server as \(rows)")
+            guard let reason else {
+                return Step(name: "row", isActive: true, state: "a member of its server as \(rows)")
+            }
+            return Step(name: "row", isActive: false, state: reason, next: [Self.mend], cost: "none")
         }
         if let taken = listing.loopbackRow {
             return Step(
@@ -93,7 +98,7 @@ struct AgentSteps: Sendable {
             cost = "the reload restarts the links, and changes of that moment are lost. Then " + cost
         } else if clusters.count == 1 {
             next += [
-                "Add this to the configuration file of each host, and restart each agent:", "agent:",
+                "Add this below 'agent:' in the configuration file of each host, and restart each agent:",
                 "  row: \(id)=\(url)",
             ]
         } else {
@@ -107,21 +112,28 @@ struct AgentSteps: Sendable {
     }
 
     /// - Parameters:
-    ///   - servers: the ids of all servers, this one first.
+    ///   - tags: the tags of the server, such as `vip/1`.
+    ///   - servers: the ids of all servers.
     ///   - obstacle: why configured tags are not moved.
     func tags(_ tags: [String], servers: [Int32], obstacle: String?) -> Step {
-        if hasTags { return Step(name: "tags", isActive: obstacle == nil, state: obstacle ?? "the agents move them") }
-        guard let tag = tags.min() else {
+        if hasTags, let obstacle {
+            return Step(name: "tags", isActive: false, state: obstacle, next: [Self.mend], cost: "none")
+        }
+        if hasTags { return Step(name: "tags", isActive: true, state: "the agents move them") }
+        // A number in a name usually means that the tag belongs to one server.
+        func rank(_ tag: String) -> (Int, String) { (tag.prefix { $0 != "/" }.count(where: \.isNumber), tag) }
+        guard let tag = tags.min(by: { rank($0) < rank($1) }) else {
             return Step(name: "tags", isActive: false, state: "the server has no sharing tags")
         }
         var next = [
-            "Configure the tag as backup on all servers. Add the same lines to the configuration file of each host, with the best "
-                + "server first, and restart each agent:", "tags:",
-            "  - {name: \(JSONValue.string(tag).text), preference: \(servers.sorted())}",
+            "If the agents shall move a tag, configure it as backup on all servers.",
+            "Add the same lines to the configuration file of each host, the best server first, and restart each agent:",
+            "tags:", "  - {name: \(JSONValue.string(tag).text), preference: \(servers.sorted())}",
         ]
-        if servers.count == 2 {
+        if servers.count == 2, let id = (3...).first(where: { !servers.contains($0) }) {
             next += [
-                "failover:", "  witnesses: [{id: \((servers.max() ?? 0) &+ 100), ip: ADDRESS-OF-A-THIRD-MACHINE}]",
+                "failover:", "  witnesses: [{id: \(id), ip: ADDRESS}]",
+                "ADDRESS is that of a third machine. Run an agent with the same file and key there.",
             ]
         }
         return Step(

@@ -85,6 +85,9 @@ public struct FailoverSite: Sendable {
         }
     }
 
+    /// Returns why a tag may not move after the next failure; nil if nothing speaks against it.
+    package func doubt() async -> String? { await statuses().lazy.compactMap(\.doubt).first }
+
     /// Brings the metrics up to date.
     package func measure() async { for status in await statuses() { status.record(in: metrics) } }
 

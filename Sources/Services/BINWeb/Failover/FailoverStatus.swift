@@ -57,6 +57,9 @@ struct FailoverStatus: Sendable {
         if drains[node]?.content == .drain(node, true) { return "it is drained" }
         guard let member = members.first(where: { $0.node == node }) else { return nil }
         if member.status == .down || member.status == .left { return "its failover process is down" }
+        if member.value(FailoverNode.serverKey) == Array(TagKeeper.Readiness.unknown.word.utf8) {
+            return "its node cannot move tags yet"
+        }
         return member.value(FailoverNode.serverKey) == Array(TagKeeper.Readiness.down.word.utf8)
             ? "it does not run" : nil
     }
@@ -98,6 +101,12 @@ struct FailoverStatus: Sendable {
             obstacle(for: $0) == nil
         }.sorted()
         return notes + unsound.map { "server \($0) fails its SIP probe, its check or the command 'started'" }
+    }
+
+    /// The first reason why a tag may not move after the next failure; nil if there is none.
+    var doubt: String? {
+        let silent = voters.first { voter in !members.contains { $0.node == voter && $0.status == .alive } }
+        return silent.map { "the voter \($0) is not heard" } ?? (ownProblems + problems + notes).first
     }
 
     private static func list(_ nodes: [Int32]) -> String { nodes.map(String.init).joined(separator: ", ") }

@@ -62,6 +62,9 @@ struct AgentOptions: ParsableArguments {
                 throw ValidationError("--id needs 'tags' in the configuration file")
             }
             _ = try validating { try service.plan?.node(id) }
+            guard service.plan != nil || service.settings.failover.names(id) else {
+                throw ValidationError("node \(id) is neither a witness nor in the preference of a tag")
+            }
         }
         let security = try TLSArguments.parse([]).completed(by: service.settings, in: api.path)
         service.prepareMember = { [log] configuration in

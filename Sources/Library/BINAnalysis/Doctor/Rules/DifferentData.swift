@@ -86,7 +86,7 @@ extension DiagnosticRule {
                 ? "Sync the data on \(cluster.name(node)):"
                 : "Delete nothing: \(cluster.name(node)) may have the only copy. "
                     + (isAboutCalls ? "Calls end or time out" : "Phones register again or expire")
-                    + ", and that ends the difference. To look at them:",
+                    + ", and that ends the difference. The command below shows them:",
             calls: [canSync ? .sync(capability) : isAboutCalls ? .listCalls : .listPhones])
     }
 }

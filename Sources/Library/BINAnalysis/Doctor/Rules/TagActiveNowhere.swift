@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import BINWire
 
 extension DiagnosticRule {
     static let tagActiveNowhere = DiagnosticRule(
@@ -55,7 +56,13 @@ extension DiagnosticRule {
         let members = cluster.nodes.values.filter { !$0.capabilities.isEmpty && cluster.live.lostNodes[$0.id] == nil }
         // A single server that reaches no other may itself be cut off.
         guard servers.count > 1 || cluster.live.unreached.isEmpty else { return [] }
-        guard Set(linked).union(members.map(\.id)).allSatisfy({ servers[$0] != nil }) else { return [] }
+        // The agents never have a tag. Other guests can.
+        let agents = cluster.guests.filter { id in
+            cluster.live.url(of: id).flatMap { IPAddress($0.host) } == IPAddress(127, 0, 0, 1)
+        }
+        guard Set(linked).union(members.map(\.id)).subtracting(agents).allSatisfy({ servers[$0] != nil }) else {
+            return []
+        }
         return cluster.live.tagStates.sorted { $0.key < $1.key }.compactMap { name, states in
             guard !states.values.contains(true) else { return nil }
             let tag = tag(in: name)
