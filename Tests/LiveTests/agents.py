@@ -180,6 +180,9 @@ def a_server_that_stops_is_reported_and_found_again(cluster):
     cluster.servers[2].kill()
     wait("each agent has a critical finding",
          lambda: all(status(cluster, node)["state"] == "faulty" for node in NODES), 60)
+    wait("the other copies are current", lambda: [node["node"] for node in get(3, "/v1/counts")["nodes"]] == [1, 2], 60)
+    assert {contact["aor"] for contact in ask(cluster, 3, "contacts")} == cluster.servers[0].users()
+    assert [tag["node"] for tag in ask(cluster, 3, "tag") if tag["tag"] == "vip"] == [1]
     cluster.servers[2].start(seed=False)
     cluster.settle()
     wait_for_health(cluster)

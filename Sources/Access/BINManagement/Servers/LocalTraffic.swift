@@ -136,7 +136,10 @@ package struct LocalTraffic: Sendable {
         guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
         var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
         if ports.isEmpty { ports = Set(urls.map(\.port)) }
-        for socket in table.sockets where socket.isEstablished {
+        // Other servers and agents of this machine connect to the same peers, but from other addresses.
+        let bound = Set(table.sockets.filter(\.isListening).map(\.local.address))
+        let own = listening.compactMap { IPAddress($0.host) }.filter(bound.contains)
+        for socket in table.sockets where socket.isEstablished && (own.isEmpty || own.contains(socket.local.address)) {
             if let peer = peers.first(where: { $0.endpoint == socket.remote }) {
                 found[peer.id, default: PeerSockets()].ports.insert(socket.local.port)
                 found[peer.id]?.blockedBytes += socket.blockedBytes

@@ -22,7 +22,7 @@ package struct AgentSource: ClusterSource {
     private var absences: [Int32: String] = [:]
     package var failures: [String] = []
 
-    /// Asks each agent for its report. Returns nil if the agent at `call` gets no answer from its server.
+    /// Asks each agent for its report. Returns nil if no server answers its agent.
     /// - Parameter view: the member of that name in the agent's answer to `/v1/nodes`.
     package init?(_ call: HTTPCall, view: JSONValue) async throws {
         guard let node = view["node"]?.int32, let cluster = view["cluster"]?.int32 else { return nil }
@@ -36,7 +36,7 @@ package struct AgentSource: ClusterSource {
             default: absences[id] = answer.refusal
             }
         }
-        if reports[node] == nil { return nil }
+        if reports.isEmpty { return nil }
     }
 
     private func ask(_ id: Int32, _ content: AgentMessage.Content) async -> AgentMessage.Content {
@@ -51,7 +51,7 @@ package struct AgentSource: ClusterSource {
 
     /// Returns the nodes whose records of a kind are unknown, as phrases after "not checked".
     package func omissions(of kind: ClusterRecord.Kind) -> [String] {
-        let stale = reports.filter { $1.listing?.capabilities[kind.capability] != nil && $1.count(of: kind) == nil }
+        let stale = reports.filter { $1.replicates(kind) && $1.count(of: kind) == nil }
         let reasons = absences.merging(stale.mapValues { _ in "its agent has no current copy" }) { $1 }
         return reasons.sorted { $0.key < $1.key }.map { "the \(kind)s of node \($0), because \($1)" }
     }
@@ -77,7 +77,7 @@ package struct AgentSource: ClusterSource {
     /// Returns the nodes that share a kind of records, and whose agents have a current copy.
     package func namedNodes(for kind: ClusterRecord.Kind) -> [SourceNode] {
         servers.compactMap { id in
-            guard let report = reports[id], report.listing?.capabilities[kind.capability] != nil,
+            guard let report = reports[id], report.replicates(kind),
                 kind.subject != nil, report.count(of: kind) != nil
             else { return nil }
             var node = SourceNode(id)
@@ -116,6 +116,12 @@ package struct AgentSource: ClusterSource {
             guard records.allSatisfy({ body(.record($0)) }) else { return }
             search.after = found.next
         } while search.after != nil
+    }
+}
+
+extension HostReport {
+    fileprivate func replicates(_ kind: ClusterRecord.Kind) -> Bool {
+        ([listing].compactMap(\.self) + otherListings.values).contains { $0.capabilities[kind.capability] != nil }
     }
 }
 

@@ -18,7 +18,9 @@ struct LocalAgent {
         case .records(let kind) where kind.subject != nil:
             let source = try await ask(hasOtherSource: true) { state in
                 let source = try await state.source()
-                guard source.namedNodes(for: kind).contains(where: { $0.id == source.node }) else {
+                // The local server itself is a better source than the copies of the others, if it runs.
+                let (copies, isRunning) = (source.namedNodes(for: kind), source.servers.contains(source.node))
+                guard copies.contains(where: { $0.id == source.node || !isRunning }) else {
                     throw CommandFailure("the agent has no current copy of the \(kind)s of node \(source.node)")
                 }
                 return source
@@ -41,7 +43,7 @@ struct LocalAgent {
                 guard state.view["otherClusters"]?.array?.isEmpty != false else {
                     throw CommandFailure("the agent lists the nodes of only one cluster")
                 }
-                guard source.servers.count > 1 else { throw CommandFailure("the agent knows no other server") }
+                guard source.servers != [source.node] else { throw CommandFailure("the agent knows no other server") }
                 return source
             }
         default: return nil
@@ -72,7 +74,7 @@ struct LocalAgent {
 extension AgentState {
     fileprivate func source() async throws -> AgentSource {
         guard let source = try await AgentSource(call, view: view) else {
-            throw CommandFailure("the agent gets no answer from its server; 'opensips-bin status' shows the others")
+            throw CommandFailure("no server answers its agent; 'opensips-bin status' says why")
         }
         return source
     }
