@@ -131,7 +131,7 @@ package struct LocalTraffic: Sendable {
             && listings.allSatisfy { $0.peers.values.contains { $0.isReachable && $0.url?.transport == .bins } }
     }
 
-    /// Returns the server's connections with each peer; nil if the system does not tell.
+    /// Returns the server's connections with each peer to which it can send; nil if the system does not tell.
     package func connections() async -> [Int32: PeerSockets]? {
         guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
         var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
@@ -139,7 +139,8 @@ package struct LocalTraffic: Sendable {
         // Other servers and agents of this machine connect to the same peers, but from other addresses.
         let bound = Set(table.sockets.filter(\.isListening).map(\.local.address))
         let own = listening.compactMap { IPAddress($0.host) }.filter(bound.contains)
-        for socket in table.sockets where socket.isEstablished && (own.isEmpty || own.contains(socket.local.address)) {
+        let sockets = table.sockets.filter { $0.isEstablished && (own.isEmpty || own.contains($0.local.address)) }
+        for socket in sockets {
             if let peer = peers.first(where: { $0.endpoint == socket.remote }) {
                 found[peer.id, default: PeerSockets()].ports.insert(socket.local.port)
                 found[peer.id]?.blockedBytes += socket.blockedBytes
@@ -149,7 +150,9 @@ package struct LocalTraffic: Sendable {
                 }
             }
         }
-        return found
+        // A server sends only on connections that it has opened (TR-3). An accepted one can outlast a cut unnoticed.
+        let remotes = Set(sockets.map(\.remote))
+        return found.filter { id, _ in peers.contains { $0.id == id && remotes.contains($0.endpoint) } }
     }
 
     /// Throws the reason why the traffic cannot be read, if there is one.
