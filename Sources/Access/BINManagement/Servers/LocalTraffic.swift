@@ -150,7 +150,7 @@ package struct LocalTraffic: Sendable {
                 }
             }
         }
-        // A server sends only on connections that it has opened (TR-3). An accepted one can outlast a cut unnoticed.
+        // A server sends only on connections that it has opened (TR-1). An accepted one can outlast a cut unnoticed.
         let remotes = Set(sockets.map(\.remote))
         return found.filter { id, _ in peers.contains { $0.id == id && remotes.contains($0.endpoint) } }
     }
