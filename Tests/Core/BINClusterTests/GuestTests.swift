@@ -146,7 +146,7 @@ import Testing
         for id: Int32 in [1, 2] { try add(holder(id)) }
         try add(Simulation.configuration(9, knows: [1])) {
             $0.becomeHarmless()
-            ($0.sharesID, $0.comesUp) = (true, false)
+            ($0.sharesID, $0.comesUp, $0.discoversNodes) = (true, false, false)
         }
         simulation.run(for: .seconds(10))
         #expect(view(of: 9)?.link == .down)

@@ -139,7 +139,7 @@ import Testing
 
             #expect(try await agents[1].interrupt() == 0)
             #expect(await happens { await hosts[0].knows(2) == false })
-            #expect(await happens { await !hosts[0].get("/v1/nodes").text.contains("vip/50") })
+            #expect(await happens { await hosts[0].get("/v1/nodes").json["tags"] == [] })
             for agent in [agents[0], agents[2]] { #expect(try await agent.interrupt() == 0) }
         }
     #endif
