@@ -43,15 +43,13 @@ extension Exchange {
     }
 
     private func askBehindList(_ call: HTTPCall, at path: String) async throws -> HTTPResponseStatus {
-        try await withThrowingTaskGroup(of: HTTPResponseStatus.self) { tasks in
-            tasks.addTask { try await ask(call, at: path) }
-            tasks.addTask {
+        try await race([
+            { try await ask(call, at: path) },
+            {
                 while !turn.isOver() { try await Task.sleep(for: .milliseconds(20)) }
                 throw HTTPCallError.timeout
-            }
-            defer { tasks.cancelAll() }
-            return try await tasks.next() ?? .requestTimeout
-        }
+            },
+        ])
     }
 
     private static func explanation(of error: any Error, isEncrypted: Bool) -> ManagementError {

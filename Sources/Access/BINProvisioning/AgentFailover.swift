@@ -31,7 +31,9 @@ package struct AgentFailover: Sendable {
     }
 
     /// Returns whether a node is a witness, or in the preference of a tag.
-    package func names(_ node: Int32) -> Bool { (common.nodes.map(\.id) + voters + servers).contains(node) }
+    package func names(_ node: Int32) -> Bool { all.contains(node) }
+
+    private var all: [Int32] { common.nodes.map(\.id) + voters + servers }
 
     private var servers: Set<Int32> { Set(common.tags.flatMap(\.preference)) }
 
@@ -52,7 +54,6 @@ package struct AgentFailover: Sendable {
         cluster = tags.lazy.compactMap { $0["name"]?.clusterOfTag }.first ?? stated
         for item in tags { common.tags.append(try FailoverPlan.Tag(item, in: cluster ?? 1)) }
         try common.validateTags(among: servers)
-        let all = common.nodes.map(\.id) + voters + servers
         guard all.count <= FailoverPlan.mostNodes else {
             throw ProvisioningError("more than \(FailoverPlan.mostNodes) nodes vote")
         }

@@ -113,7 +113,7 @@ package final class LoopbackMembers: SourceObserver {
     package var interests: Interests { .gaps }
 
     package func note(_ event: SourceEvent) {
-        let settled = Dictionary(uniqueKeysWithValues: Kind.allCases.map { ($0, uptime) })
+        var settled: [Kind: Duration] { Dictionary(uniqueKeysWithValues: Kind.allCases.map { ($0, uptime) }) }
         switch event {
         case .server(let server, _):
             state.act { state in
