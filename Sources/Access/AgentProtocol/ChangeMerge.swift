@@ -5,7 +5,7 @@
 package struct ChangeMerge: Sendable {
     private struct Log {
         var position: (run: Int32, next: Int64)?
-        /// The difference of the own clock to that of the log, and its uncertainty.
+        /// This agent's clock minus that of the log, and the round trip of the request that measured it.
         var offset: (value: Int64, roundTrip: Int64)?
         /// The time up to which all changes have been read.
         var readUntil: Int64?

@@ -38,10 +38,10 @@ package struct PeerComparison: Sendable {
     package func has(_ difference: DigestWalk.Difference) -> Bool { firstSeen[difference] != nil }
 
     /// - Parameters:
-    ///   - readAt: the start of the older of the latest readings of the copies that come from logs; nil if none does.
+    ///   - readAt: the time since which each copy from logs has been read anew; nil if both copies follow the traffic.
     ///   - now: the time on a clock that is never set.
     package mutating func note(_ differences: [DigestWalk.Difference], readAt: Duration? = nil, at now: Duration) {
-        // A difference that counts does not cease to when a copy changes its source.
+        // Confirmed differences stay confirmed when a copy switches from the traffic to the logs.
         let counted = lasting.compactMap { firstSeen[$0] }.max()
         confirmedUntil = readAt.map { max($0, counted ?? $0) }
         firstSeen = Dictionary(differences.map { ($0, firstSeen[$0] ?? now) }) { first, _ in first }

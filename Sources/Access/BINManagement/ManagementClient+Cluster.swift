@@ -4,7 +4,7 @@ package import BINWire
 package import ManagementProtocol
 
 extension ManagementClient: ServerManagement {
-    /// The client for requests about tags. A server that lists for long cannot take one, and must not seem ready.
+    /// The client for requests about tags. During a long list, a server cannot take a tag, and must not seem ready.
     private var urgent: ManagementClient {
         var client = self
         client.patience = ManagementTurn.patienceOfTags

@@ -8,7 +8,7 @@ import Synchronization
 public struct ManagementClient: Sendable, CustomStringConvertible {
     package let address: ManagementAddress
     let traits = SharedTraits()
-    /// How long a short request waits behind a list, in addition to its timeout.
+    /// The time that a short request waits for a running list, in addition to its timeout.
     var patience = ManagementTurn.usualPatience
 
     /// The facts that the server has shown. An upgrade or a restart changes them while a client lives.

@@ -9,7 +9,7 @@ package struct AgentFailover: Sendable {
     package internal(set) var common = FailoverPlan()
     /// The cluster that the names of the tags state.
     package private(set) var cluster: Int32?
-    /// The address at which the server takes SIP over UDP: nil to guess it, or nil inside for no probe.
+    /// The address at which the server takes SIP over UDP: nil to guess it, and `.some(nil)` for no probe.
     package private(set) var sip: HostAndPort??
     /// The servers that only vote.
     private var voters: [Int32] = []

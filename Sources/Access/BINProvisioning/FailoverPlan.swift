@@ -49,7 +49,7 @@ package struct FailoverPlan: Sendable {
         /// The address at which the server takes SIP over UDP, and whether the file states it; nil for no probe.
         package var sip: (address: HostAndPort, isCertain: Bool)?
 
-        /// - Parameter sip: nil to guess the address, or nil inside for no probe.
+        /// - Parameter sip: nil to guess the address, and `.some(nil)` for no probe.
         package init(
             url: BINEndpoint, management: ManagementAddress, member: Int32, memberURL: BINEndpoint, sip: HostAndPort??
         ) {

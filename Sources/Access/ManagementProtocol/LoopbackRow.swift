@@ -40,7 +40,7 @@ package struct LoopbackRow: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ClusterListing {
-    /// The row for the agents; nil if there is none, or if it could be a server of a cluster on one machine.
+    /// The row for the agents; nil without one. A node that could be a server on the same machine does not count.
     package var loopbackRow: LoopbackRow? {
         let nodes = peers.compactMap { id, peer in peer.url.map { LoopbackRow(id, at: $0) } }
         let local = nodes.filter { ["127.0.0.1", "::1", "localhost"].contains($0.url.host) }

@@ -31,7 +31,7 @@ package final class LoopbackMembers: SourceObserver {
         var failure: String?
         /// The latest gap. One that lasts is repeated with each tick.
         var gap: (reason: String, time: Duration)?
-        /// The latest times at which a sync was possible, or at which the server was not.
+        /// For each kind, the start of the wait for a sync: the latest time at which one was possible, or the server was silent.
         var settledAt: [Kind: Duration]
     }
 

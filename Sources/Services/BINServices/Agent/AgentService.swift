@@ -39,7 +39,6 @@ package struct AgentService: Sendable {
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
     /// Gives a running gossip member its keys again.
     package var reload: @Sendable (GossipNode) async -> Void = { _ in }
-    /// The logger of the failover.
     package var logger = Logger(label: "bin.failover")
 
     /// The memory for the past of the cluster, in bytes.

@@ -86,7 +86,7 @@ final class OtherHosts: Sendable {
         }
     }
 
-    /// Returns the answer of another agent, or a refusal with the reason why there is none.
+    /// Returns the answer of another agent, or a refusal that says why it is missing.
     @Sendable func pass(_ request: AgentMessage.Content, to node: Int32) async -> AgentMessage.Content {
         let known = table.act { $0 }
         guard let link = link.act({ $0 }), let peer = known.peers.first(where: { $0.node == node }) else {

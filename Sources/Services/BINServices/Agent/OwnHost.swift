@@ -54,10 +54,9 @@ final class OwnHost: SourceObserver {
 
     var doctors: [ClusterDoctor] { [console.doctor] + otherDoctors }
 
-    /// The latest answer of the server.
     var server: Server? { latest.act { $0?.server } }
 
-    /// Whether the questions to the server wait behind a list, so that its latest answer proves nothing any more.
+    /// Whether a list has blocked the management interface for so long that the server's latest answer is outdated.
     var isBusy: Bool { report.listing != nil && latest.act { $0.map { .now - $0.time > .seconds(15) } ?? false } }
 
     /// The nodes that the server lists in any cluster, without known guests; nil while it is silent.

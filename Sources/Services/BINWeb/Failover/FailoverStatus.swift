@@ -103,7 +103,7 @@ struct FailoverStatus: Sendable {
         return notes + unsound.map { "server \($0) fails its SIP probe, its check or the command 'started'" }
     }
 
-    /// The first reason why a tag may not move after the next failure; nil if there is none.
+    /// The first reason why a tag may not move after the next failure; nil without such a reason.
     var doubt: String? {
         let silent = voters.first { voter in !members.contains { $0.node == voter && $0.status == .alive } }
         return silent.map { "the voter \($0) is not heard" } ?? (ownProblems + problems + notes).first

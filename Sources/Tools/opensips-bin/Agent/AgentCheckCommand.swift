@@ -30,7 +30,7 @@ struct AgentCheckCommand: AsyncParsableCommand {
         }
         guard !json, let step = steps.first(where: { $0["next"]?.array != nil }) else { return }
         let lines = (step["next"]?.array ?? []).compactMap(\.string).map { line in
-            // The lines that are no sentences are to be typed.
+            // Commands and settings are indented, and sentences are not.
             (line.hasSuffix(".") || line.hasSuffix(":") && line.contains(" ") ? "" : "    ") + line.printable
         }
         Terminal.write("\nNext: \(lines.joined(separator: "\n"))\nCost: \(step.plain("cost").printable).\n")

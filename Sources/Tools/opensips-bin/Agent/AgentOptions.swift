@@ -40,7 +40,7 @@ struct AgentOptions: ParsableArguments {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    /// Returns the path of a file that systemd passes on; nil if there is none. The unit passes a blank one for a missing file.
+    /// Returns the path of a file that systemd passes on; nil if it is absent or blank. The unit replaces a missing file by a blank one.
     private func credential(_ name: String) -> String? {
         guard let path = environmentVariable("CREDENTIALS_DIRECTORY").map({ "\($0)/\(name)" }),
             let start = try? WholeFile(path).contents(upTo: 2), start.count > 1
