@@ -122,6 +122,12 @@ package struct Roster: Sendable {
         return expectedServers(of: capability).filter { sites.count != 1 || $0.isGuest || sites.contains($0.site) }
     }
 
+    /// Returns whether a server is outside of the one site that this node follows. That can turn out after a sync from it.
+    package func isOfAnotherSite(_ id: Int32) -> Bool {
+        expectedServers(of: CapabilityName.contacts).contains { $0.id == id }
+            && !holders(of: CapabilityName.contacts).contains { $0.id == id }
+    }
+
     /// A server with a SIP address, while nothing shows that any server sends its contacts to this node.
     package var possiblyFederated: Peer? {
         followedSites.isEmpty ? servers(of: CapabilityName.contacts).first { !$0.isGuest && !$0.site.isEmpty } : nil

@@ -121,6 +121,26 @@ import Testing
         #expect((roster.possiblyFederated != nil) == hasRow)
     }
 
+    @Test mutating func `a server belongs to another site until changes arrive from both`() throws {
+        for id: Int32 in [4, 5] {
+            var server = Simulation.configuration(id, knows: [9 - id])
+            server.sipAddress = "192.0.2.\(id)"
+            try simulation.add(server)
+        }
+        var member = Simulation.configuration(9, knows: [4, 5])
+        member.capabilities = [CapabilityConfiguration(WireName(CapabilityName.contacts))]
+        (member.followsRecords, member.sipAddress) = (true, "192.0.2.4")
+        try simulation.add(member)
+        var roster = Roster()
+        roster.update(from: try #require(simulation.members[9]))
+        #expect([4, 5].filter(roster.isOfAnotherSite) == [])
+        simulation.run(for: .seconds(5))
+        roster.update(from: try #require(simulation.members[9]))
+        #expect([4, 5, 6].filter(roster.isOfAnotherSite) == [5])
+        roster.noteContacts(from: 5)
+        #expect([4, 5].filter(roster.isOfAnotherSite) == [])
+    }
+
     @Test mutating func `a node whose PONG is missing is late before its link goes down`() throws {
         try follow(for: 6)
         var (roster, late) = (Roster(), Set<Int32>())

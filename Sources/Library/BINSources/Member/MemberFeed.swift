@@ -71,6 +71,10 @@ final class MemberFeed: LinkObserver {
             // The copy may be that of another site.
             observers.note(.gap(former, [.contact]))
         }
+        if let donor = state.act({ $0.donors[.contact] }), roster.isOfAnotherSite(donor) {
+            state.act { $0.donors[.contact] = nil }
+            observers.note(.gap(ClusterGap("node \(donor) belongs to another site", node: donor), [.contact]))
+        }
         observers.note(.unproved(doubt, .contact))
         // The gaps come first. Otherwise an observer could take the lack of a donor for a lack of records.
         let reading = state.act { state in
