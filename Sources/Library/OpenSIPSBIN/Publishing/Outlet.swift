@@ -90,18 +90,22 @@ final class Outlet: Sendable {
     func deliver(
         to receivers: [Receiver], skipsDown: Bool, _ send: @escaping @Sendable (Receiver) async throws -> Void
     ) async throws(ClusterError) {
-        let failed: [Int32] = await withTaskGroup(of: Int32?.self) { group in
+        // A node is judged when it fails. The links can change while the others confirm.
+        let wasDown: [Int32: Bool] = await withTaskGroup(of: (Int32, Bool?).self) { group in
             for receiver in receivers {
-                group.addTask { await self.deliver(to: receiver, send) ? nil : receiver.peer.id }
+                let id = receiver.peer.id
+                group.addTask { (id, await self.deliver(to: receiver, send) ? nil : self.isDown(id)) }
             }
-            return await group.reduce(into: []) { if let id = $1 { $0.append(id) } }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
         let servers = receivers.filter(\.peer.isServer).map(\.peer.id)
-        var missing = servers.filter(failed.contains)
-        if skipsDown, missing.count < servers.count { missing.removeAll(where: isDown) }
+        var missing = servers.filter { wasDown[$0] != nil }
+        if skipsDown, missing.count < servers.count { missing.removeAll { wasDown[$0] == true } }
         guard !missing.isEmpty else { return }
         if Task.isCancelled || follower.isEnded { throw .ended }
-        let reasons = missing.map { "node \($0) \(isDown($0) ? "is down" : "did not confirm the change in time")" }
+        let reasons = missing.map {
+            "node \($0) \(wasDown[$0] == true ? "is down" : "did not confirm the change in time")"
+        }
         throw ClusterError(.notConfirmed, reasons.joined(separator: "; "), nodes: missing)
     }
 
