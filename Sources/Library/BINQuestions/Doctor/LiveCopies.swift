@@ -69,6 +69,9 @@ package final class LiveCopies: SourceObserver {
         return "it waits for a new reading after a gap (\(gap.reason))"
     }
 
+    /// Whether the latest reading has given the records of all kinds and nodes.
+    package var wereAllRead: Bool { state.act { $0.unread.isEmpty } }
+
     /// Whether a reading would make the copies current.
     package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
 

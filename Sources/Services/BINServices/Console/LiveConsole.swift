@@ -97,7 +97,7 @@ package final class LiveConsole: ConsoleModel {
     /// Lets the data be read again soon. They stay current meanwhile.
     func requestCheck() { needsCheck.act { $0 = true } }
 
-    /// The start of the latest reading that has ended.
+    /// The start of the latest complete reading (AG-20).
     var readAt: ContinuousClock.Instant { readingStart.act { $0 } }
 
     /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
@@ -126,7 +126,7 @@ package final class LiveConsole: ConsoleModel {
             needsCheck.act { $0 = false }
             let start = ContinuousClock.now
             try await doctor.compareData()
-            readingStart.act { $0 = start }
+            if doctor.copies.wereAllRead { readingStart.act { $0 = start } }
             (asked, last) = (holders, .now)
         }
     }
