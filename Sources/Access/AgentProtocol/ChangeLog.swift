@@ -1,3 +1,4 @@
+import BINMessages
 import BINWire
 
 /// A part of a ``ChangeLog`` (AG-17). Times are milliseconds on a clock of the log's agent that is never set.
@@ -76,5 +77,5 @@ package struct ChangeLog: Sendable {
 }
 
 extension Duration {
-    var milliseconds: Int64 { components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000 }
+    var milliseconds: Int64 { wholeNanoseconds / 1_000_000 }
 }
