@@ -199,6 +199,20 @@ import Testing
         };
         (async () => {
           const query = await until("the page", () => document.querySelector("#map .running") && document.querySelector("#query"));
+          for (const part of ["#summary b", "#moment", "#map .id", "#nodes td b"]) {
+            const words = document.querySelector(part).firstChild;
+            getSelection().setBaseAndExtent(words, 0, words, 1);
+            showTime(); showMap(); showSummary(); showNodes();
+            if (!getSelection().toString()) throw new Error("an update has ended the selection in " + part);
+          }
+          getSelection().empty();
+          const marks = () => document.querySelector("#nodes tbody tr").textContent.includes("✓");
+          cluster.nodes[0].capabilities = [{ name: "dialog-dlg-repl", synced: true }];
+          for (const isRunning of [false, true]) {
+            cluster.nodes[0].running = isRunning;
+            showNodes();
+            if (marks() !== isRunning) throw new Error("only a running node may be called synced");
+          }
           goTo(cluster.from + 8);
           query.value = "\(word)"; query.dispatchEvent(new Event("input"));
           (await until("a record", () => document.querySelector(".record"))).click();

@@ -42,6 +42,13 @@ function show(name, ...children) {
   if (!isSelectedIn(id(name))) id(name).replaceChildren(...children);
 }
 
+// The same for a part whose content changes rarely. A warning must not be outdated, so only equal content is kept.
+function update(name, ...children) {
+  const next = id(name).cloneNode();
+  next.append(...children);
+  if (!next.isEqualNode(id(name))) id(name).replaceChildren(...next.childNodes);
+}
+
 const html = (name, properties = {}, ...children) => fill(document.createElement(name), properties, children);
 const svg = (name, properties = {}, ...children) =>
   fill(document.createElementNS("http://www.w3.org/2000/svg", name), properties, children);
@@ -98,7 +105,7 @@ async function get(path, parameters = {}) {
 
 function showStale(reason) {
   id("stale").hidden = !reason;
-  id("stale").textContent = reason ? printable(`Phones and calls may be out of date: ${reason}.`) : "";
+  update("stale", reason ? printable(`Phones and calls may be out of date: ${reason}.`) : "");
 }
 
 // Returns a function that runs `task`. Calls during a run cause one more run, so that a slider sends no crowd of requests.
@@ -114,7 +121,7 @@ function latest(task) {
         await task();
         id("problem").hidden = true;
       } catch (error) {
-        id("problem").textContent = error instanceof TypeError ? "The server does not answer." : error.message;
+        update("problem", error instanceof TypeError ? "The server does not answer." : error.message);
         id("problem").hidden = false;
       }
     }
@@ -184,7 +191,7 @@ const noFault = () => isProved ? "No fault found" : "No fault in what was checke
 function showView() {
   const view = cluster.view;
   id("view").hidden = !view;
-  if (view) id("view").textContent = printable("seen from " + (view.node === null ? view.host : nodeTitle(view.node)));
+  if (view) update("view", printable("seen from " + (view.node === null ? view.host : nodeTitle(view.node))));
 }
 
 // Returns what the agent knows of a node's own agent.
@@ -200,7 +207,7 @@ function showSummary() {
   const links = ["up", "one-way", "down", "not observed"].map(name => [states.filter(state => state === name).length, name])
     .filter(([count]) => count).map(([count, name]) => `${plural(count, "link")} ${name}`);
   const nodes = running === cluster.nodes.length ? plural(running, "node") : `${running} of ${plural(cluster.nodes.length, "node")}`;
-  id("summary").replaceChildren(...!cluster.nodes.length ? ["nothing is known about this moment"] : [
+  update("summary", ...!cluster.nodes.length ? ["nothing is known about this moment"] : [
     html("b", { class: worst(() => true) ?? (isProved ? "fine" : "unknown") }, findings.length ? plural(findings.length, "finding") : noFault()),
     ["", nodes, ...links].join(" · "),
   ]);
@@ -261,7 +268,7 @@ function showMap() {
       lines.map(([words, kind], index) => svg("text", { x, y: start + 16 * index, class: kind }, shortened(words, isNarrow ? 15 : 28))));
   });
   const states = allLinks().map(link => `${link.nodes.map(nodeName).join(" and ")}: ${linkState(link)}`).join(", ");
-  map.replaceChildren(svg("svg", {
+  show("map", svg("svg", {
     viewBox: `0 0 ${width} ${height}`, role: "img",
     "aria-label": `${plural(count, "node")}. Links: ${states || "unknown"}`,
   }, links, nodes));
@@ -288,9 +295,14 @@ function showNodes() {
         html("td", { class: "number" }, held ? atLeast(held) + number(held.contacts) : "–"),
         html("td", { class: "number" }, held ? atLeast(held) + number(held.dialogs) : "–"),
         hasAgents ? html("td", {}, agentState(node)) : null,
-        names.length ? html("td", {}, node.capabilities.map(capability => html("div", { class: capability.synced ? "" : "warn", title: capability.name },
-          (capability.synced ? "✓ " : "… ") + (words[capability.name] ?? capability.name) + (capability.synced ? "" : ", not synced")))) : null);
+        names.length ? html("td", {}, node.capabilities.map(capability => capabilityLine(capability, node))) : null);
     })));
+}
+
+// Only a running node gets a mark, because the state of another one is not known.
+function capabilityLine({ name, synced }, node) {
+  const [kind, before, after] = !node.running ? ["dim", "", ""] : synced ? ["", "✓ ", ""] : ["warn", "… ", ", not synced"];
+  return html("div", { class: kind, title: name }, before + (words[name] ?? name) + after);
 }
 
 // MARK: Findings
@@ -397,7 +409,7 @@ function showRates(answer) {
 
 function showTime() {
   const time = state.at ?? cluster.to;
-  id("moment").textContent = `${day(time)} ${clock(time)} UTC`;
+  show("moment", `${day(time)} ${clock(time)} UTC`);
   id("latest").textContent = cluster.live ? "Live" : "End";
   id("latest").disabled = state.at === null;
   showStale(state.at === null && cluster.stale);
@@ -490,7 +502,7 @@ async function find() {
       html("button", { class: "record", ...choice(kind, q) }, html("span", {}, `Look for packets about the ${noun} “${q}”`))));
   }
   showChosen();
-  id("found-title").textContent = count ? `Found ${number(count)}${contacts.isComplete && dialogs.isComplete ? "" : " and more"}` : `No phone and no call has “${q}”`;
+  update("found-title", count ? `Found ${number(count)}${contacts.isComplete && dialogs.isComplete ? "" : " and more"}` : `No phone and no call has “${q}”`);
 }
 const search = latest(find);
 
