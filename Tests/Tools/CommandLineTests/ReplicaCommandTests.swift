@@ -253,7 +253,14 @@ import Testing
         let result = try await Tool.run(["timeline", "--call-id", "call-1", capture])
         #expect(result.output.contains("created"))
         #expect(result.output.contains("dialog deleted"))
-        #expect(try await Tool.run(["timeline", "--call-id", "nobody", capture]).status == 3)
+    }
+
+    @Test(arguments: [
+        ["timeline", "--aor"], ["contacts", "--aor"], ["timeline", "--call-id"], ["dialogs", "--call-id"],
+    ])
+    func `an unknown phone or call is an answer, and no failure`(question: [String]) async throws {
+        let result = try await Tool.run(question + ["nobody", "--json", "\(Tool.captures)/4.0.1/dialog.pcap"])
+        #expect(result.status == 0 && result.output.isEmpty && !result.errors.isEmpty)
     }
 
     @Test func `a restarted node has lost its contacts`() async throws {
@@ -325,7 +332,7 @@ import Testing
     @Test func `a user is found with and without domain`() async throws {
         let capture = "\(Tool.captures)/4.0.1/usrloc.pcap"
         for name in ["alice", "alice@lab.test"] {
-            #expect(try await Tool.run(["timeline", "--aor", name, capture]).status == 0)
+            #expect(try await Tool.run(["timeline", "--aor", name, capture]).output.contains("contact inserted"))
         }
     }
 

@@ -21,7 +21,7 @@ struct TimelineCommand: ParsableCommand {
             Packets are applied by the rules of each node's release. State from before the capture is unknown. A node that \
             closes all its TCP connections at once, and is heard again later, was restarted and has lost its state.
 
-            Exit status: 0 something was found, 1 a file could not be read, 2 wrong usage, 3 no packet is about it.
+            Exit status: 0 printed, also if no packet is about it; 1 a file could not be read; 2 wrong usage.
             """)
 
     @Argument(help: CaptureSet.help)
@@ -86,10 +86,7 @@ struct TimelineCommand: ParsableCommand {
                 }
             }
         }
-        guard timeline.messages > 0 else {
-            Terminal.complain("no packet is about \(aor ?? callID ?? "it")")
-            throw ExitCode(3)
-        }
+        if timeline.messages == 0 { Terminal.complain("no packet is about \(aor ?? callID ?? "it")") }
     }
 }
 
