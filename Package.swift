@@ -118,7 +118,7 @@ let services = [
 ]
 
 let tools = [
-    executable("Sources/Tools/opensips-bin", ["BINServices", "BINConformance", .arguments]),
+    executable("Sources/Tools/opensips-bin", ["BINServices", "BINConformance", "CMalloc", .arguments]),
     executable("Sources/Tools/bin-dev", ["BINSimulation", "BINConformance", "BINWeb", .arguments, .signals]),
     // Optimising would only slow the build, because the cases mostly wait for the network.
     // No library product imports this module, so the flag does not affect other packages.
@@ -136,7 +136,7 @@ let support =
         .systemLibrary(
             name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
     ]
-    + ["CHiredis", "CSodium", "CSQLite", "CYAML"].map {
+    + ["CHiredis", "CMalloc", "CSodium", "CSQLite", "CYAML"].map {
         .systemLibrary(name: $0, path: "Sources/Support/\($0)")
     }
 

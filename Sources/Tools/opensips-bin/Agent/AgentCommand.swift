@@ -55,6 +55,7 @@ struct AgentRunCommand: AsyncParsableCommand {
     func validate() throws { _ = try options.runningService() }
 
     func run() async throws {
+        keepHeapSmall()
         let (service, json) = (try options.runningService(), options.json)
         let settings = service.settings.agent
         let access = try ConsoleAccess(token: settings.tokenFile.map(token(in:)))
