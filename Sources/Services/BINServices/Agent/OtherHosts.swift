@@ -43,7 +43,7 @@ final class OtherHosts: Sendable {
             },
             Job {
                 while true {
-                    let duration = try await ContinuousClock().measure { try await self.compare(over: link) }
+                    let duration = try await self.compare(over: link)
                     try await Task.sleep(for: min(max(.seconds(3), duration * 4), .seconds(30)))
                 }
             },
@@ -143,44 +143,55 @@ final class OtherHosts: Sendable {
 
     // MARK: Comparisons
 
-    private func compare(over link: AgentLink) async throws {
+    /// Compares all records with all hosts, and returns how long that took. Waiting for a silent agent does not count.
+    private func compare(over link: AgentLink) async throws -> Duration {
+        var duration = Duration.zero
         for kind in LiveCopies.kinds {
-            _ = try await Array(table.act { $0.hosts }).concurrentMap { id, host in
+            let durations: [Duration] = try await Array(table.act { $0.hosts }).concurrentMap { id, host in
                 guard self.own.report.shares(kind, with: host.report) else {
-                    return self.table.act { $0.endComparison(of: kind, with: id) }
+                    self.table.act { $0.endComparison(of: kind, with: id) }
+                    return .zero
                 }
-                await self.compare(kind, with: id, host, over: link)
+                return await self.compare(kind, with: id, host, over: link)
             }
+            duration += durations.max() ?? .zero
         }
         let (known, report) = (table.act { $0 }, own.report)
         doctor.note(
             lasting: known.differences(of: .contact, from: (own.node, report.contacts ?? 0), at: .now)
                 + known.differences(of: .dialog, from: (own.node, report.dialogs ?? 0), at: .now))
+        return duration
     }
 
     private func compare(_ kind: ClusterRecord.Kind, with id: Int32, _ host: HostTable.Host, over link: AgentLink) async
+        -> Duration
     {
+        let start = uptime
+        var duration = Duration.zero
         do {
             guard host.isKnown else { throw AgentLink.Failure(description: host.failure) }
             let peer = AgentLink.Peer(node: id, url: host.url)
             let ownReading = own.report.readingAge.map { uptime - $0 }
             let otherReading = host.report.readingAge.flatMap { age in host.heard.map { $0 - age } }
             var walk = DigestWalk(try await own.digest(of: kind))
+            duration = uptime - start
             while case let questions = walk.questions, !questions.isEmpty {
                 guard
                     case .compared(let answers) = try await link.ask(
                         peer, .compare(kind, questions), within: .seconds(5))
                 else { throw AgentFault.malformed }
                 try walk.take(answers)
+                duration = uptime - start
             }
             let readAt = [ownReading, otherReading].compactMap(\.self).min()
             table.act { [uptime] in $0.compare(kind, with: id) { $0.note(walk.differences, readAt: readAt, at: uptime) }
             }
-            guard let since = table.act({ $0.hosts[id]?.comparisons[kind]?.unconfirmedSince }) else { return }
+            guard let since = table.act({ $0.hosts[id]?.comparisons[kind]?.unconfirmedSince }) else { return duration }
             if ownReading ?? since < since { own.console.requestCheck() }
             if otherReading ?? since < since { _ = try? await link.ask(peer, .askReading, within: .seconds(2)) }
         } catch {
             table.act { [uptime] in $0.compare(kind, with: id) { $0.noteFailure("\(error)", at: uptime) } }
         }
+        return duration
     }
 }
