@@ -31,7 +31,7 @@ package struct TopologyReport: Sendable {
 
     package let basis: Basis
     package let topologies: [ClusterTopology]
-    /// The enabled nodes that servers list, but that were not named.
+    /// The enabled nodes that servers list, but that were not named. The row of the agents does not count.
     package var unasked: [Int32] = []
     /// Why the releases of those nodes are unknown, as a phrase after "because".
     package var trafficObstacle: String?
@@ -141,8 +141,9 @@ private struct Answer {
 
 extension [Answer] {
     fileprivate func unasked(in cluster: Int32) -> Set<Int32> {
-        Set(flatMap { ($0.clusters[cluster]?.peers ?? [:]).filter(\.value.isEnabled).keys }).subtracting(
-            compactMap(\.id))
+        let listings = compactMap { $0.clusters[cluster] }
+        return Set(listings.flatMap { $0.peers.filter(\.value.isEnabled).keys })
+            .subtracting(compactMap(\.id) + listings.compactMap(\.loopbackRow?.node))
     }
 
     fileprivate func topology(of cluster: Int32) -> ClusterTopology {

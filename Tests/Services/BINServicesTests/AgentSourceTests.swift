@@ -26,6 +26,11 @@ import Testing
         guard case .search(let search) = request.content else {
             var (report, listing) = (HostReport(), ClusterListing())
             listing.capabilities = [ClusterRecord.Kind.contact.capability: true]
+            listing.tags = ["vip": false]
+            for (id, host) in [(Int32(1), "sip1"), (2, "sip2"), (9, "127.0.0.1")] where id != request.node {
+                listing.peers[id] = .init(
+                    url: BINEndpoint(host: host, port: 5555), link: "Up", isEnabled: true, isReachable: true)
+            }
             (report.listing, report.contacts) = (listing, users[request.node]?.count)
             return .report(report)
         }
@@ -71,6 +76,14 @@ import Testing
             #expect(survey.counts == [700, 699] && survey.differences.map(\.name) == ["u0"])
             let one = try await source.copy(RecordQuestion(.contact, .user(EnteredUser("sip:U7@x"))), of: nodes[1])
             #expect(one.replica.contacts.count == 1)
+        }
+    }
+
+    @Test func `the row of the agents is not a server that may have a tag`() async throws {
+        try await withSource { source in
+            let report = try await TopologyReport.read(
+                from: source, watching: .zero, release: nil, needsReleases: false)
+            #expect(report.unasked.isEmpty && report.tags.map(\.isUnplaced) == [false])
         }
     }
 
