@@ -18,7 +18,8 @@ package struct GossipClient: Sendable {
 
     package func object(_ path: String) async throws -> JSONValue {
         let (status, body) = try await ask(.GET, path)
-        guard status == .ok, let value = try? JSONParser.parse(body) else {
+        guard status == .ok else { throw Failure(description: "\(address) refuses the request: \(firstLine(body))") }
+        guard let value = try? JSONParser.parse(body) else {
             throw Failure(description: "\(address) sent an answer that is not JSON: \(firstLine(body))")
         }
         return value

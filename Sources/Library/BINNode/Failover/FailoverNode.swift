@@ -244,10 +244,11 @@ public actor FailoverNode: Service {
 
     private func noteTagsWithoutLease(in report: TagKeeper.Report) {
         for tag in keeper.tags where report.tags[tag.name] == true && tag.lease == nil {
+            let hint = configuration.adopts ? "" : "; to introduce failover, use --adopt"
             configuration.logger.notice(
                 tag.isBeingAdopted
                     ? "\(tag.name) stays on this server until the nodes give it the first lease"
-                    : "the server has \(tag.name) without a lease, and loses it; to introduce failover, use --adopt")
+                    : "the server has \(tag.name) without a lease, and loses it\(hint)")
         }
     }
 

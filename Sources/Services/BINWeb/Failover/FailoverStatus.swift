@@ -76,7 +76,7 @@ struct FailoverStatus: Sendable {
                 let unknown = tag.flag.preferred.filter { tag.states[$0]?.state ?? .unknown == .unknown }
                 let cause =
                     hasMajority && !unknown.isEmpty
-                    ? "; with --adopt, it waits for the servers \(Self.list(unknown))" : ""
+                    ? "; an adoption would wait for the servers \(Self.list(unknown))" : ""
                 return "\(name) has no owner\(cause)"
             }
             return tag.states[owner]?.state == .backup ? "\(name) is not active on its owner, server \(owner)" : nil
