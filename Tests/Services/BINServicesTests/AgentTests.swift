@@ -3,6 +3,7 @@ import BINFormats
 import BINManagement
 import BINMessages
 import BINReplica
+import BINSources
 import BINWeb
 import BINWire
 import ManagementProtocol
@@ -133,12 +134,24 @@ import Testing
         }
         listing.isDynamic = isDynamic
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
-        let step = steps.row(of: 10, [4: listing], used: [:]) { _ in nil }
+        let calls = finding("different-data", .init(node: 2, capability: CapabilityName.dialogs), .warning)
+        #expect(
+            steps.row(of: 10, [4: listing], used: [:], beside: [calls]) { _ in nil }.next
+                == ["Wait until the servers have the same calls."])
+        let step = steps.row(of: 10, [4: listing], used: [:], beside: []) { _ in nil }
         let line =
             isDynamic
             ? "  row: 11=bins:127.0.0.1:5567"
             : "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (4, 11, 'bins:127.0.0.1:5567');"
         #expect(!step.isActive && step.next?.contains(line) == true && step.cost?.contains("reload") == !isDynamic)
+    }
+
+    @Test func `a mirror that is not current is a blind spot`() {
+        var parts = AgentConsole.Parts()
+        #expect(parts.blindSpots.isEmpty)
+        parts.mirror = MirrorService(.sweep, release: nil, matchesCallID: false)
+        parts.mirror?.follower.act { $0.follow([.contact]) }
+        #expect(parts.blindSpots.map { $0.hasPrefix("the mirror, because ") } == [true])
     }
 
     @Test func `findings that follow each other are one incident`() {

@@ -31,6 +31,13 @@ final class AgentConsole: ConsoleModel {
         var tagObstacle: String?
         /// Why the tags may not move after a failure, in the same form.
         var tagDoubt: String?
+
+        /// The parts that are not shown to work, as phrases after "not checked".
+        var blindSpots: [String] {
+            [("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem())].compactMap { part, reason in
+                reason.map { "the \(part), because \($0)" }
+            }
+        }
     }
 
     let state = SharedValue(State.waiting(nil))
@@ -93,14 +100,17 @@ final class AgentConsole: ConsoleModel {
         if case .witness = state { return [AgentSteps.Step(name: "tags", isActive: true, state: absence).json] }
         guard case .running(let own, let others) = state else { return [AgentSteps.server(nil, problem: problem).json] }
         let (report, members, table) = (own.report, own.logs.members, others.table.act { $0 })
-        let peers = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
+        let picture = own.console.picture(at: nil)
+        let peers = picture.nodes.map(\.id).filter { $0 != own.node }
         let unused =
             parts.failover == nil ? "this agent does not vote: it is not connected yet, or in no preference" : nil
         let tags = (own.server?.clusters ?? [:]).flatMap { id, listing in listing.tags.keys.map { "\($0)/\(id)" } }
         let list = [
             AgentSteps.server(own.node, problem: report.listing == nil ? report.failure : nil),
             steps.key(others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, $0) } }),
-            steps.row(of: own.node, own.server?.clusters ?? [:], used: members.rows, obstacle: members.obstacle(in:)),
+            steps.row(
+                of: own.node, own.server?.clusters ?? [:], used: members.rows, beside: picture.findings,
+                obstacle: members.obstacle(in:)),
             steps.tags(
                 tags, servers: [own.node] + peers,
                 obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),

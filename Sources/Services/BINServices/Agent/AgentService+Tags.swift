@@ -74,7 +74,7 @@ extension AgentService {
         let doubts = Job {
             while true {
                 let doubt = await model.parts.act { $0.failover }?.doubt()
-                model.parts.act { $0.tagDoubt = doubt }
+                model.parts.act { $0.tagDoubt = doubt ?? plan.weaknesses.first }
                 try await Task.sleep(for: .seconds(1))
             }
         }

@@ -183,15 +183,14 @@ package struct AgentService: Sendable {
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
         var services: [any Service] = live.jobs { picture in
             others.complete(&picture)
-            if let reason = model.parts.act({ $0.tagObstacle ?? $0.tagDoubt }) {
-                picture.blindSpots.append("the failover, because \(reason)")
-            }
+            picture.blindSpots += model.parts.act { $0 }.blindSpots
         } report: {
             report($0)
         }
         if let store {
             var mirror = MirrorService(.sweep, release: settings.release, matchesCallID: false)
             mirror.reportsProgress = false
+            mirror.remedyForLoss = "stop the agent, and run 'opensips-bin mirror' once with --restore or --replace"
             services += try await mirror.part(of: source, to: store, names: ScriptNames(settings), output, metrics)
                 .services
             model.parts.act { [mirror] in $0.mirror = mirror }

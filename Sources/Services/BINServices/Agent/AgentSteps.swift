@@ -1,3 +1,4 @@
+import BINAnalysis
 import BINFormats
 import BINMessages
 import BINProvisioning
@@ -60,7 +61,8 @@ struct AgentSteps: Sendable {
 
     /// - Parameter obstacle: returns why the member in a cluster misses changes.
     func row(
-        of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackRow], obstacle: (Int32) -> String?
+        of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackRow], beside findings: [Finding],
+        obstacle: (Int32) -> String?
     ) -> Step {
         guard row != .none else {
             return Step(name: "row", isActive: false, state: "switched off in the configuration file")
@@ -79,6 +81,12 @@ struct AgentSteps: Sendable {
                 next: ["Unless they need it, add this below 'agent:', and restart the agent:", "  row: \(taken)"],
                 cost: "commands that join as node \(taken.node) then need another row")
         }
+        let lack = "the server has none in cluster \(cluster)"
+        if findings.contains(where: { $0.rule == "different-data" && $0.place.capability == CapabilityName.dialogs }) {
+            return Step(
+                name: "row", isActive: false, state: lack, next: ["Wait until the servers have the same calls."],
+                cost: "none. At present, the sync that a new row causes would delete the calls that one server lacks")
+        }
         let peers = clusters.values.flatMap(\.peers)
         let id = used.values.first?.node ?? (9...).first { id in id != node && !peers.contains { $0.key == id } } ?? 9
         let port = (LoopbackRow.usualPort...).first { port in !peers.contains { $0.value.url?.port == port } } ?? 0
@@ -88,7 +96,8 @@ struct AgentSteps: Sendable {
             isEncrypted
             ? ["Name a certificate in the configuration file of each host, as 'certificate', 'key' and 'trust'."] : []
         var cost =
-            "each server syncs its dialogs once, and sends one more packet per change. Local processes can speak as this node"
+            "each server syncs its dialogs once, which deletes those that its donor lacks, and sends one more packet per change. "
+            + "Local processes can speak as this node"
         if !listing.isDynamic {
             next += [
                 "Add one row for all agents, and reload the table on each server at a quiet time:",
@@ -108,7 +117,7 @@ struct AgentSteps: Sendable {
             ]
         }
         return Step(
-            name: "row", isActive: false, state: "the server has none in cluster \(cluster)", next: next, cost: cost)
+            name: "row", isActive: false, state: lack, next: next, cost: cost)
     }
 
     /// - Parameters:

@@ -25,6 +25,8 @@ package struct MirrorService: Sendable {
     package let follower: LiveFollower
     /// Whether the numbers of records are reported each second in which they change.
     var reportsProgress = true
+    /// What the operator can do if the servers have lost most of the stored contacts.
+    var remedyForLoss = "start 'opensips-bin mirror' again with --restore or --replace"
     private let start: Start
     private var mirror: ClusterMirror?
 
@@ -75,7 +77,7 @@ package struct MirrorService: Sendable {
     /// Returns why the store may be stale; nil if it is current.
     @Sendable func problem() -> String? {
         guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
-        return mirror.problem(remedyForLoss: "start 'opensips-bin mirror' again with --restore or --replace")
+        return mirror.problem(remedyForLoss: remedyForLoss)
     }
 
     private func report(to output: any EventOutput) async throws {
