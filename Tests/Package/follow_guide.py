@@ -121,7 +121,28 @@ def with_real_servers():
     run("systemctl kill --signal STOP --kill-whom main opensips-bin")
     wait("the server loses the tag when its agent hangs", lambda: not has_tag(), 5)
     wait("the server gets the tag again", has_tag)
-    run("systemctl restart opensips-bin")
+    run("systemctl disable --now opensips-bin opensips-bin-mirror opensips-bin-console")
+    start_members()
+
+
+def start_members():
+    """Starts the relay, which introduces itself, and failover, whose member the server must know."""
+    run("ip address add 10.9.0.9/32 dev lo")
+    nodes = [{"id": node, "url": f"bin:10.9.0.{node}:5555"} for node in (1, 2)]
+    CONFIG.write_text(json.dumps({"cluster": 1, "id": 19, "listen": "bin:10.9.0.9:5555", "nodes": nodes}))
+    run("systemctl enable --now opensips-bin-relay")
+    reloads("opensips-bin-relay")
+    config = Path("/etc/opensips/opensips.cfg")
+    row = 'modparam("clusterer", "neighbor_node_info", "cluster_id=1, node_id=11, url=bin:10.9.0.1:5556")'
+    config.write_text(config.read_text().replace("route {", row + "\nroute {"))
+    run("systemctl restart opensips")
+    server = {"id": 1, "bin": "bin:10.9.0.1:5555", "mi": "fifo:/run/opensips/opensips_fifo", "ip": "10.9.0.1"}
+    plan = {"cluster": 1, "tags": [{"name": "vip", "preference": [1]}],
+            "nodes": [server | {"member": 11, "member-port": 5556, "sip": "none"}]}
+    CONFIG.with_name("failover.yaml").write_text(json.dumps(plan))
+    run("echo NODE=1 >>/etc/default/opensips-bin-failover; systemctl enable --now opensips-bin-failover")
+    wait("failover gives the server its tag", has_tag)
+    reloads("opensips-bin-failover")
 
 
 try:
