@@ -1,4 +1,5 @@
 import BINManagement
+import BINMember
 import BINMessages
 import BINQuestions
 import BINReplica
@@ -125,6 +126,31 @@ import Testing
         server.isBusy.store(false, ordering: .relaxed)
         #expect(try await release == Release(4, 0, 1))
         _ = try await tool.interrupt()
+    }
+
+    @Test func `a short request over HTTP outlasts a list of this process`() async throws {
+        let server = try StandInServer()
+        defer { server.stop() }
+        let (lists, isOpen) = (SharedValue(0), SharedValue(true))
+        let listener = try await HTTPListener.bind(.init(HostAndPort("127.0.0.1", 0))) { request in
+            if String(decoding: request.body, as: UTF8.self).contains("dump") {
+                isOpen.act { if lists.act({ $0 }) == 0 { $0 = false } }
+                lists.act { $0 += 1 }
+            }
+            _ = await happens { isOpen.act { $0 } }
+            return .text(.ok, server.answer(request.body))
+        }
+        let running = Task { try await listener.run() }
+        defer { running.cancel() }
+        let client = try ManagementClient(address: "http://127.0.0.1:\(listener.localAddress.port ?? 0)/mi")
+        async let list: Void = client.forEachContact(within: busyLimit) { _ in true }
+        try #require(await happens { !isOpen.act { $0 } })
+        let timeout = Duration.seconds(4)
+        async let release = client.release(within: timeout)
+        try await Task.sleep(for: timeout + .seconds(1))
+        isOpen.act { $0 = true }
+        #expect(try await release == Release(4, 0, 1))
+        try await list
     }
 
     // MARK: Datagrams
