@@ -83,6 +83,21 @@ def start(cluster, node, settings=""):
     return cluster.launch("agent", "--json", "--config", str(config), "--state", f"{cluster.directory}/state{node}")
 
 
+def free_second_cluster(cluster):
+    """A server can get a PONG before it has noted its PING. `settle` frees such links only in the first cluster."""
+    def stuck():
+        return [server for server in cluster.servers for item in server.ask("clusterer_list")["Clusters"]
+                if item["cluster_id"] == 2
+                and any(n["link_state"] != "Up" for n in item["Nodes"] if n["node_id"] in NODES)]
+
+    for _ in range(8):
+        if not (servers := stuck()):
+            return
+        for enabled in (0, 1):
+            servers[0].ask("clusterer_set_status", cluster_id=2, status=enabled)
+        time.sleep(4)
+
+
 def prepare(cluster, settings="", edit=lambda text: text):
     for server in cluster.servers:
         server.edit = edit
@@ -92,6 +107,7 @@ def prepare(cluster, settings="", edit=lambda text: text):
     cluster.phones = Phones()
     Path(cluster.directory, "key").write_text(os.urandom(32).hex())
     library.traffic(cluster.phones, random.Random(1), 2, NODES)
+    free_second_cluster(cluster)
     agents = [start(cluster, node, settings if node == 1 else "") for node in NODES]
     wait_for_health(cluster)
     return agents
@@ -125,7 +141,7 @@ def a_busy_cluster_has_no_finding_and_no_sync(cluster):
     assert state["state"] == "unproved" and not state["view"]["others"][0]["known"], state
     agents[1].process.send_signal(signal.SIGCONT)
     wait_for_health(cluster)
-    agents[2].process.kill()
+    agents[2].stop(signal.SIGKILL)
     start(cluster, 3)
     wait_for_health(cluster)
     assert syncs == [server.syncs() for server in cluster.servers], "the servers synced"

@@ -137,7 +137,7 @@ def members_need_neither_capture_nor_lists(cluster):
         library.traffic(cluster.phones, random.Random(3), 12, NODES)
         assert status(cluster, 1)["state"] == "unproved"
         started[1].process.send_signal(signal.SIGCONT)
-        started[2].process.kill()
+        started[2].stop(signal.SIGKILL)
         library.traffic(cluster.phones, random.Random(4), 3, NODES)
         cluster.agent(3)
         wait_for_health(cluster)
