@@ -57,7 +57,6 @@ let core = [
     module("Core/BINCluster", ["ClusterProtocol", "BINGossip"], settings: wireSettings),
     module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
     module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
-    module("Core/BINHealing", ["BINReplica"]),
     module(
         "Core/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
         settings: wireSettings, linker: [.linkedLibrary("m", .when(platforms: [.linux]))]),
@@ -77,7 +76,7 @@ let access = [
         ]),
     module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
     module("Access/ManagementProtocol", ["BINReplica", "BINFormats"]),
-    module("Access/AgentProtocol", ["ManagementProtocol", "BINHealing"]),
+    module("Access/AgentProtocol", ["ManagementProtocol"]),
     module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
     module(
         "Access/BINStore",
@@ -126,7 +125,7 @@ let tools = [
     module(
         "Tools/BINConformance", ["BINFormats", "BINTransport", .subprocess, .system],
         settings: commonSettings + [.unsafeFlags(["-Onone"])]),
-    module("Tools/BINSimulation", ["BINGossip", "BINHealing"]),
+    module("Tools/BINSimulation", ["BINGossip"]),
     executable("Examples/Demo", as: "demo", ["BINFormats", "BINAnalysis"]),
 ]
 
@@ -148,7 +147,6 @@ let checks = [
     tests("Core/BINReplicaTests", ["BINReplica"]),
     tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
     tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
-    tests("Core/BINHealingTests", ["BINHealing", "BINSimulation"]),
     tests("Core/BINFailoverTests", ["BINFailover"]),
     tests("Core/CorpusTests", ["FuzzProperties"]),
     tests("Core/FuzzReplayTests", ["FuzzProperties"]),
