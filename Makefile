@@ -101,6 +101,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/stores.py $(OPENSIPS)
 	@./Tests/LiveTests/agents.py $(OPENSIPS)
 	@./Tests/LiveTests/members.py $(OPENSIPS)
+	@./Tests/LiveTests/healing.py $(OPENSIPS)
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 	@./Tests/LiveTests/failover.py $(OPENSIPS)
 	@./Tests/LiveTests/bindings.py $(OPENSIPS)

@@ -57,6 +57,7 @@ let core = [
     module("Core/BINCluster", ["ClusterProtocol", "BINGossip"], settings: wireSettings),
     module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
     module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
+    module("Core/BINHealing", ["BINReplica"]),
     module(
         "Core/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
         settings: wireSettings, linker: [.linkedLibrary("m", .when(platforms: [.linux]))]),
@@ -76,7 +77,7 @@ let access = [
         ]),
     module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
     module("Access/ManagementProtocol", ["BINReplica", "BINFormats"]),
-    module("Access/AgentProtocol", ["ManagementProtocol"]),
+    module("Access/AgentProtocol", ["ManagementProtocol", "BINHealing"]),
     module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
     module(
         "Access/BINStore",
@@ -125,7 +126,7 @@ let tools = [
     module(
         "Tools/BINConformance", ["BINFormats", "BINTransport", .subprocess, .system],
         settings: commonSettings + [.unsafeFlags(["-Onone"])]),
-    module("Tools/BINSimulation", ["BINGossip"]),
+    module("Tools/BINSimulation", ["BINGossip", "BINHealing"]),
     executable("Examples/Demo", as: "demo", ["BINFormats", "BINAnalysis"]),
 ]
 
@@ -147,6 +148,7 @@ let checks = [
     tests("Core/BINReplicaTests", ["BINReplica"]),
     tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
     tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
+    tests("Core/BINHealingTests", ["BINHealing", "BINSimulation"]),
     tests("Core/BINFailoverTests", ["BINFailover"]),
     tests("Core/CorpusTests", ["FuzzProperties"]),
     tests("Core/FuzzReplayTests", ["FuzzProperties"]),

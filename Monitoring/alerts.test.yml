@@ -173,6 +173,20 @@ tests:
           - exp_labels: {severity: warning, cluster: 1}
             exp_annotations: {summary: "Members of the gossip in cluster 1 are down: 1."}
 
+  - name: repairs that have stopped
+    interval: 15s
+    input_series:
+      - {series: 'bin_agent_heal_stopped{instance="a"}', values: "0x4 1x4"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BINHealingStopped}
+      - eval_time: 2m
+        alertname: BINHealingStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: "a has stopped its repairs, because they would remove too many contacts."
+              description: "'opensips-bin diff' lists them. If these phones have left, run 'opensips-bin agent resume' there."
+
   - name: a host whose agent does not answer
     interval: 15s
     input_series:

@@ -34,6 +34,13 @@ groups:
           summary: "{{ $labels.instance }} has had no answer from the agents of {{ $value }} servers for five minutes."
           description: "Their data are not compared. 'opensips-bin status' names the servers and the reason."
 
+      - alert: BINHealingStopped
+        expr: bin_agent_heal_stopped > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped its repairs, because they would remove too many contacts."
+          description: "'opensips-bin diff' lists them. If these phones have left, run 'opensips-bin agent resume' there."
+
       - alert: BINPacketsRefused
         expr: sum by (instance, reason) (rate(bin_node_packets_refused_total[5m])) > 0
         for: 10m

@@ -1,4 +1,5 @@
 import BINFormats
+import BINHealing
 import BINReplica
 import ManagementProtocol
 
@@ -20,6 +21,7 @@ extension AgentMessage {
         var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
+        if case .ledger(let page) = content { bytes += page.bytes }
         guard bytes.count > Self.sizeLimit else { return bytes }
         guard case .report(var report) = content, !report.findings.isEmpty else { throw .tooLong }
         report.findings.removeLast((report.findings.count + 1) / 2)
@@ -46,6 +48,8 @@ extension AgentMessage {
         case .askChanges(let reader, let next):
             ("ask-changes", [("reader", .of(reader)), ("next", next.map { .of($0) } ?? .null)])
         case .changes(let page): ("changes", page.members)
+        case .askLedger(let request): ("ask-ledger", request.members)
+        case .ledger(let page): ("ledger", page.members)
         case .refusal(let reason): ("refusal", [("reason", .string(reason))])
         case .unknown: ("", [])
         }
@@ -94,6 +98,8 @@ extension AgentMessage {
             guard let reader = object["reader"]?.int32 else { throw .malformed }
             return .askChanges(reader: reader, next: object["next"]?.integer)
         case "changes": return .changes(try ChangePage(object, packets: rest))
+        case "ask-ledger": return .askLedger(try LedgerRequest(object))
+        case "ledger": return .ledger(try LedgerPage(object, bytes: rest))
         case "refusal": return .refusal(String(object.text(of: "reason").unicodeScalars.prefix(1000)))
         default: return nil
         }

@@ -1,3 +1,4 @@
+package import BINHealing
 package import BINMessages
 package import BINReplica
 import BINWire
@@ -16,6 +17,8 @@ package struct AgentMessage: Equatable, Sendable {
         /// A request of the agent of `reader` for the changes from a position on.
         case askChanges(reader: Int32, next: Int64?)
         case changes(ChangePage)
+        case askLedger(LedgerRequest)
+        case ledger(LedgerPage)
         /// The reason why a request is not answered, as a phrase after "because".
         case refusal(String)
         /// A message of a later version.
@@ -23,8 +26,8 @@ package struct AgentMessage: Equatable, Sendable {
 
         package var isAnswer: Bool {
             switch self {
-            case .askReport, .askReading, .compare, .search, .askChanges: false
-            case .report, .compared, .found, .changes, .refusal: true
+            case .askReport, .askReading, .compare, .search, .askChanges, .askLedger: false
+            case .report, .compared, .found, .changes, .ledger, .refusal: true
             case .unknown(let isAnswer): isAnswer
             }
         }

@@ -62,6 +62,11 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         return release
     }
 
+    /// Returns the time at which the server started, as its own text.
+    package func start(within timeout: Duration) async throws(ManagementError) -> String? {
+        try await result(of: .uptime, within: timeout)["Up since"]?.string
+    }
+
     /// Runs a command and returns its result.
     /// - Parameter each: receives the elements of the command's list, until it returns false.
     @discardableResult

@@ -22,7 +22,7 @@ extension Provisioning {
         self.init()
         enum Key: String, CaseIterable {
             case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
-            case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover
+            case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover, heal
             case sipAddress = "sip-address"
             case pingRetries = "ping-retries"
             case bridgesIn = "bridges-in"
@@ -76,6 +76,7 @@ extension Provisioning {
                 let tagged = try value.list { (item) throws(ProvisioningError) in try item.taggedSocket() }
                 sockets = Dictionary(tagged) { first, _ in first }
             case .agent: agent = try AgentSettings(value)
+            case .heal: heal = try HealSettings(value)
             case .mirror: mirror = value.isNull ? nil : try value.text()
             case .relays: relays = try value.list(NodeConfiguration.init)
             }

@@ -50,6 +50,7 @@ package struct Provisioning: Sendable {
 
     package var agent = AgentSettings()
     package var failover = AgentFailover()
+    package var heal = HealSettings()
     /// The store that an agent keeps equal to its server.
     package var mirror: String?
 

@@ -30,6 +30,7 @@ package struct ManagementRequest: Sendable {
     }
 
     package static let version = Self("version", "core:version")
+    package static let uptime = Self("uptime", "core:uptime")
     package static let commands = Self("which", "core:which")
     package static let connections = Self("list_tcp_conns", "tcp:list", list: "Connections")
     package static let nodes = Self("clusterer_list", "clusterer:list")

@@ -43,6 +43,11 @@ package struct PeerLinks: Sendable {
         return changed
     }
 
+    /// Returns the link to a peer; nil if the peer is out of reach. Blocked bytes count as one.
+    package func link(to peer: Int32) -> (isDirect: Bool, sockets: PeerSockets)? {
+        links[peer].map { ($0.isDirect, $0.sockets) }
+    }
+
     /// Returns why packets between the server and a peer may be lost at present, as a phrase after "because".
     package func obstacle(between own: Int32, and peer: Int32) -> String? {
         guard let link = links[peer], link.isDirect else { return "node \(own) has no direct link to node \(peer)" }

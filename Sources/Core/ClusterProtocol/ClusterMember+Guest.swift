@@ -30,6 +30,11 @@ extension ClusterMember {
         settle()
     }
 
+    /// Sends a neighbour a flooded packet of another node, as if this member had got it on a link (HE-19).
+    package mutating func pass(_ packet: [UInt8], to id: Int32) {
+        if nextHop(to: id) == id { actions.append(.send(packet, to: id)) }
+    }
+
     /// Keeps this member from becoming the first link of a restarted server (GU-9).
     mutating func stayDownIfServerMayRestart() {
         if configuration.sharesID { setComesUp(false, at: now) }

@@ -174,6 +174,9 @@ extension ClusterNode {
 
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
 
+    /// Sends a neighbour a flooded packet of another node.
+    package func pass(_ packet: [UInt8], to node: Int32) { act { member, _ in member.pass(packet, to: node) } }
+
     /// Enables or disables this node. A disabled node sends no packets and ignores received ones.
     public func setEnabled(_ isEnabled: Bool) {
         act { member, now in member.setEnabled(isEnabled, at: now) }

@@ -18,7 +18,7 @@ extension ServicePart {
         reload: Action?
     ) -> ServicePart {
         let events = node.events()
-        let reports = Job {
+        let reports = Job.reporting(to: output) {
             for await event in events {
                 await report(event.event, of: node, to: output, reportsAllKeys)
                 if output.isClosed { return }

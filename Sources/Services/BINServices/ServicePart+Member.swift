@@ -27,7 +27,7 @@ extension ServicePart {
             }
         }
         return ServicePart(
-            services: [Job { await report(events, to: output) }, watch, Job(node.join)],
+            services: [Job.reporting(to: output) { await report(events, to: output) }, watch, Job(node.join)],
             site: ClusterSite(node, metrics: metrics).respond, reloads: reload.map { [$0] } ?? [],
             check: { _ = await node.snapshot })
     }

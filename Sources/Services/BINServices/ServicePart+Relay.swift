@@ -18,7 +18,7 @@ extension ServicePart {
                 try await Task.sleep(for: .seconds(1))
             }
         }
-        let reports = Job { for await event in events { output.show(EventReport(event)) } }
+        let reports = Job.reporting(to: output) { for await event in events { output.show(EventReport(event)) } }
         return ServicePart(
             services: [relay, reports, readiness, CurrencyReports(printer: output) { relay.problem }],
             site: RelaySite(relay, metrics: metrics).respond)

@@ -60,6 +60,10 @@ enum MetricHelp {
         "bin_mirror_records_waiting": "Records that are not written yet.",
         "bin_mirror_records_written_total": "Records written, including retries.",
 
+        "bin_agent_heal_log_entries": "Records and removals in the log of an agent that heals.",
+        "bin_agent_heal_ready": "Whether the agent can repair its server at present (1) or not (0).",
+        "bin_agent_heal_stopped": "Whether repairs have stopped at the limit of removals (1) or not (0).",
+        "bin_agent_repairs_total": "Records that the agent has repaired, by kind, action and reason.",
         "bin_agent_hosts_unknown": "Servers whose agent does not answer this agent.",
         "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",
 

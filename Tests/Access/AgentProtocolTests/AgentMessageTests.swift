@@ -1,4 +1,5 @@
 import BINFormats
+import BINHealing
 import BINMessages
 import BINReplica
 import BINWire
@@ -50,6 +51,23 @@ import Testing
         #expect(try decode(text) == .report(report))
         let message = AgentMessage(.report(report), number: 7, node: 2)
         #expect(try AgentMessage(decoding: message.encoded()) == message)
+    }
+
+    @Test func `the messages of ledgers are read and written`() throws {
+        var (request, page) = (LedgerRequest(reader: 3), LedgerPage(release: Release(3, 6, 8)))
+        (request.now, request.run, request.next) = (4, 5, 6)
+        #expect(try decode(#""type":"ask-ledger","reader":3,"now":4,"run":5,"next":6"#) == .askLedger(request))
+        (page.run, page.next, page.now, page.gaps, page.isListening) = (5, 7, 8, 1, true)
+        (page.link, page.announcements, page.entries) = (ServerLink(.stalled, breaks: 2), [[97]], [98, 99])
+        let text = """
+            "type":"ledger","release":"3.6.8","run":5,"next":7,"now":8,"listening":true,"gaps":1,"path":"stalled",\
+            "breaks":2,"announcements":[1]
+            """
+        #expect(try decode(text, then: "abc") == .ledger(page))
+        #expect(throws: AgentFault.malformed) { try decode(text) }
+        for content in [AgentMessage.Content.askLedger(request), .ledger(page)] {
+            #expect(try AgentMessage(decoding: AgentMessage(content, number: 7, node: 2).encoded()).content == content)
+        }
     }
 
     @Test func `later types, kinds and versions are unknown, not errors`() throws {

@@ -6,6 +6,7 @@ import LibC
 ///     fault-runs 2000            whole gossip clusters
 ///     fault-runs leases 1000000  only the leases of one flag
 ///     fault-runs voters 1000000  the same, while the voters change
+///     fault-runs healing 100000  servers with agents that heal
 ///
 /// `make test-long` builds this program with optimization, which would take many minutes for `bin-dev`. `bin-dev simulate
 /// faults` prints more and repeats single runs.
@@ -14,9 +15,10 @@ import LibC
         let arguments = CommandLine.arguments.dropFirst()
         let changesVoters = arguments.first == "voters"
         let runsLeases = arguments.first == "leases" || changesVoters
+        let heals = arguments.first == "healing"
         let runs = arguments.last.flatMap { UInt64($0) } ?? 2000
         // Short runs are grouped, because a task costs more than one of them.
-        let batch: UInt64 = runsLeases ? 500 : 1
+        let batch: UInt64 = runsLeases ? 500 : heals ? 20 : 1
         var starts = stride(from: 1, through: runs, by: UInt64.Stride(batch)).makeIterator()
         var broken = 0
         await withTaskGroup(of: [String].self) { group in
@@ -27,7 +29,7 @@ import LibC
                         let violations =
                             runsLeases
                             ? LeaseScenario(seed: seed, changesVoters: changesVoters).run()
-                            : GossipScenario(seed: seed).run().violations
+                            : heals ? HealingScenario(seed: seed).run() : GossipScenario(seed: seed).run().violations
                         return violations.isEmpty ? nil : "seed \(seed): \(violations.joined(separator: "; "))"
                     }
                 }

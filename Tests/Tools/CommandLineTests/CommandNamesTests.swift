@@ -43,7 +43,7 @@ private struct CommandDefinition: Decodable {
     /// These commands write files, send packets or serve a page, and print no results.
     private let silent = [
         "console", "convert", "record", "replay", "send lines", "send contact", "send profile", "send pipe",
-        "failover move", "failover drain", "failover resume", "failover fence", "agent fence",
+        "failover move", "failover drain", "failover resume", "failover fence", "agent fence", "agent resume",
     ]
 
     @Test func `every command that prints results has --json`() async throws {

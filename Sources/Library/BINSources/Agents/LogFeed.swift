@@ -1,11 +1,12 @@
 package import AgentProtocol
 import BINCapture
+package import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
 import BINReplica
 import BINWire
-import ManagementProtocol
+package import ManagementProtocol
 
 /// The part of a ``ServerSource`` that finds the changes and the gaps while the traffic shows none.
 ///
@@ -26,6 +27,7 @@ package final class LogFeed: Sendable {
         var blind: (since: Duration?, unread: Duration?)
         var asked: Set<Int32> = []
         var gaps: [ClusterGap] = []
+        var hasRepairs = false
 
         mutating func take(_ page: ChangePage, of node: Int32, askedAt: Duration, at now: Duration) {
             guard !merge.take(page, of: node, askedAt: askedAt, at: now) else { return }
@@ -56,6 +58,24 @@ package final class LogFeed: Sendable {
         page.run &+= links.breaks[reader] ?? 0
         return .changes(page)
     }
+
+    /// Returns the links of the server to the nodes of a cluster.
+    package func links(in listing: ClusterListing?, except idle: Set<Int32>) -> [Int32: ServerLink] {
+        let (links, hasSockets) = state.act { ($0.links, $0.sockets != nil) }
+        var found: [Int32: ServerLink] = [:]
+        for (id, peer) in listing?.peers ?? [:] where !idle.contains(id) && (id != guest || peer.isReachable) {
+            var path: ServerLink.Path = peer.isReachable && peer.isEnabled ? .indirect : .none
+            if let (isDirect, sockets) = links.link(to: id), isDirect, hasSockets {
+                // A busy server keeps calling a link up while each of its connections fails (CL-85).
+                path = sockets.ports.isEmpty ? .none : sockets.blockedBytes > 0 ? .stalled : .direct
+            }
+            found[id] = ServerLink(path, breaks: links.breaks[id] ?? 0)
+        }
+        return found
+    }
+
+    /// Notes that the agent has changed records of its server, which neither the traffic nor the logs show.
+    package func noteRepairs() { state.act { $0.hasRepairs = true } }
 
     func note(_ sockets: [Int32: PeerSockets]?) { state.act { $0.sockets = sockets } }
 
@@ -110,6 +130,7 @@ package final class LogFeed: Sendable {
             var gaps = exchange(&state.gaps, with: [])
             gaps += changed.map { ClusterGap("the link between the nodes \(own) and \($0) has changed", node: $0) }
             if !isUsed { gaps = [] }
+            if exchange(&state.hasRepairs, with: false) { gaps.append(ClusterGap("the agent has repaired records")) }
             if exchange(&state.isUsed, with: isUsed) != isUsed {
                 gaps.append(ClusterGap("the source of the changes has switched"))
             }

@@ -1,8 +1,9 @@
 import AgentProtocol
+import BINCapture
 import BINManagement
 package import BINMember
 import BINMessages
-import BINReplica
+package import BINReplica
 import BINTransport
 package import BINWire
 import ClusterProtocol
@@ -12,9 +13,21 @@ package import ManagementProtocol
 ///
 /// A member gets syncs of all records of the server, but only the changes that begin there. It logs them for the other agents.
 package final class LoopbackMembers: SourceObserver {
-    typealias Kind = ClusterRecord.Kind
+    package typealias Kind = ClusterRecord.Kind
     /// Gives a member its certificates and its logger.
     package typealias Preparation = @Sendable (inout ClusterNode.Configuration) throws -> Void
+
+    /// The connection to the healing of an agent.
+    package struct Tap: Sendable {
+        /// Gets the changes and short packets of the server in a cluster, and nil for each gap.
+        let receive: @Sendable ([UInt8]?, _ cluster: Int32) -> Void
+        /// Tells whether other agents pass on the first CAP_UPDATE of the server in a cluster (HE-19).
+        let comesUpAlone: @Sendable (Int32) -> Bool
+
+        package init(
+            receive: @escaping @Sendable ([UInt8]?, Int32) -> Void, comesUpAlone: @escaping @Sendable (Int32) -> Bool
+        ) { (self.receive, self.comesUpAlone) = (receive, comesUpAlone) }
+    }
 
     /// The way to get all records of a kind.
     enum Reading {
@@ -43,6 +56,7 @@ package final class LoopbackMembers: SourceObserver {
 
     private let choice: LoopbackRow.Choice
     private let prepare: Preparation
+    let tap: Tap?
     private let state = SharedValue(State())
     private let answers = AsyncStream.makeStream(of: Server.self, bufferingPolicy: .bufferingNewest(1))
     private let start = ContinuousClock.now
@@ -50,8 +64,8 @@ package final class LoopbackMembers: SourceObserver {
     /// How long a list is put off for a sync.
     private static let patience = Duration.seconds(15)
 
-    package init(_ choice: LoopbackRow.Choice, prepare: @escaping Preparation) {
-        (self.choice, self.prepare) = (choice, prepare)
+    package init(_ choice: LoopbackRow.Choice, tap: Tap? = nil, prepare: @escaping Preparation) {
+        (self.choice, self.tap, self.prepare) = (choice, tap, prepare)
     }
 
     var uptime: Duration { .now - start }
@@ -62,6 +76,11 @@ package final class LoopbackMembers: SourceObserver {
     /// Returns the running member of a cluster, and the endpoint of its server.
     package func member(in cluster: Int32) -> (node: ClusterNode, server: BINEndpoint)? {
         state.act { $0.seats[cluster].flatMap { $0.failure == nil ? $0.member : nil } }.map { ($0.node, $1) }
+    }
+
+    /// Returns whether the member of a cluster and its server have links to each other.
+    package func isLinked(in cluster: Int32) -> Bool {
+        state.act { $0.seats[cluster]?.member?.source }?.roster.peers.contains(where: \.isLinked) ?? false
     }
 
     /// Returns why the member of a cluster misses changes, as a phrase after "because"; nil if it gets all.
@@ -92,12 +111,16 @@ package final class LoopbackMembers: SourceObserver {
 
     func reading(of kind: Kind) -> Reading {
         guard let (cluster, seat) = seat(sharing: kind), seat.failure == nil else { return .list }
-        if seat.member?.source.donors(of: kind).isEmpty == false { return .sync }
+        if canSync(kind) { return .sync }
         guard uptime - (seat.settledAt[kind] ?? .zero) < Self.patience else { return .list }
         return .wait(ClusterGap(obstacle(in: cluster) ?? "the server has not synced its \(kind)s"))
     }
 
-    func sync(_ kind: Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws {
+    package func canSync(_ kind: Kind) -> Bool {
+        seat(sharing: kind)?.1.member?.source.donors(of: kind).isEmpty == false
+    }
+
+    package func sync(_ kind: Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws {
         try await seat(sharing: kind)?.1.member?.source.sync(kind, from: node, receive)
     }
 
@@ -143,7 +166,7 @@ package final class LoopbackMembers: SourceObserver {
                     let listing = server.clusters[cluster] ?? ClusterListing()
                     if choice.row(in: listing) != seat.row {
                         await source.node.setComesUp(false)
-                    } else if listing.hasLink(besides: seat.row) {
+                    } else if listing.hasLink(besides: seat.row) || tap?.comesUpAlone(cluster) == true {
                         await source.node.setComesUp(true)
                     }
                 }
@@ -203,16 +226,23 @@ package final class LoopbackMembers: SourceObserver {
         let cluster: Int32
         let members: LoopbackMembers
 
-        var interests: Interests { [.changes, .gaps] }
+        var interests: Interests { members.tap == nil ? [.changes, .gaps] : [.changes, .gaps, .traffic] }
+
+        func receive(_ bytes: RawSpan, _ header: PacketHeader, from _: PacketOrigin) {
+            guard bytes.byteCount < 4000, (try? OpenedPacket(bytes, header))?.belongsToCluster == true else { return }
+            members.tap?.receive(bytes.array, cluster)
+        }
 
         func change(_ bytes: RawSpan, _: PacketHeader, of _: Kind?, by _: Int32, at _: IPAddress) {
             let packet = bytes.array
             members.state.act { $0.log.append(packet, at: members.uptime) }
+            members.tap?.receive(packet, cluster)
         }
 
         func note(_ event: SourceEvent) {
             switch event {
             case .gap(let gap, _), .unproved(let gap?, _): members.note(gap: gap.reason, in: cluster)
+            case .replaced: members.tap?.receive(nil, cluster)
             case .tick:
                 for kind in Kind.allCases {
                     guard case .sync = members.reading(of: kind) else { continue }

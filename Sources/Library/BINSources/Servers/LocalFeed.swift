@@ -40,13 +40,13 @@ final class LocalFeed: Sendable {
         changes.act { $0.isUnheard(peer) } && !server.clusters.values.contains { $0.loopbackRow?.node == peer }
     }
 
-    /// Looks at the server's connections every two seconds, until the task is cancelled.
-    func watchSockets(_ note: ([Int32: PeerSockets]?) -> Void) async {
+    /// Looks at the server's connections again and again, until the task is cancelled.
+    func watchSockets(every pause: Duration, _ note: ([Int32: PeerSockets]?) -> Void) async {
         repeat {
             let sockets = await traffic.act { $0 }.connections()
             note(sockets)
             if let sockets { observers.note(.blocked(sockets.mapValues(\.blockedBytes).filter { $1 > 0 })) }
-        } while (try? await Task.sleep(for: .seconds(2))) != nil
+        } while (try? await Task.sleep(for: pause)) != nil
     }
 
     /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.

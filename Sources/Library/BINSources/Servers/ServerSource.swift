@@ -95,7 +95,11 @@ package final class ServerSource: ClusterSource {
             if observers.interests.contains(.gaps) {
                 tasks.addTask { await feed.countRegistrations(within: group.timeout) }
             }
-            if observers.interests.contains(.health) { tasks.addTask { await feed.watchSockets { logs?.note($0) } } }
+            if observers.interests.contains(.health) {
+                // Repairs wait for the end of a stalled connection.
+                let pause = Duration.seconds(logs?.members.tap == nil ? 2 : 0.5)
+                tasks.addTask { await feed.watchSockets(every: pause) { logs?.note($0) } }
+            }
             tasks.addTask { await logs?.run() }
             await tick(observers) {
                 let events = feed.tick()

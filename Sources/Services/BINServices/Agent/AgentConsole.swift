@@ -27,6 +27,7 @@ final class AgentConsole: ConsoleModel {
         var gossip: GossipNode?
         var mirror: MirrorService?
         var failover: FailoverSite?
+        var healing: HealingService?
         /// Why the server cannot get its tags, as a phrase after "because".
         var tagObstacle: String?
         /// Why the tags may not move after a failure, in the same form.
@@ -34,9 +35,11 @@ final class AgentConsole: ConsoleModel {
 
         /// The parts that are not shown to work, as phrases after "not checked".
         var blindSpots: [String] {
-            [("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem())].compactMap { part, reason in
-                reason.map { "the \(part), because \($0)" }
-            }
+            let healing = healing?.state.act { $0.obstacle }
+            return [("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()), ("healing", healing)]
+                .compactMap { part, reason in
+                    reason.map { "the \(part), because \($0)" }
+                }
         }
     }
 
@@ -105,7 +108,7 @@ final class AgentConsole: ConsoleModel {
         let unused =
             parts.failover == nil ? "this agent does not vote: it is not connected yet, or in no preference" : nil
         let tags = (own.server?.clusters ?? [:]).flatMap { id, listing in listing.tags.keys.map { "\($0)/\(id)" } }
-        let list = [
+        var list = [
             AgentSteps.server(own.node, problem: report.listing == nil ? report.failure : nil),
             steps.key(others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, $0) } }),
             steps.row(
@@ -116,6 +119,8 @@ final class AgentConsole: ConsoleModel {
                 obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
             steps.mirror(problem: parts.mirror?.problem()),
         ]
+        // A fault of the healing matters more than the steps that an operator has not taken.
+        list.insert(AgentSteps.heal(parts.healing), at: parts.healing == nil ? list.count : 3)
         return .array(list.map(\.json))
     }
 

@@ -27,12 +27,13 @@ final class AgentLink: Sendable {
     let gossip: GossipNode
     /// The requests of this agent that wait for their answer, by their numbers.
     private let waiting = SharedValue<[Int32: (node: Int32, answers: AsyncStream<Content>.Continuation)]>([:])
-    /// Requests for reports and changes have a queue of their own, so that no search makes this host look dead.
+    /// Searches and ledgers have queues of their own, so that their long requests do not make this host look dead.
     private let queues: [AsyncStream<Request>]
 
     init(_ configuration: GossipNode.Configuration) throws {
         let reports = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
         let others = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
+        let ledgers = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
         var configuration = configuration
         configuration.takePayload = { [waiting, own = configuration.member.node] bytes, connection in
             guard let message = try? AgentMessage(decoding: bytes) else { return }
@@ -40,15 +41,16 @@ final class AgentLink: Sendable {
                 guard let request = waiting.act({ $0[message.number] }), request.node == message.node else { return }
                 request.answers.yield(message.content)
             } else if message.node == own {
-                let isLong =
+                let queue =
                     switch message.content {
-                    case .compare, .search: true
-                    default: false
+                    case .compare, .search: others
+                    case .askLedger: ledgers
+                    default: reports
                     }
-                (isLong ? others : reports).continuation.yield((message, connection))
+                queue.continuation.yield((message, connection))
             }
         }
-        queues = [reports.stream, others.stream]
+        queues = [reports.stream, others.stream, ledgers.stream]
         gossip = try GossipNode(configuration)
     }
 

@@ -20,7 +20,7 @@ import NIOHTTP1
 import ServiceLifecycle
 
 /// The settings of an agent, from which its part is assembled: a console of the local server, a member of that server, the
-/// link to the other agents, failover, and a mirror.
+/// link to the other agents, healing, failover, and a mirror.
 package struct AgentService: Sendable {
     /// The configuration file, with the options applied.
     package var settings: Provisioning
@@ -93,7 +93,7 @@ package struct AgentService: Sendable {
     {
         let (console, doctor) = (ConsoleSite(model, access: access), DoctorSite(metrics: metrics))
         return { request in
-            let (mirror, failover) = model.parts.act { ($0.mirror, $0.failover) }
+            let (mirror, failover, healing) = model.parts.act { ($0.mirror, $0.failover, $0.healing) }
             switch request.path {
             case "/healthz":
                 if let problem = model.problem ?? mirror?.problem() { return .text(.serviceUnavailable, problem) }
@@ -102,10 +102,15 @@ package struct AgentService: Sendable {
                 if let refusal = access.refusal(of: request) { return refusal }
                 Self.measure(model, doctor, hasPeers: prepareGossip != nil)
                 await failover?.measure()
+                healing?.measure()
                 return await doctor.respond(request)
             case AgentMessage.path:
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await model.pass(request)
+            case HealingService.path, HealingService.resumePath:
+                if let refusal = access.refusal(of: request) { return refusal }
+                return await healing?.respond(request)
+                    ?? .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")
             case let path where path == "/failover" || path.hasPrefix("/tags/") || path.hasPrefix("/drained/"):
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await failover?.respond(request)
@@ -161,7 +166,15 @@ package struct AgentService: Sendable {
         beside group: ServerGroup, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ output: any EventOutput,
         _ report: @escaping @Sendable (DiagnosisReport) -> Void
     ) async throws -> [any Service] {
-        let logs = LogFeed(LoopbackMembers(rowChoice, prepare: prepareMember), ignoring: settings.node)
+        let planMembers = plan?.nodes.compactMap(\.server?.member) ?? []
+        let healing =
+            settings.heal.mode == .off
+            ? nil
+            : HealingService(
+                settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
+                idleGuests: Set(planMembers))
+        let logs = LogFeed(
+            LoopbackMembers(rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node)
         let source =
             store == nil
             ? ServerSource(group, cluster: nil, logs: logs) : try await ServerSource(following: group, logs: logs)
@@ -169,11 +182,9 @@ package struct AgentService: Sendable {
             of: source, cluster: tagCluster, release: nil, memory: Self.historyBytes, history: nil,
             events: model.events,
             isUnattended: true)
-        let own = OwnHost(group.servers.first?.id ?? 0, site: settings.sipAddress ?? "", live, logs)
+        let own = OwnHost(group.servers.first?.id ?? 0, site: settings.sipAddress ?? "", live, logs, healing: healing)
         source.add(own)
-        for guest in [settings.node].compactMap(\.self) + (plan?.nodes.compactMap(\.server?.member) ?? []) {
-            own.ignoreGuest(guest)
-        }
+        for guest in [settings.node].compactMap(\.self) + planMembers { own.ignoreGuest(guest) }
         let others = OtherHosts(
             beside: own,
             absence: prepareGossip == nil
@@ -194,6 +205,10 @@ package struct AgentService: Sendable {
             services += try await mirror.part(of: source, to: store, names: ScriptNames(settings), output, metrics)
                 .services
             model.parts.act { [mirror] in $0.mirror = mirror }
+        }
+        if let healing {
+            services.append(Job { try await healing.run(beside: own, others, output) })
+            model.parts.act { $0.healing = healing }
         }
         model.state.act { $0 = .running(own, others) }
         return services + ServicePart.source(source).services

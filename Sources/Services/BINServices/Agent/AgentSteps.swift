@@ -1,5 +1,6 @@
 import BINAnalysis
 import BINFormats
+import BINMember
 import BINMessages
 import BINProvisioning
 import BINSources
@@ -150,6 +151,27 @@ struct AgentSteps: Sendable {
             cost:
                 "two OPTIONS requests per second to each server. A server without a majority of the agents loses the tag"
         )
+    }
+
+    static func heal(_ healing: HealingService?) -> Step {
+        guard let healing else {
+            return Step(
+                name: "heal", isActive: false, state: "not configured",
+                next: ["Add this to the configuration file of each host, and restart each agent:", "heal: on"],
+                cost: "memory and disk for a second copy of the records, and syncs to the agent after each fault")
+        }
+        let state = healing.state.act { $0 }
+        guard let obstacle = state.obstacle else {
+            let work = healing.settings.mode == .on ? "the agent repairs its server" : "the agent only reports repairs"
+            return Step(name: "heal", isActive: true, state: work + (state.fileFailure.map { ", but \($0)" } ?? ""))
+        }
+        guard state.isStopped else {
+            return Step(name: "heal", isActive: false, state: obstacle, next: [mend], cost: "none")
+        }
+        return Step(
+            name: "heal", isActive: false, state: obstacle,
+            next: ["If these phones have really left, let it go on:", "opensips-bin agent resume"],
+            cost: "the server loses these contacts")
     }
 
     func mirror(problem: String?) -> Step {

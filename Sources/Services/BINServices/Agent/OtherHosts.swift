@@ -2,6 +2,7 @@ import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINGossip
+import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
@@ -95,6 +96,17 @@ final class OtherHosts: Sendable {
         do { return try await link.ask(peer, request, within: .seconds(4)) } catch { return .refusal("\(error)") }
     }
 
+    /// Returns a page of another agent's ledger, or a refusal. An agent is also asked while it has no report.
+    func askForLedger(_ request: LedgerRequest, of node: Int32) async -> AgentMessage.Content {
+        let (url, absence) = table.act { ($0.hosts[node]?.url, $0.absence) }
+        guard let link = link.act({ $0 }), let url else { return .refusal(absence) }
+        do {
+            return try await link.ask(AgentLink.Peer(node: node, url: url), .askLedger(request), within: .seconds(2))
+        } catch {
+            return .refusal("\(error)")
+        }
+    }
+
     // MARK: Reports
 
     private func askForReports(over link: AgentLink, port: Int) async throws {
@@ -157,9 +169,11 @@ final class OtherHosts: Sendable {
             duration += durations.max() ?? .zero
         }
         let (known, report) = (table.act { $0 }, own.report)
-        doctor.note(
-            lasting: known.differences(of: .contact, from: (own.node, report.contacts ?? 0), at: .now)
-                + known.differences(of: .dialog, from: (own.node, report.dialogs ?? 0), at: .now))
+        let lasting =
+            known.differences(of: .contact, from: (own.node, report.contacts ?? 0), at: .now)
+            + known.differences(of: .dialog, from: (own.node, report.dialogs ?? 0), at: .now)
+        doctor.note(lasting: lasting)
+        try await own.healing?.note(differs: !lasting.isEmpty)
         return duration
     }
 

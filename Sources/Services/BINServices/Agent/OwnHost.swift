@@ -20,6 +20,7 @@ final class OwnHost: SourceObserver {
     let node: Int32
     let console: LiveConsole
     let logs: LogFeed
+    let healing: HealingService?
     /// The observers of the server's other clusters. The console shows only their findings.
     let otherDoctors: [ClusterDoctor]
     private let latest = SharedValue<(server: Server, time: ContinuousClock.Instant)?>(nil)
@@ -39,12 +40,12 @@ final class OwnHost: SourceObserver {
         return String(validating: name.prefix { $0 != 0 }, as: UTF8.self) ?? ""
     }()
 
-    init(_ node: Int32, site: String, _ console: LiveConsole, _ logs: LogFeed) {
+    init(_ node: Int32, site: String, _ console: LiveConsole, _ logs: LogFeed, healing: HealingService? = nil) {
         let source = console.doctor.source
         otherDoctors = source.clusters.filter { $0 != console.doctor.id }.map {
             ClusterDoctor(of: $0, in: source, release: nil)
         }
-        self.logs = logs
+        (self.logs, self.healing) = (logs, healing)
         var report = HostReport()
         (report.host, report.site) = (Self.name, site)
         (self.node, self.console, known) = (node, console, SharedValue(report))
@@ -163,6 +164,8 @@ final class OwnHost: SourceObserver {
             case .compare(let kind, let questions): return .compared(try await digest(of: kind).answers(to: questions))
             case .search(let question): return .found(try await search(question))
             case .askChanges(let reader, let next): return logs.changes(for: reader, from: next)
+            case .askLedger(let request):
+                return try await healing?.page(for: request) ?? .refusal("its agent does not heal")
             default: return .refusal("the agent of node \(node) has an earlier version")
             }
         } catch {

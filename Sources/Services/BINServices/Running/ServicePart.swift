@@ -35,6 +35,16 @@ struct Job: Service {
         }
     }
 
+    /// Returns a service that reports the events of a node, and ends the process only if the output is closed.
+    ///
+    /// The events also end when the node fails. A shutdown at that moment would cancel the node, and hide its error.
+    static func reporting(to output: any EventOutput, _ body: @escaping @Sendable () async -> Void) -> Job {
+        Job {
+            await body()
+            while !output.isClosed { try await Task.sleep(for: .seconds(3600)) }
+        }
+    }
+
     func run() async throws {
         try await cancelWhenGracefulShutdown {
             do { try await body() } catch  where Task.isCancelled {}

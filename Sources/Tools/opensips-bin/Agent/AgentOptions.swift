@@ -31,6 +31,9 @@ struct AgentOptions: ParsableArguments {
     )
     var id: Int32?
 
+    @Flag(help: "Make the server equal to the others after a split or a restart. This needs the key and the row.")
+    var heal = false
+
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup var certificates: PageCertificates
@@ -82,6 +85,7 @@ struct AgentOptions: ParsableArguments {
     /// Returns all settings of a running agent.
     func runningService() throws -> AgentService {
         var service = try service()
+        if heal { service.settings.heal.mode = .on }
         let settings = service.settings.agent
         service.settings.agent.tokenFile = settings.tokenFile ?? credential("token")
         if let http = settings.http, !http.isLoopback, service.settings.agent.tokenFile == nil,
@@ -102,6 +106,8 @@ struct AgentOptions: ParsableArguments {
         } else if settings.url != nil || !settings.neighbours.isEmpty || !service.settings.failover.isEmpty {
             throw ValidationError(
                 "agents talk to each other, and move tags, only with a key: name its file with --key-file")
+        } else if service.settings.heal.mode != .off {
+            throw ValidationError("agents heal only with a key: name its file with --key-file")
         }
         service.store = try service.settings.mirror.flatMap(StoreLocation.init(target:))
         return service

@@ -72,6 +72,18 @@ public struct ReplicationProducer: ~Copyable, Sendable {
 
     public func copyPacket() -> [UInt8] { writer.copyBytes() }
 
+    /// Returns the packet with one message.
+    /// - Parameter texts: the bytes to which the text fields of `message` refer.
+    package mutating func packet<M: Message>(of message: M, in layout: M.Layout, texts: [UInt8])
+        throws(ProductionFailure) -> [UInt8]
+    {
+        var message = message
+        arena.clear()
+        _ = arena.add(texts)
+        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
+        return copyPacket()
+    }
+
     /// Begins a packet. Returns which part of the packet names the nodes.
     @inline(__always)
     static func begin<M: Message>(

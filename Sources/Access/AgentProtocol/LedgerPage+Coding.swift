@@ -1,0 +1,59 @@
+import BINFormats
+import BINHealing
+import BINMessages
+import ManagementProtocol
+
+// The messages `ask-ledger` and `ledger` (HE-9).
+
+extension LedgerRequest {
+    var members: [(name: String, value: JSONValue)] {
+        [
+            ("reader", .of(reader)), ("now", .of(now)), ("run", .of(run)), ("next", .of(next)),
+            ("announcement", .of(announcement)),
+        ]
+    }
+
+    init(_ object: JSONValue) throws(AgentFault) {
+        guard let reader = object["reader"]?.int32, let run = object["run"]?.int32, let next = object["next"]?.integer,
+            let now = object["now"]?.integer, LedgerPage.numbers.contains(now)
+        else { throw .malformed }
+        self.init(reader: reader)
+        self.now = now
+        (self.run, self.next, announcement) = (run, next, object["announcement"]?.int32 ?? 0)
+    }
+}
+
+extension LedgerPage {
+    var members: [(name: String, value: JSONValue)] {
+        [
+            ("release", .string("\(release)")), ("run", .of(run)), ("next", .of(next)), ("more", .bool(hasMore)),
+            ("now", .of(now)), ("listening", .bool(isListening)), ("gaps", .of(gaps)), ("learned", .bool(hasLearned)),
+            ("path", .string(link.path.rawValue)), ("breaks", .of(link.breaks)), ("announcement", .of(announcement)),
+            ("restarted", .bool(hasRestarted)), ("announcements", .array(announcements.map { .of($0.count) })),
+        ]
+    }
+
+    var bytes: [UInt8] { announcements.joined() + entries }
+
+    init(_ object: JSONValue, bytes: ArraySlice<UInt8>) throws(AgentFault) {
+        guard let release = Release(object.text(of: "release")), let run = object["run"]?.int32,
+            let next = object["next"]?.integer, let now = object["now"]?.integer,
+            [next, now].allSatisfy(Self.numbers.contains), let gaps = object["gaps"]?.int32,
+            let path = ServerLink.Path(rawValue: object.text(of: "path")), let breaks = object["breaks"]?.int32,
+            let lengths = object["announcements"]?.array, lengths.count <= 2
+        else { throw .malformed }
+        self.init(release: release)
+        (self.run, self.next, self.now, self.gaps) = (run, next, now, gaps)
+        (hasMore, isListening) = (object["more"] == .bool(true), object["listening"] == .bool(true))
+        (hasLearned, link) = (object["learned"] == .bool(true), ServerLink(path, breaks: breaks))
+        announcement = object["announcement"]?.int32 ?? 0
+        hasRestarted = object["restarted"] == .bool(true)
+        var rest = bytes
+        for length in lengths {
+            guard let length = length.int32.map(Int.init), (0...rest.count).contains(length) else { throw .malformed }
+            announcements.append(Array(rest.prefix(length)))
+            rest = rest.dropFirst(length)
+        }
+        entries = Array(rest)
+    }
+}

@@ -1,0 +1,40 @@
+/// The key `heal` of a configuration file.
+package struct HealSettings: Hashable, Sendable {
+    package enum Mode: Sendable {
+        case off
+        /// The agent shows what it would write.
+        case report
+        case on
+    }
+
+    package var mode = Mode.off
+    /// The share of the contacts that repairs may remove within ten minutes, in percent.
+    package var removalLimit: Int32 = 20
+
+    package init() {}
+
+    init(_ item: YAMLValue) throws(ProvisioningError) {
+        enum Key: String, CaseIterable {
+            case mode
+            case removalLimit = "removal-limit"
+        }
+        guard item.word == nil, !item.isNull else {
+            mode = try Self.mode(item)
+            return
+        }
+        mode = .on
+        try item.forEach(Key.self, of: "heal") { (key, value) throws(ProvisioningError) in
+            switch key {
+            case .mode: mode = try Self.mode(value)
+            case .removalLimit: removalLimit = try value.number(0...100)
+            }
+        }
+    }
+
+    private static func mode(_ value: YAMLValue) throws(ProvisioningError) -> Mode {
+        if value.isNull { return .off }
+        if value.word?.lowercased() == "report" { return .report }
+        guard let isOn = try? value.flag() else { throw value.error("heal needs on, off or report") }
+        return isOn ? .on : .off
+    }
+}

@@ -1,0 +1,146 @@
+package import BINMessages
+import BINReplica
+
+// The comparison of a sync with the ledger (HE-15, HE-16).
+
+extension Healer {
+    /// Returns whether to read the server now. If so, call ``endReading(_:at:)`` afterwards.
+    package mutating func beginReading(at now: Instant) -> Bool {
+        advance(to: now)
+        guard isListening, !isPaused, unheardPeer == nil, syncs.isDue(at: uptime),
+            !queue.hasBulk || !hasLearned
+        else { return false }
+        syncs.begin(at: uptime)
+        return true
+    }
+
+    /// - Parameter records: all records of the server; nil if the sync has failed.
+    package mutating func endReading(_ records: [RecordVersion]?, at now: Instant) {
+        advance(to: now)
+        guard let records else { return syncs.end(isClean: false, at: uptime) }
+        syncs.complete(with: records, at: uptime)
+    }
+
+    /// A node whose changes reach the server, but not the log.
+    var unheardPeer: Int32? { peers.filter { $1.link.delivers && !isCurrent($1) }.keys.min() }
+
+    /// Compares as soon as the logs have all changes that the sync can show.
+    mutating func compareIfReady() {
+        guard let reading = syncs.reading, let (records, end) = reading.result else { return }
+        guard uptime - end < 10_000 else { return syncs.discardReading() }
+        let current = peers.values.filter(isCurrent)
+        guard uptime - end >= 500, unheardPeer == nil, current.allSatisfy({ $0.readUntil ?? 0 >= end + 300 }),
+            !hasLearned || current.allSatisfy({ $0.page?.hasLearned == true })
+        else { return }
+        // Later changes may have been on their way during the sync.
+        let horizon = reading.start + offset - LedgerEntry.tolerance
+        let isLearning = !hasLearned
+        let present = Dictionary(records.lazy.map { ($0.key, 1) }, uniquingKeysWith: +)
+        var differences = compare(records, before: horizon) { present[$0] != 1 }
+        let absent = ledger.keys {
+            $0.state == .live && ($0.latestTime < horizon || $0.isFound) && present[$0.key] == nil
+                && !$0.version.hasExpired(at: unixSeconds) && mayWrite($0)
+        }
+        for key in absent where !isLearning || !explainAbsence(of: key) {
+            ledger.mark(key) { $0.isMissing = true }
+            differences.append((key, .init(reason: .missing)))
+        }
+        (gap, missesOthers, memory.isRestoring) = (nil, false, false)
+        // The other agents may have to learn from their own syncs first.
+        syncs.end(isClean: differences.isEmpty || !isLearning && (!settings.writes || isStopped), at: uptime)
+        if differences.isEmpty, syncs.isSettled, !peers.values.contains(where: { $0.link.path == .stalled }) {
+            memory.disturbedSince = nil
+        }
+        guard !isLearning else { return }
+        let removals = differences.count { ledger[$0.key].map(takesPhoneAway) ?? false }
+        // Late packets of the servers may have done what the agent refused.
+        if isStopped, removals == 0 {
+            memory.isStopped = false
+            syncs.request()
+        }
+        guard budget.allows(removals, remaining: ledger.liveContacts, at: uptime) else { return stop() }
+        for (key, item) in differences { queue.add(key, item, at: uptime) }
+    }
+
+    /// Returns the records of which the server has a wrong version, and notes those that no log has.
+    private mutating func compare(
+        _ records: [RecordVersion], before horizon: Int64, isDoubled: (RecordVersion.Key) -> Bool
+    )
+        -> [(key: RecordVersion.Key, item: RepairQueue.Item)]
+    {
+        var differences: [(key: RecordVersion.Key, item: RepairQueue.Item)] = []
+        for record in records where !record.hasExpired(at: unixSeconds) {
+            let known = ledger[record.key]
+            if known?.isMissing == true { ledger.mark(record.key) { $0.isMissing = false } }
+            if let known, known.latestTime >= horizon, !known.isFound { continue }
+            guard let known, known.covers(record) else {
+                // An update of another dialog with the same id can have given it a higher CSeq.
+                let isSuspect =
+                    gap == nil && !missesOthers && known?.isFound == false || !ledger.siblings(of: record.key).isEmpty
+                if known == nil || record.kind == .contact || !isSuspect { adopt(record, after: known) }
+                continue
+            }
+            guard mayWrite(known) else { continue }
+            if known.state == .removed || known.version.hasExpired(at: unixSeconds + 2) && isOlder(record, than: known)
+            {
+                differences.append((record.key, .init(reason: .stale)))
+            } else if isOlder(record, than: known), !known.version.hasExpired(at: unixSeconds) {
+                let isHigher =
+                    record.kind == .contact && (record.sequence >= known.version.sequence || isDoubled(record.key))
+                differences.append((record.key, .init(reason: .outdated, removesFirst: isHigher)))
+            }
+        }
+        return differences
+    }
+
+    private func isOlder(_ record: RecordVersion, than entry: LedgerEntry) -> Bool {
+        if record.sequence != entry.version.sequence { return true }
+        if record.kind == .contact { return record.modified != entry.version.modified }
+        // Modules rewrite some variables on each node, so these count only for a change that may be lost.
+        return record.variables != entry.version.variables && entry.origin != settings.node
+            && (entry.isMissing || entry.time >= memory.disturbedSince ?? .max)
+    }
+
+    /// Takes a version that no log has. Only one that was made during a gap goes to the other agents.
+    private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?) {
+        var entry = LedgerEntry(record, origin: settings.node, time: clock)
+        entry.isFound = true
+        if let gap, record.kind == .contact, record.modified >= gap.unixSeconds, memory.hearsContacts {
+            entry.time = max(gap.time, known.map { $0.time + 1 } ?? 0)
+            (entry.slack, entry.isFound) = (max(clock - entry.time, 0), false)
+        }
+        if let known {
+            entry.highestSequence = max(entry.highestSequence, known.highestSequence)
+            entry.highestModified = max(entry.highestModified, known.highestModified)
+        }
+        let hasTwin = ledger.siblings(of: record.key).contains { $0.isFound && $0.key.name == record.key.name }
+        if hasTwin, syncs.isFirst, gap == nil, record.kind == .contact { memory.keepsTwins = true }
+        ledger.put(entry)
+    }
+
+    /// Decides whether a change that no log has can have removed a record. Returns false if the server must get it back.
+    private mutating func explainAbsence(of key: RecordVersion.Key) -> Bool {
+        guard var entry = ledger[key], !entry.isMissing else { return false }
+        // Late packets of the servers undo newer changes, and hit other records of the group.
+        let siblings = ledger.siblings(of: key)
+        if key.group.kind == .dialog, !siblings.isEmpty { return false }
+        if let since = memory.disturbedSince {
+            let changes = siblings.filter { $0.state == .removed } + [entry]
+            if changes.contains(where: { !$0.isFound && $0.latestTime >= since }) { return false }
+        }
+        let (isOwn, isContact) = (entry.origin == settings.node, key.group.kind == .contact)
+        // The server that made a record had it for certain, so its agent decides.
+        if !isOwn, peers[entry.origin].map(isCurrent) == true { return false }
+        if isOwn, gap != nil, isContact || !entry.isFound {
+            (entry.state, entry.isFound) = (.removed, false)
+        } else if entry.isFound {
+            ledger.remove(key)
+            return true
+        } else {
+            entry.state = .abandoned
+        }
+        entry.slack = max(entry.slack, clock - entry.time)
+        ledger.put(entry)
+        return true
+    }
+}

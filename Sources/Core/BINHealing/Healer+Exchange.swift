@@ -1,0 +1,119 @@
+package import BINMessages
+import BINReplica
+
+// The exchange of logs between agents, and their common clock.
+
+extension Healer {
+    /// The time for which a page counts, in milliseconds.
+    private static let patience: Int64 = 3000
+
+    /// The nodes whose logs are needed.
+    package var sources: [Int32] { peers.keys.sorted() }
+
+    /// Whether the agents of all other nodes have given their logs at some time.
+    package var knowsAllPeers: Bool { memory.knewAllPeers }
+
+    func isCurrent(_ peer: Peer) -> Bool {
+        peer.page?.isListening == true && peer.readUntil.map { uptime - $0 <= Self.patience } == true
+    }
+
+    /// Whether the log has all changes that a sync can show. After a restart, the lack of a record shows none.
+    var hasLearned: Bool { !isPaused && (gap == nil && !missesOthers || memory.isRestoring) }
+
+    package func request(to node: Int32) -> LedgerRequest {
+        var request = LedgerRequest(reader: settings.node)
+        request.now = clock
+        guard let page = peers[node]?.page else { return request }
+        (request.run, request.next, request.announcement) = (page.run, page.next, page.announcement)
+        return request
+    }
+
+    package mutating func page(for request: LedgerRequest, at now: Instant) -> LedgerPage {
+        advance(to: now)
+        // The reader must not get times that this agent corrects a moment later.
+        if peers[request.reader] != nil { adjustClock(to: request.now) }
+        var page = LedgerPage(release: packets.release)
+        (page.run, page.now, page.gaps, page.announcement) = (run, clock, gaps, announcement)
+        (page.isListening, page.hasLearned) = (isListening, hasLearned)
+        page.hasRestarted = restartedAt != nil
+        page.link = peers[request.reader]?.link ?? ServerLink(.none)
+        if request.run != run || request.announcement != announcement { page.announcements = announcements }
+        page.next = ledger.read(from: request.run == run ? request.next : 0) { entry in
+            guard page.entries.isEmpty || page.entries.count + entry.version.packet.count < LedgerEntry.packetLimit
+            else { return false }
+            entry.append(to: &page.entries, forOwnUse: false)
+            return true
+        }
+        page.hasMore = page.next < ledger.end
+        return page
+    }
+
+    /// Takes the answer to ``request(to:)``.
+    /// - Returns: the packets to pass to the own server as they are.
+    package mutating func take(_ page: LedgerPage, of node: Int32, askedAt: Instant, at now: Instant) -> [[UInt8]] {
+        advance(to: now)
+        guard var peer = peers[node], !isFull else { return [] }
+        guard packets.accepts(page.release) else {
+            noteFailure("it runs \(page.release), whose packets differ from those of \(packets.release)", of: node)
+            return []
+        }
+        guard let entries = LedgerEntry.list(in: page.entries, packets), !entries.contains(where: \.isFound) else {
+            noteFailure("its agent has sent a log that cannot be read", of: node)
+            return []
+        }
+        let former = peer.page
+        var head = page
+        (head.entries, head.announcements) = ([], [])
+        peer.page = head
+        if !page.hasMore { peer.readUntil = askedAt.nanoseconds / 1_000_000 }
+        if page.run != former?.run, page.hasMore { peer.readUntil = nil }
+        peer.failure = page.isListening ? "its agent answers late" : "its agent gets no changes from it"
+        if page.isListening {
+            let hasGap = former.map { !$0.isListening || ($0.run, $0.gaps) != (page.run, page.gaps) }
+            if hasGap ?? true, peer.wasUnheard || !page.hasRestarted { noteGapOfPeer() }
+            peer.wasUnheard = false
+        }
+        peers[node] = peer
+        adjustClock(to: page.now)
+        if let former, former.link != page.link { noteDisturbance() }
+        for entry in entries { take(logged: entry) }
+        return page.announcements.filter { settings.writes && packets.number(ofAnnouncement: $0, by: node) != nil }
+    }
+
+    private mutating func take(logged entry: LedgerEntry) {
+        let (age, end) = (clock - entry.latestTime, ledger.end)
+        // Its removal may be forgotten by now.
+        guard age <= Self.lifetime || ledger[entry.key] != nil, entry.time <= clock + Self.patience else { return }
+        let peer = peers[entry.origin]
+        let isBroken = peer.map { $0.link.path != .direct || isCurrent($0) && $0.page?.link.path != .direct } ?? false
+        var entry = entry
+        entry.isMissing = isBroken || age >= Self.patience
+        take(entry, carries: memory.isRestoring || isBroken && age < Self.patience)
+        // The agents were apart, so the servers probably were.
+        if age >= Self.patience, ledger.end != end { syncs.request() }
+    }
+
+    /// - Parameter reason: why an agent gives no log, as a phrase after "because".
+    package mutating func noteFailure(_ reason: String, of node: Int32) { peers[node]?.failure = reason }
+
+    /// Follows the clock that is furthest ahead (HE-5).
+    private mutating func adjustClock(to time: Int64) {
+        let step = max(time - clock, 0)
+        offset += step
+        guard let start = provisionalSince else { return }
+        provisionalSince = peers.values.allSatisfy { $0.page != nil } ? nil : start
+        if provisionalSince == nil { memory.knewAllPeers = true }
+        guard step > LedgerEntry.tolerance / 10 else { return }
+        if step > Self.lifetime, start > 0 {
+            ledger.removeAll { $0.latestTime < start }
+            gap = nil
+        }
+        // This process has timed its changes by a clock that stood still while no agent ran here.
+        for key in ledger.keys(where: { $0.origin == settings.node && $0.latestTime >= start }) {
+            guard var entry = ledger[key] else { continue }
+            if entry.time >= start { entry.time += step } else { entry.slack += step }
+            if entry.replacedTwinsAt >= start { entry.replacedTwinsAt += step }
+            ledger.put(entry)
+        }
+    }
+}

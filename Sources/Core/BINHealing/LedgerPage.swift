@@ -1,0 +1,65 @@
+package import BINMessages
+
+/// A request of one agent for the log of another one (HE-9).
+package struct LedgerRequest: Hashable, Sendable {
+    package var reader: Int32
+    /// The reader's time on the common clock.
+    package var now: Int64 = 0
+    /// The values of the latest page; 0 at first.
+    package var run: Int32 = 0
+    package var next: Int64 = 0
+    package var announcement: Int32 = 0
+
+    package init(reader: Int32) { self.reader = reader }
+}
+
+/// A part of an agent's log, and how far that log can be trusted (HE-9).
+package struct LedgerPage: Hashable, Sendable {
+    package var release: Release
+    /// A number that tells this process from earlier ones. Positions count only within a run.
+    package var run: Int32 = 0
+    package var next: Int64 = 0
+    package var hasMore = false
+    /// The time on the common clock.
+    package var now: Int64 = 0
+    /// Whether the agent gets the changes of its server at present.
+    package var isListening = false
+    /// A number that changes whenever it has missed some.
+    package var gaps: Int32 = 0
+    /// Whether the latest gap belongs to a restart of the server.
+    package var hasRestarted = false
+    /// Whether it has read its server since it learned of the latest gap in any log.
+    package var hasLearned = false
+    /// The link of its server to that of the reader.
+    package var link = ServerLink(.none)
+    /// A number that changes with ``announcements``.
+    package var announcement: Int32 = 0
+    /// The first and the latest CAP_UPDATE of a restarted server, unless the reader has them (HE-19).
+    package var announcements: [[UInt8]] = []
+    package var entries: [UInt8] = []
+
+    /// The values of times and positions.
+    package static let numbers = LedgerEntry.numbers
+
+    package init(release: Release) { self.release = release }
+}
+
+/// The way on which a server exchanges packets with another one.
+package struct ServerLink: Hashable, Sendable {
+    package enum Path: String, Sendable {
+        case direct
+        case indirect
+        /// TCP holds packets back, and may deliver them late.
+        case stalled
+        case none
+    }
+
+    package var path: Path
+    /// A number that changes whenever packets may have been lost.
+    package var breaks: Int32
+
+    package init(_ path: Path, breaks: Int32 = 0) { (self.path, self.breaks) = (path, breaks) }
+
+    /// Whether changes of the other server may arrive.
+    var delivers: Bool { path == .direct || path == .indirect }
+}

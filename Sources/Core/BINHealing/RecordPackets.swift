@@ -1,0 +1,216 @@
+package import BINMessages
+import BINReplica
+package import BINWire
+
+/// Reads the packets of a server as versions of records, and writes the packets that repair it.
+package struct RecordPackets: Sendable {
+    package let release: Release
+    private let messages: ReleaseMessages
+    private let contacts: ContactLayout
+    private let sync: ClustererLayout
+    private let routing: Routing
+
+    /// The layout of 3.4 to 4.0.
+    private static let dialogs = DialogLayout.l
+
+    /// Returns nil for a release that cannot be healed.
+    /// - Parameter routing: leads from the agent's member to its server.
+    package init?(_ release: Release, routing: Routing) {
+        messages = ReleaseMessages(release)
+        guard messages.layouts.dialog == Self.dialogs, let contacts = messages.layouts.contact,
+            let sync = messages.layouts.sync
+        else { return nil }
+        (self.release, self.contacts, self.sync, self.routing) = (release, contacts, sync, routing)
+    }
+
+    /// Returns whether the servers of a release send the same packets.
+    package func accepts(_ other: Release) -> Bool {
+        let layouts = ReplicationLayouts(other)
+        return layouts.contact == contacts && layouts.dialog == Self.dialogs
+    }
+
+    // MARK: Reading
+
+    private func message(in packet: [UInt8]) -> (kind: MessageKind, body: Range<Int>)? {
+        let bytes = packet.span.bytes
+        guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3), header.length == packet.count,
+            let opened = try? OpenedPacket(bytes, header)
+        else { return nil }
+        return messages.kind(of: opened).map { ($0, opened.body) }
+    }
+
+    private func decode<M: Message>(_: M.Type, _ packet: [UInt8], _ body: Range<Int>, _ layout: M.Layout) -> M? {
+        try? M(decoding: packet.span.bytes, range: body, in: layout)
+    }
+
+    private func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind)? {
+        guard let (kind, body) = message(in: packet) else { return nil }
+        switch kind {
+        case .contactInsert: return decode(ContactInsert.self, packet, body, contacts).map { ($0.record, kind) }
+        case .contactUpdate: return decode(ContactUpdate.self, packet, body, contacts).map { ($0.record, kind) }
+        case .contactDelete:
+            guard let delete = decode(ContactDelete.self, packet, body, contacts) else { return nil }
+            var record = ContactRecord()
+            (record.domain, record.aor, record.contact) = (delete.domain, delete.aor, delete.contact)
+            (record.callID, record.cseq, record.match) = (delete.callID, delete.cseq, delete.match)
+            return (record, kind)
+        default: return nil
+        }
+    }
+
+    private func dialog(in packet: [UInt8]) -> DialogState? {
+        guard let (kind, body) = message(in: packet) else { return nil }
+        switch kind {
+        case .dialogCreated: return decode(DialogCreated.self, packet, body, Self.dialogs)?.content
+        case .dialogUpdated: return decode(DialogUpdated.self, packet, body, Self.dialogs)?.content
+        case .dialogDeleted:
+            guard let delete = decode(DialogDeleted.self, packet, body, Self.dialogs) else { return nil }
+            var state = DialogState()
+            (state.callID, state.fromTag, state.toTag) = (delete.callID, delete.fromTag, delete.toTag)
+            (state.hashID, state.state) = (delete.hashID, 5)
+            return state
+        default: return nil
+        }
+    }
+
+    /// Returns the state of a record that a packet sets; nil for other packets.
+    package func version(in packet: [UInt8]) -> RecordVersion? {
+        func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
+        if let (record, kind) = contact(in: packet), !record.aor.isEmpty, !record.contact.isEmpty {
+            let group = RecordVersion.Group(kind: .contact, name: text(record.domain) + [0] + text(record.aor))
+            var version = RecordVersion(
+                .init(group: group, name: text(record.contact), instance: text(record.callID)), packet: packet)
+            (version.isRemoval, version.sequence) = (kind == .contactDelete, Int64(max(record.cseq, 0)))
+            version.modified = Int64(min(record.lastModified, 1 << 40))
+            version.expires = Int64(min(record.expires, 1 << 40))
+            let usual: RecordVersion.Matching = kind == .contactInsert ? .inserted : .updated
+            version.matching = [-1: usual, 0: .replaces, 1: .keeps][record.match.mode] ?? .unknown
+            return version
+        }
+        // An empty Call-ID would crash the server (DL-37).
+        guard let state = dialog(in: packet), !state.callID.isEmpty, (3...5).contains(state.state) else { return nil }
+        let tags = text(state.fromTag) + [0] + text(state.toTag)
+        var version = RecordVersion(
+            .init(group: Self.group(ofDialog: state.hashID), name: text(state.callID), instance: tags), packet: packet)
+        let requests = [state.caller.cseq, state.callee.cseq].map { UInt32(String(wire: text($0))) ?? 0 }
+        version.sequence = (Int64(requests[0]) + Int64(requests[1])) * 8 + Int64(state.state)
+        (version.isRemoval, version.expires) = (state.state == 5, Int64(UInt32(bitPattern: state.timeout)))
+        version.variables = variables(of: state, in: packet).reduce(0) { $0 &+ FNVHash($1.name + [0] + $1.value).value }
+        return version
+    }
+
+    private static func group(ofDialog number: Int32) -> RecordVersion.Group {
+        RecordVersion.Group(kind: .dialog, name: [UInt8](littleEndian: number))
+    }
+
+    private func variables(of state: DialogState, in packet: [UInt8]) -> [DialogText.Record] {
+        DialogText.records(packet.span.bytes.extracting(state.variables.range), .typed) ?? []
+    }
+
+    /// Returns a dialog with the variable or the CSeq that a packet changes; nil if it changes none.
+    /// - Parameter candidates: returns the known dialogs of a group.
+    func dialog(
+        amendedBy packet: [UInt8], among candidates: (RecordVersion.Group) -> [RecordVersion]
+    ) -> RecordVersion? {
+        guard let (kind, body) = message(in: packet) else { return nil }
+        let value = kind == .dialogValue ? decode(DialogValue.self, packet, body, Self.dialogs) : nil
+        let cseq = kind == .dialogCSeqUpdate ? decode(DialogCSeqUpdate.self, packet, body, Self.dialogs) : nil
+        guard let number = value?.hashID ?? cseq?.hashID, let callID = value?.callID ?? cseq?.callID,
+            case let name = Array(packet[callID.range]),
+            let known = candidates(Self.group(ofDialog: number)).first(where: { $0.key.name == name }),
+            let former = dialog(in: known.packet)
+        else { return nil }
+        var (message, texts) = (DialogUpdated(), known.packet)
+        message.content = former
+        if let value {
+            let (name, old) = (Array(packet[value.variable.range]), variables(of: former, in: texts))
+            var new = old.filter { $0.name != name }
+            if value.valueType == 1 { new.append(.init(name: name, value: Array(packet[value.text.range]))) }
+            if value.valueType == 2 { new.append(.init(name: name, type: 2, value: Array("\(value.integer)".utf8))) }
+            // A donor repeats values during each sync (DL-38).
+            guard Set(new) != Set(old) else { return nil }
+            texts += DialogText.write(new, .typed)
+            message.content.variables = Text(known.packet.count..<texts.count)
+        } else if let cseq, texts[former.fromTag.range] == packet[cseq.legTag.range] {
+            message.content.caller.generatedCSeq = cseq.generatedCSeq
+        } else if let cseq {
+            message.content.callee.generatedCSeq = cseq.generatedCSeq
+        }
+        return encode(message, Self.dialogs, texts).flatMap(version)
+    }
+
+    /// Returns the records in a packet of a sync; nil if it is damaged.
+    package func versions(inSync packet: [UInt8]) -> [RecordVersion]? {
+        guard let (kind, body) = message(in: packet), kind == .syncPacket,
+            let content = decode(SyncPacket.self, packet, body, sync)
+        else { return nil }
+        let chunks = SyncChunks(packet.span.bytes, range: content.chunks.range, isSized: true)
+        let hasContacts = packet[content.capability.range].elementsEqual(ClusterRecord.Kind.contact.capability.utf8)
+        var versions: [RecordVersion] = []
+        for range in chunks.contents where !range.isEmpty {
+            let chunk = Array(packet[range])
+            let single: [UInt8]?
+            if hasContacts {
+                guard let message = decode(ContactSyncChunk.self, chunk, chunk.indices, contacts) else { return nil }
+                single = message.kind == 0 ? nil : encode(message.contact, contacts, chunk)
+            } else {
+                guard let message = decode(DialogCreated.self, chunk, chunk.indices, Self.dialogs) else { return nil }
+                single = encode(message, Self.dialogs, chunk)
+            }
+            if let version = single.flatMap(version), !version.isRemoval { versions.append(version) }
+        }
+        return chunks.failure == nil ? versions : nil
+    }
+
+    /// Returns the sequence number of a CAP_UPDATE that a node has made itself; nil for other packets.
+    func number(ofAnnouncement packet: [UInt8], by node: Int32) -> Int32? {
+        guard let (kind, body) = message(in: packet), kind == .capabilityUpdate,
+            let update = decode(CapabilityUpdate.self, packet, body, sync), update.origin.source == node
+        else { return nil }
+        return update.sequence
+    }
+
+    // MARK: Writing
+
+    private func encode<M: Message>(_ message: M, _ layout: M.Layout, _ texts: [UInt8]) -> [UInt8]? {
+        guard var producer = try? ReplicationProducer(for: release, routing: routing) else { return nil }
+        return try? producer.packet(of: message, in: layout, texts: texts)
+    }
+
+    /// Returns the packet that gives a server a record, and no other one (HE-14).
+    /// - Parameter overwrites: whether a server that has the dialog takes its fields.
+    func packet(storing version: RecordVersion, overwrites: Bool) -> [UInt8]? {
+        if let record = contact(in: version.packet)?.record {
+            var insert = ContactInsert()
+            insert.record = record
+            insert.record.match = Self.exactMatch
+            return encode(insert, contacts, version.packet)
+        }
+        guard let state = dialog(in: version.packet) else { return nil }
+        var (created, updated) = (DialogCreated(), DialogUpdated())
+        (created.content, updated.content) = (state, state)
+        return overwrites ? encode(updated, .jTyped, version.packet) : encode(created, .jTyped, version.packet)
+    }
+
+    /// Returns the packet that removes a record, and no other one. A contact with a higher CSeq stays.
+    func packet(removing version: RecordVersion, upTo sequence: Int64) -> [UInt8]? {
+        if let record = contact(in: version.packet)?.record {
+            var delete = ContactDelete()
+            (delete.domain, delete.aor, delete.contact) = (record.domain, record.aor, record.contact)
+            // Servers add one to the number (UL-35).
+            (delete.callID, delete.cseq) = (record.callID, Int32(min(sequence, Int64(Int32.max - 1))))
+            delete.match = Self.exactMatch
+            return encode(delete, contacts, version.packet)
+        }
+        guard let state = dialog(in: version.packet) else { return nil }
+        var delete = DialogDeleted()
+        (delete.callID, delete.fromTag, delete.toTag) = (state.callID, state.fromTag, state.toTag)
+        return encode(delete, .jTyped, version.packet)
+    }
+
+    private static var exactMatch: ContactMatch {
+        var match = ContactMatch()
+        match.mode = 1
+        return match
+    }
+}

@@ -1,0 +1,50 @@
+package import BINReplica
+
+/// One state of a contact or dialog, as a server has sent it.
+package struct RecordVersion: Hashable, Sendable {
+    /// The records that one packet can hit together: the contacts of an AoR, or the dialogs with one number (HE-3).
+    package struct Group: Hashable, Sendable {
+        package let kind: ClusterRecord.Kind
+        package let name: [UInt8]
+    }
+
+    package struct Key: Hashable, Sendable {
+        package let group: Group
+        /// The URI of a contact, or the Call-ID of a dialog.
+        let name: [UInt8]
+        /// The Call-ID of a contact, or the tags of a dialog.
+        let instance: [UInt8]
+    }
+
+    /// The effect of a packet on the other contacts with its URI.
+    enum Matching: Sendable {
+        /// It depends on the parameter `matching_mode`. The sender had no such contact, or keeps it.
+        case inserted
+        /// The same, but the sender has changed a contact that it had.
+        case updated
+        case replaces
+        case keeps
+        /// URI parameters decide, so servers store different URIs for one phone (UL-36).
+        case unknown
+    }
+
+    package let key: Key
+    package var isRemoval = false
+    /// A number that grows with each request: the CSeq of a contact, or the CSeqs and the state of a dialog.
+    var sequence: Int64 = 0
+    /// The `lastModified` of a contact. It only tells versions apart, because the clock of its server may be wrong.
+    var modified: Int64 = 0
+    /// The Unix time of the expiry; 0 for never.
+    var expires: Int64 = 0
+    /// A hash of the variables of a dialog.
+    var variables: UInt64 = 0
+    var matching = Matching.keeps
+    var packet: [UInt8]
+
+    init(_ key: Key, packet: [UInt8]) { (self.key, self.packet) = (key, packet) }
+
+    var kind: ClusterRecord.Kind { key.group.kind }
+
+    /// Returns whether a server may already have let the record expire.
+    func hasExpired(at unixSeconds: Int64) -> Bool { expires != 0 && expires - 2 <= unixSeconds }
+}

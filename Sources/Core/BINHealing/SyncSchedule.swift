@@ -1,0 +1,43 @@
+/// The schedule of the syncs that an agent compares with its ledger. Times are uptimes in milliseconds.
+struct SyncSchedule: Sendable {
+    struct Reading: Sendable {
+        let start: Int64
+        /// The records of the server, and the time at which they were complete.
+        var result: (records: [RecordVersion], end: Int64)?
+    }
+
+    private(set) var reading: Reading?
+    /// The number of syncs that must still begin.
+    private var due = 1
+    private var restUntil = Int64.min
+    /// The number of syncs in a row that have failed, or shown differences.
+    private var setbacks = 0
+
+    /// Whether no sync has been compared yet.
+    private(set) var isFirst = true
+
+    /// Whether no sync is due or running.
+    var isSettled: Bool { due == 0 && reading == nil }
+
+    /// - Parameter twice: whether the records of this moment are in doubt. A sync can only judge those that have rested.
+    mutating func request(twice: Bool = false) { due = max(due, twice ? 2 : 1) }
+
+    func isDue(at uptime: Int64) -> Bool { due > 0 && reading == nil && uptime >= restUntil }
+
+    mutating func begin(at uptime: Int64) { (reading, due) = (Reading(start: uptime), max(due - 1, 0)) }
+
+    mutating func complete(with records: [RecordVersion], at uptime: Int64) { reading?.result = (records, uptime) }
+
+    mutating func discardReading() { if reading.take() != nil { request() } }
+
+    /// - Parameter isClean: whether the sync has shown that the server is right.
+    mutating func end(isClean: Bool, at uptime: Int64) {
+        guard let reading = reading.take() else { return }
+        if reading.result != nil { isFirst = false }
+        setbacks = isClean ? 0 : setbacks + 1
+        if !isClean { request() }
+        // A sync may take a third of the server's time. A record that the server refuses must not cause one for ever.
+        let cost = 2 * ((reading.result?.end ?? uptime) - reading.start)
+        restUntil = uptime + max(cost, 1000 << min(max(setbacks - 4, 0), 8))
+    }
+}

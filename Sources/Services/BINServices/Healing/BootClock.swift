@@ -1,0 +1,26 @@
+import BINFormats
+import LibC
+
+/// The time since the boot of the machine. It tells how long no agent ran, whatever the wall clock did.
+enum BootClock {
+    private static let boot = String(
+        decoding: (try? WholeFile("/proc/sys/kernel/random/boot_id").contents(upTo: 64))?.prefix(36) ?? [],
+        as: UTF8.self)
+
+    private static var milliseconds: Int64 {
+        var time = timespec()
+        clock_gettime(CLOCK_BOOTTIME, &time)
+        return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
+    }
+
+    /// The present moment as a text: the id of the boot, and the milliseconds since.
+    static var now: String { "\(boot) \(milliseconds)" }
+
+    /// Returns the milliseconds since a moment; nil if it belongs to another boot.
+    static func since(_ moment: String?) -> Int64? {
+        guard let words = moment?.split(separator: " "), words.count == 2, words[0] == boot, let then = Int64(words[1]),
+            case let now = milliseconds, (0...now).contains(then)
+        else { return nil }
+        return now - then
+    }
+}

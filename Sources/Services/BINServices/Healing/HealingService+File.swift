@@ -1,0 +1,73 @@
+import BINHealing
+import BINMember
+import BINMessages
+import BINProvisioning
+import BINStore
+import NIOPosix
+
+// The log of a healer in the agent's folder.
+
+extension HealingService {
+    /// Creates the healer, with the log of an earlier process. Returns nil if the log stays in memory.
+    func start(at place: Place, _ packets: RecordPackets, _ output: any EventOutput) async throws -> LedgerFile? {
+        var settings = Healer.Settings(node: place.node)
+        (settings.kinds, settings.writes) = (place.kinds, self.settings.mode == .on)
+        settings.removalShare = Int(self.settings.removalLimit)
+        let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
+        try await thread.replace { [settings, folder] now in
+            var healer = Healer(settings, packets, run: .random(in: 1 ... .max), at: now)
+            guard let path = folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else { return healer }
+            let result = Result { () throws(StoreFailure) -> LedgerFile? in try Self.open(path, for: &healer) }
+            opened.act { $0 = result }
+            return healer
+        }
+        state.act { ($0.place, $0.serverStart.text, $0.fileFailure) = (place, nil, nil) }
+        do { return try opened.act { $0 }.get() } catch {
+            note(error, output)
+            return nil
+        }
+    }
+
+    static func open(_ path: String, for healer: inout Healer) throws(StoreFailure) -> LedgerFile {
+        let file = try LedgerFile(path: path)
+        let (values, rows) = try file.read()
+        // The packets of another release are of no use after an upgrade.
+        guard !values.isEmpty, values["release"].flatMap({ Release($0) }).map(healer.packets.accepts) != false else {
+            try file.write([:], rows: [], clears: true)
+            return file
+        }
+        guard let memory = HealerMemory(values),
+            healer.restore(memory, rows: rows, downtime: BootClock.since(values["boot"]))
+        else {
+            throw StoreFailure("\(path) is damaged: a part of the log cannot be read")
+        }
+        return file
+    }
+
+    private func note(_ failure: StoreFailure, _ output: any EventOutput) {
+        state.act { $0.fileFailure = failure.description }
+        output.complain("the log of changes stays in memory: \(failure)")
+    }
+
+    /// Writes the changes five times a second, until the task is cancelled.
+    func save(to file: LedgerFile?, _ release: Release, _ output: any EventOutput) async throws {
+        var (file, saved) = (file, HealerMemory?.none)
+        while true {
+            try await Task.sleep(for: .milliseconds(200))
+            guard
+                let ((memory, rows), moment) = try await thread.act({ healer, _ in (healer.takeUnsaved(), BootClock.now)
+                }), let open = file,
+                !rows.isEmpty || saved.map(memory.isAhead) != false
+            else { continue }
+            do {
+                let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
+                try await NIOThreadPool.singleton.runIfActive { try open.write(values, rows: rows) }
+                saved = memory
+            } catch let failure as StoreFailure {
+                // The file keeps an earlier state. The next process takes the rest for a gap.
+                note(failure, output)
+                file = nil
+            }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import BINFormats
+import BINHealing
+import BINMember
+import BINProvisioning
+import BINWeb
+import Metrics
+import NIOHTTP1
+
+// The state of healing in the API and the metrics.
+
+extension HealingService {
+    static let path = "/v1/repairs"
+    static let resumePath = "/v1/repairs/resume"
+
+    func respond(_ request: HTTPRequest) async -> HTTPResponse {
+        guard request.path == Self.path else {
+            guard request.method == .POST else { return .text(.methodNotAllowed, "this path takes POST") }
+            let wasStopped = try? await thread.act { healer, now in
+                defer { healer.resume(at: now) }
+                return healer.isStopped
+            }
+            return wasStopped == true ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
+        }
+        guard request.method == .GET else { return .onlyGET }
+        let state = state.act { $0 }
+        let object: JSONValue = [
+            "mode": settings.mode == .on ? "on" : "report", "obstacle": state.obstacle.map { .string($0) } ?? .null,
+            "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
+            "repairs": journal.act { $0.json },
+        ]
+        return HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((object.text + "\n").utf8)))
+    }
+
+    func measure() {
+        let state = state.act { $0 }
+        Gauge(label: "bin_agent_heal_ready").record(state.obstacle == nil ? 1 : 0)
+        Gauge(label: "bin_agent_heal_stopped").record(state.isStopped ? 1 : 0)
+        Gauge(label: "bin_agent_heal_log_entries").record(state.size.entries)
+    }
+}

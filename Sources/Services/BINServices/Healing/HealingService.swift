@@ -1,0 +1,269 @@
+import AgentProtocol
+import BINCapture
+import BINFormats
+import BINHealing
+import BINManagement
+import BINMember
+import BINMessages
+import BINProvisioning
+import BINReplica
+import BINReports
+import BINSources
+import BINStore
+import BINTransport
+import BINWeb
+import BINWire
+import ManagementProtocol
+
+/// Runs the ``Healer`` of an agent: gives it the server's packets, syncs and links, and sends its repairs.
+final class HealingService: Sendable {
+    /// The server as far as a healer depends on it.
+    struct Place: Equatable, Sendable {
+        let cluster: Int32
+        let node: Int32
+        let row: Int32
+        let release: Release
+        let kinds: [ClusterRecord.Kind]
+    }
+
+    struct State: Sendable {
+        var place: Place?
+        /// The start of the server. It is asked anew after each gap, which also changes the number.
+        var serverStart: (text: String?, gaps: Int) = (nil, 0)
+        var knowsAllPeers = false
+        /// Why nothing is written, as a phrase after "because".
+        var obstacle: String? = "the agent has just started"
+        var isStopped = false
+        var size = (entries: 0, waiting: 0)
+        /// Why the log is only in memory, as a sentence.
+        var fileFailure: String?
+        /// The latest time at which a lasting difference caused a sync.
+        var differedAt: ContinuousClock.Instant?
+    }
+
+    let settings: HealSettings
+    let folder: String?
+    let thread = HealerThread()
+    let state = SharedValue(State())
+    let journal: SharedValue<RepairJournal>
+    private let isFederated: Bool
+    /// The members of this toolkit that change no records.
+    private let idleGuests: Set<Int32>
+
+    init(_ settings: HealSettings, folder: String?, isFederated: Bool, idleGuests: Set<Int32>) {
+        (self.settings, self.folder, self.isFederated, self.idleGuests) = (settings, folder, isFederated, idleGuests)
+        journal = SharedValue(RepairJournal(writes: settings.mode == .on))
+    }
+
+    var tap: LoopbackMembers.Tap {
+        LoopbackMembers.Tap { [self] packet, cluster in
+            guard state.act({ $0.place?.cluster }) == cluster else { return }
+            if packet == nil { state.act { $0.serverStart = (nil, $0.serverStart.gaps &+ 1) } }
+            thread.receive(packet)
+        } comesUpAlone: { [self] cluster in
+            settings.mode == .on && state.act { $0.knowsAllPeers && $0.place?.cluster == cluster }
+        }
+    }
+
+    /// Answers the agent of a peer.
+    func page(for request: LedgerRequest) async throws -> AgentMessage.Content {
+        let page = try await thread.act { $0.page(for: request, at: $1) }
+        return page.map { .ledger($0) } ?? .refusal(state.act { $0.obstacle } ?? "its agent has just started")
+    }
+
+    /// Notes whether the digests show a difference. Servers can lose a change on a link that shows no sign of it.
+    func note(differs: Bool) async throws {
+        let isDue = state.act { state in
+            // A difference that no log explains lasts, and must not cause one sync after the other.
+            guard differs, state.differedAt.map({ .now - $0 > .seconds(300) }) != false else {
+                if !differs { state.differedAt = nil }
+                return false
+            }
+            state.differedAt = .now
+            return true
+        }
+        if isDue { try await thread.act { healer, _ in healer.noteDifference() } }
+    }
+
+    /// Heals until the task is cancelled. Begins anew if the server changes its release or its cluster.
+    func run(beside own: OwnHost, _ others: OtherHosts, _ output: any EventOutput) async throws {
+        while true {
+            do {
+                let place = try place(of: own)
+                let routing = Routing(cluster: place.cluster, source: place.row, destination: place.node)
+                guard let packets = RecordPackets(place.release, routing: routing) else {
+                    throw ServerFailure(
+                        "only the releases 3.4 to 4.0 can be healed, and the server runs \(place.release)")
+                }
+                let file = try await start(at: place, packets, output)
+                let tasks: [@Sendable () async throws -> Void] = [
+                    { try await self.tick(place, own) }, { try await self.readLogs(place, own, others) },
+                    { try await self.readServer(place, packets, own) }, { try await self.write(place, own) },
+                    { try await self.save(to: file, place.release, output) }, { try await self.tell(output, own) },
+                ]
+                try await race(tasks)
+            } catch let failure as ServerFailure {
+                state.act { ($0.place, $0.obstacle) = (nil, failure.description) }
+                try await thread.replace { _ in nil }
+                try await Task.sleep(for: .milliseconds(200))
+            }
+        }
+    }
+
+    private func place(of own: OwnHost) throws(ServerFailure) -> Place {
+        guard !isFederated else { throw ServerFailure("the sites of a federation cannot be healed") }
+        guard let server = own.server, let release = server.release else {
+            throw ServerFailure("the server has not named its release")
+        }
+        let kinds = [ClusterRecord.Kind.contact, .dialog].filter { server.cluster(sharing: $0) != nil }
+        guard case let clusters = Set(kinds.compactMap(server.cluster(sharing:))), let cluster = clusters.first else {
+            throw ServerFailure("the server shares neither contacts nor dialogs")
+        }
+        guard clusters.count == 1 else {
+            throw ServerFailure("the server shares contacts and dialogs in different clusters")
+        }
+        guard let row = own.logs.members.rows[cluster] else {
+            throw ServerFailure("the agent uses no row of its server")
+        }
+        return Place(cluster: cluster, node: own.node, row: row.node, release: release, kinds: kinds)
+    }
+
+    /// Passes the links and the start of the server. Returns when the place has changed.
+    private func tick(_ place: Place, _ own: OwnHost) async throws {
+        let members = own.logs.members
+        async let _ = askForStart(place, own)
+        while try self.place(of: own) == place {
+            let links = own.logs.links(in: own.server?.clusters[place.cluster], except: idleGuests.union([place.row]))
+            let start = members.isLinked(in: place.cluster) ? state.act { $0.serverStart.text } : nil
+            let cause = start == nil ? members.obstacle(in: place.cluster) : nil
+            try await thread.act { [state] healer, now in
+                healer.tick(links: links, serverStart: start, at: now)
+                state.act {
+                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
+                    ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
+                }
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    private func askForStart(_ place: Place, _ own: OwnHost) async throws {
+        while true {
+            let (known, isLinked) = (state.act { $0.serverStart }, own.logs.members.isLinked(in: place.cluster))
+            if !isLinked {
+                state.act { $0.serverStart.text = nil }
+            } else if known.text == nil, let text = try? await own.server?.client.start(within: .seconds(2)) {
+                state.act { if $0.serverStart.gaps == known.gaps { $0.serverStart.text = text } }
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    // MARK: Logs and syncs
+
+    private func readLogs(_ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws {
+        let asked = SharedValue<Set<Int32>>([])
+        try await withThrowingDiscardingTaskGroup { tasks in
+            while true {
+                for node in try await thread.act({ healer, _ in healer.sources }) ?? []
+                where asked.act({ $0.insert(node).inserted }) {
+                    tasks.addTask {
+                        defer { asked.act { _ = $0.remove(node) } }
+                        while try await self.readPage(of: node, place, own, others) {}
+                    }
+                }
+                try await Task.sleep(for: .milliseconds(200))
+            }
+        }
+    }
+
+    /// Returns whether further entries wait.
+    private func readPage(of node: Int32, _ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws -> Bool {
+        guard let (request, askedAt) = try await thread.act({ ($0.request(to: node), $1) }) else { return false }
+        let answer = await others.askForLedger(request, of: node)
+        guard case .ledger(let page) = answer else {
+            let reason = if case .refusal(let reason) = answer { reason } else { "\(AgentFault.malformed)" }
+            try await thread.act { healer, _ in healer.noteFailure(reason, of: node) }
+            return false
+        }
+        guard
+            let (announcements, next) = try await thread.act({
+                ($0.take(page, of: node, askedAt: askedAt, at: $1), $0.request(to: node))
+            })
+        else { return false }
+        for packet in announcements {
+            await own.logs.members.member(in: place.cluster)?.node.pass(packet, to: place.node)
+        }
+        return page.hasMore && (next.run, next.next) != (request.run, request.next)
+    }
+
+    private func readServer(_ place: Place, _ packets: RecordPackets, _ own: OwnHost) async throws {
+        let members = own.logs.members
+        while true {
+            try await Task.sleep(for: .milliseconds(100))
+            guard place.kinds.allSatisfy(members.canSync), try await thread.act({ $0.beginReading(at: $1) }) == true
+            else { continue }
+            let received = SharedValue<[[UInt8]]>([])
+            let isComplete: Bool? = try? await race([
+                {
+                    for kind in place.kinds {
+                        try await members.sync(kind, from: SourceNode(place.node)) { bytes, _ in
+                            let packet = bytes.array
+                            received.act { $0.append(packet) }
+                        }
+                    }
+                    return true
+                },
+                {
+                    try await Task.sleep(for: MemberSource.syncLimit)
+                    return false
+                },
+            ])
+            try await thread.act { healer, now in
+                let parts = received.act { exchange(&$0, with: []) }.map(packets.versions(inSync:))
+                let isWhole = isComplete == true && !parts.contains(nil)
+                healer.endReading(isWhole ? parts.flatMap { $0 ?? [] } : nil, at: now)
+            }
+        }
+    }
+
+    // MARK: Repairs
+
+    private func write(_ place: Place, _ own: OwnHost) async throws {
+        while true {
+            let repairs = try await thread.act { $0.repairs(limit: 200, at: $1) } ?? []
+            guard !repairs.isEmpty else {
+                try await Task.sleep(for: .milliseconds(100))
+                continue
+            }
+            journal.act { $0.note(repairs, at: .now) }
+            guard settings.mode == .on, let member = own.logs.members.member(in: place.cluster)?.node else { continue }
+            var packets = repairs.flatMap(\.packets)[...]
+            do {
+                try await member.sendPaced(&packets, to: place.node)
+                try await member.confirmAll(of: place.node)
+            } catch {
+                await member.abandonTransfer(to: place.node)
+                try await thread.act { healer, _ in healer.noteDifference() }
+            }
+            own.logs.noteRepairs()
+        }
+    }
+
+    private func tell(_ output: any EventOutput, _ own: OwnHost) async throws {
+        var wasStopped = false
+        while true {
+            try await Task.sleep(for: .seconds(5))
+            let (isStopped, obstacle) = state.act { ($0.isStopped, $0.obstacle ?? "") }
+            if exchange(&wasStopped, with: isStopped) != isStopped {
+                output.complain(
+                    isStopped
+                        ? "nothing is repaired, because \(obstacle); 'opensips-bin agent resume' ends that"
+                        : "the repairs go on")
+            }
+            guard let report = journal.act({ $0.summary() }) else { continue }
+            output.show(report)
+            own.console.events.append(report.name, report.values + [("text", .string(report.sentence))], at: .now)
+        }
+    }
+}

@@ -1,0 +1,72 @@
+import ArgumentParser
+import BINCapture
+import BINFormats
+import BINHTTPClient
+import BINWire
+import ManagementProtocol
+import NIOHTTP1
+
+struct AgentRepairsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "repairs",
+        abstract: "List what the agent has repaired on its server, and why.",
+        discussion: """
+            opensips-bin agent repairs
+
+            Asks the running agent for its latest 5,000 repairs. With 'heal: report', it has written none of them. With --json \
+            each line is a repair, with time, kind, action, reason, origin, aor, contact, callid and written.
+
+            Exit status: 0 the agent answers, 1 it does not or does not heal, 2 wrong usage.
+            """)
+
+    @OptionGroup var agent: AgentArguments
+
+    @Flag(help: "Print one JSON object per line.")
+    var json = false
+
+    func run() async throws {
+        let answer = try await agent.state().answer(.GET, "/v1/repairs")
+        guard let object = try? JSONParser.parse(answer), let repairs = object["repairs"]?.array else {
+            throw CommandFailure("the answer of the agent cannot be read")
+        }
+        printTable(repairs, ["time", "action", "reason", "origin", "kind", "record"], json: json) { repair in
+            let record =
+                repair["aor"] == .null ? repair.plain("callid") : "\(repair.plain("aor")) at \(repair.plain("contact"))"
+            let time = CaptureTime(seconds: repair.plain("time")).map { WallClock.local.text($0) } ?? ""
+            let action = (repair["written"] == .bool(true) ? "" : "would ") + repair.plain("action")
+            return [time, action, repair.plain("reason"), repair.plain("origin"), repair.plain("kind"), record]
+        }
+        if repairs.isEmpty { Terminal.complain("the agent has found nothing to repair since its start") }
+        if let reason = object["obstacle"]?.string {
+            Terminal.complain("nothing is repaired at present, because \(reason)")
+        }
+    }
+}
+
+struct AgentResumeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "resume",
+        abstract: "Let an agent go on that has stopped before it removed too many contacts.",
+        discussion: """
+            opensips-bin agent resume
+
+            The agent compares its server again, and may remove any number of contacts for ten minutes.
+
+            Exit status: 0 the agent goes on, 1 it does not answer or had not stopped, 2 wrong usage.
+            """)
+
+    @OptionGroup var agent: AgentArguments
+
+    func run() async throws {
+        _ = try await agent.state().answer(.POST, "/v1/repairs/resume")
+    }
+}
+
+extension AgentState {
+    /// Returns the body of an answer. Throws an error with the agent's sentence if it refuses.
+    fileprivate func answer(_ method: HTTPMethod, _ path: String) async throws -> [UInt8] {
+        let (status, body) = try await call.ask(method, path)
+        guard status == .ok else { throw CommandFailure(String(wire: Array(body.prefix { $0 != 10 })).printable) }
+        return body
+    }
+}

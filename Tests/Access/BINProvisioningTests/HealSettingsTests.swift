@@ -1,0 +1,23 @@
+import BINProvisioning
+import Testing
+
+@Suite struct HealSettingsTests {
+    private func read(_ text: String) throws(ProvisioningError) -> HealSettings {
+        try Provisioning(yaml: Array(text.utf8)).heal
+    }
+
+    @Test(arguments: [
+        ("on", HealSettings.Mode.on), ("true", .on), ("Yes", .on), ("off", .off), ("", .off), ("Report", .report),
+        ("{mode: report}", .report), ("{removal-limit: 20}", .on),
+    ])
+    func `the mode has several spellings`(text: String, mode: HealSettings.Mode) throws {
+        let settings = try read("heal: \(text)")
+        #expect(settings.mode == mode && settings.removalLimit == 20)
+    }
+
+    @Test(arguments: [("maybe", "on, off or report"), ("{removal-limit: 101}", "100"), ("{mod: on}", "'mode'")])
+    func `a mistake is named`(text: String, words: String) {
+        let error = #expect(throws: ProvisioningError.self) { try read("heal: \(text)") }
+        #expect(error?.description.contains(words) == true, "\(String(describing: error))")
+    }
+}

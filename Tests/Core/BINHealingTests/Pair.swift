@@ -1,0 +1,98 @@
+import BINHealing
+import BINMessages
+import BINSimulation
+import BINWire
+
+/// Two servers with their agents.
+struct Pair {
+    static let packets = {
+        guard let packets = RecordPackets(ModelServer.release, routing: Routing(cluster: 1, source: 9, destination: 1))
+        else { preconditionFailure("the release cannot be healed") }
+        return packets
+    }()
+
+    var servers = [ModelServer(1), ModelServer(2)]
+    var agents: [Healer?] = []
+    var starts = ["a", "a"]
+    var serversAreLinked = true
+    var agentsAreLinked = true
+    var repairs: [Repair] = []
+    var now = Instant(nanoseconds: 0, unixSeconds: 0)
+    private var milliseconds: Int64 = 0
+    private let writes: Bool
+
+    init(writes: Bool = true) {
+        self.writes = writes
+        run(0.2)
+        agents = [agent(0), agent(1)]
+        run(8)
+    }
+
+    func agent(_ index: Int) -> Healer {
+        var settings = Healer.Settings(node: Int32(index + 1))
+        settings.writes = writes
+        return Healer(settings, Self.packets, run: Int32(milliseconds % 1_000_000 + 1), at: now)
+    }
+
+    static func contact(_ user: String, callID: String = "c", cseq: Int32 = 1) -> Contact {
+        var contact = Contact(AddressOfRecord(user), uri: "sip:\(user)@192.0.2.1", expires: Contact.permanent)
+        (contact.callID, contact.cseq) = (callID, cseq)
+        return contact
+    }
+
+    /// The contacts of each server, such as `alice c 1`.
+    var phones: [[String]] { servers.map { $0.contacts.map { "\($0.aor.name) \($0.callID) \($0.cseq)" }.sorted() } }
+
+    mutating func change(at index: Int, _ body: (inout ModelServer) -> [[UInt8]]) {
+        for packet in body(&servers[index]) {
+            agents[index]?.log(packet, at: now)
+            if serversAreLinked { servers[1 - index].apply(packet) }
+        }
+    }
+
+    mutating func register(_ contact: Contact, at index: Int) { change(at: index) { $0.register(contact) } }
+
+    mutating func remove(_ user: String, at index: Int) {
+        change(at: index) { server in server.contacts.filter { $0.aor.name == user }.flatMap { server.remove($0) } }
+    }
+
+    mutating func link(_ isLinked: Bool) { (serversAreLinked, agentsAreLinked) = (isLinked, isLinked) }
+
+    mutating func skip(_ seconds: Double) {
+        milliseconds += Int64(seconds * 1000)
+        now = Instant(nanoseconds: milliseconds * 1_000_000, unixSeconds: 1_800_000_000 + milliseconds / 1000)
+    }
+
+    mutating func run(_ seconds: Double) {
+        for _ in 0..<Int(seconds * 5) {
+            skip(0.2)
+            for index in agents.indices {
+                guard var agent = agents[index].take() else { continue }
+                let other = Int32(2 - index)
+                agent.tick(
+                    links: [other: ServerLink(serversAreLinked ? .direct : .none)], serverStart: starts[index], at: now)
+                if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
+                    _ = agent.take(page, of: other, askedAt: now, at: now)
+                }
+                if agent.beginReading(at: now) {
+                    agent.endReading(servers[index].sync.compactMap(Self.packets.version(in:)), at: now)
+                }
+                for repair in agent.repairs(limit: 200, at: now) {
+                    repairs.append(repair)
+                    if writes { for packet in repair.packets { servers[index].apply(packet) } }
+                }
+                agents[index] = agent
+            }
+        }
+    }
+
+    /// Ends an agent, and starts it again with its log.
+    mutating func restartAgent(_ index: Int, meanwhile: (inout Pair) -> Void) -> Bool {
+        guard let saved = agents[index]?.takeUnsaved() else { return false }
+        agents[index] = nil
+        meanwhile(&self)
+        var next = agent(index)
+        defer { agents[index] = next }
+        return next.restore(saved.memory, rows: saved.rows.map(\.entries))
+    }
+}

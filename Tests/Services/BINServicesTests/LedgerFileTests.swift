@@ -1,0 +1,63 @@
+#if SQLite
+    import BINHealing
+    import BINMessages
+    import BINStore
+    import BINWire
+    import Foundation
+    import SQLiteFile
+    import TestSupport
+    import Testing
+
+    @testable import BINServices
+
+    @Suite final class LedgerFileTests {
+        private let path = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID()).db").path
+        /// A minute after the specimen was written.
+        private let now = Instant(nanoseconds: 0, unixSeconds: 1_798_400_467)
+
+        init() throws {
+            try FileManager.default.copyItem(
+                atPath: Repository.path("Tests/Released/stored/agent-heal.db"), toPath: path)
+        }
+
+        deinit { for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + suffix) } }
+
+        private func open(_ release: Release = Release(3, 6, 8)) throws -> Healer {
+            let packets = try #require(RecordPackets(release, routing: Routing(cluster: 1, source: 9, destination: 1)))
+            var healer = Healer(.init(node: 1), packets, run: 1, at: now)
+            _ = try HealingService.open(path, for: &healer)
+            return healer
+        }
+
+        @Test func `a log of version 1 opens whole, and restores a restarted server`() throws {
+            var healer = try open()
+            #expect(healer.size.entries == 15)
+            healer.tick(links: [:], serverStart: "later", at: now)
+            let repairs = healer.repairs(limit: 100, at: now)
+            #expect(repairs.count { $0.contact != nil } == 5 && repairs.count { $0.contact == nil } == 3)
+            #expect(repairs.allSatisfy { $0.reason == .restored && $0.packets.count == 1 })
+        }
+
+        @Test(arguments: [
+            ("PRAGMA user_version = 2", "version 2"), ("UPDATE ledger SET entries = substr(entries, 2)", "damaged"),
+            ("DELETE FROM healer WHERE name = 'clock'", "damaged"), ("PRAGMA user_version = 0", "other tables"),
+        ])
+        func `a newer, damaged or foreign log is refused and kept`(change: String, words: String) throws {
+            try SQLiteFile(path: path, .writing, patience: 0).use { try $0.execute(change) }
+            let before = FileManager.default.contents(atPath: path)
+            let error = #expect(throws: StoreFailure.self) { try self.open() }
+            #expect(error?.description.contains(words) == true)
+            #expect(FileManager.default.contents(atPath: path) == before)
+        }
+
+        @Test func `the log begins anew after an upgrade to other packets`() throws {
+            #expect(try open(Release(4, 0, 1)).size.entries == 15)
+            #expect(try open(Release(3, 4, 18)).size.entries == 0)
+        }
+
+        @Test func `the time without an agent is known only within one boot`() {
+            #expect(BootClock.since(BootClock.now).map { $0 >= 0 } == true)
+            #expect(BootClock.since("00000000-0000-0000-0000-000000000000 1") == nil)
+        }
+    }
+#endif

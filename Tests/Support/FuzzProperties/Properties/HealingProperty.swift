@@ -1,0 +1,69 @@
+import BINHealing
+import BINMessages
+import BINWire
+
+extension FuzzProperty {
+    /// No packets, pages, syncs or files make a healer trap. It can read what it has saved or served, and repairs only by
+    /// packets that name one record.
+    static let healing = FuzzProperty("healing", largestInput: 1500, inputs: PlainInputs(examples: healingExamples)) {
+        input throws(Violation) in
+        guard let packets = healingPackets else { return }
+        var now = Instant(nanoseconds: 0, unixSeconds: 1000)
+        var healers = [1, 2].map { Healer(.init(node: $0), packets, run: $0, at: now) }
+        // Each step is a command, a length and that many bytes.
+        var rest = input.array[...]
+        while let command = rest.popFirst(), let length = rest.popFirst() {
+            let (bytes, own) = (Array(rest.prefix(Int(length))), Int(command >> 7))
+            let (other, amount) = (1 - own, Int(command >> 3 & 15))
+            rest = rest.dropFirst(Int(length))
+            now = now.advanced(by: .milliseconds(amount == 15 ? 4_000_000 : amount * 200))
+            let link = ServerLink([.direct, .indirect, .stalled, .none][amount % 4])
+            healers[own].tick(
+                links: [Int32(other + 1): link], serverStart: amount == 14 ? nil : "\(amount / 13)", at: now)
+            var page = healers[other].page(for: healers[own].request(to: Int32(other + 1)), at: now)
+            switch command & 7 {
+            case 0, 1: healers[own].log(bytes, at: now)
+            case 2: (page.entries, page.announcements) = (bytes, [bytes])
+            case 3 where healers[own].beginReading(at: now):
+                healers[own].endReading(
+                    packets.versions(inSync: bytes) ?? packets.version(in: bytes).map { [$0] }, at: now)
+            case 4:
+                let saved = healers[own].takeUnsaved()
+                healers[own] = Healer(.init(node: Int32(own + 1)), packets, run: Int32(rest.count + 3), at: now)
+                let memory = HealerMemory(saved.memory.values)
+                try require(memory == saved.memory, "the saved values change")
+                try require(
+                    healers[own].restore(saved.memory, rows: saved.rows.map(\.entries)), "a saved log is refused")
+            case 5:
+                var fresh = Healer(.init(node: 3), packets, run: 1, at: now)
+                _ = fresh.restore(HealerMemory(), rows: [bytes])
+            default: healers[own].resume(at: now)
+            }
+            _ = healers[own].take(page, of: Int32(other + 1), askedAt: now, at: now)
+            for repair in healers[own].repairs(limit: 50, at: now) where repair.contact != nil {
+                try require(repair.packets.allSatisfy { packets.version(in: $0) != nil }, "a repair cannot be read")
+            }
+        }
+    }
+
+    private static let healingRouting = Routing(cluster: 1, source: 1, destination: 9)
+    private static let healingPackets = RecordPackets(Release(3, 6, 8), routing: healingRouting)
+
+    private static var healingExamples: [[UInt8]] {
+        guard var producer = try? ReplicationProducer(for: Release(3, 6, 8), routing: healingRouting) else { return [] }
+        var contact = Contact(AddressOfRecord("a"), uri: "sip:a", expires: 5000)
+        contact.callID = "c"
+        var dialog = DialogUpdated()
+        (dialog.content.callID, dialog.content.state) = (Text(0..<1), 4)
+        let changes = [
+            try? producer.insert(contact), try? producer.delete(contact.key),
+            try? producer.packet(of: dialog, in: .l, texts: [99]),
+        ].compactMap(\.self)
+        let rounds: [UInt8] = [0x1E, 0, 0x9E, 0, 0x1E, 0, 0x9E, 0]
+        return changes.map { packet in
+            let entry = [UInt8](repeating: 0, count: 52) + [UInt8](littleEndian: Int32(packet.count)) + packet
+            let steps: [(UInt8, [UInt8])] = [(0x18, packet), (0x9B, packet), (0x1A, entry), (0x1C, []), (0x1D, entry)]
+            return steps.flatMap { rounds + [$0, UInt8(clamping: $1.count)] + $1 }
+        }
+    }
+}
