@@ -1,8 +1,12 @@
 #!/usr/bin/env python3
-"""Tests agents that heal. The arguments are those of busy.py. Run it as root in a network of its own, with nft."""
+"""Tests agents that heal. The arguments are those of busy.py. Run it as root in a network of its own, with nft.
+
+The servers also need dispatcher, drouting, load_balancer and db_sqlite.
+"""
 
 import os
 import random
+import re
 import signal
 import sqlite3
 import sys
@@ -79,10 +83,107 @@ def a_newer_log_is_kept(cluster):
     assert "version 2" in members.steps(1)["heal"]["state"] and file.read_bytes() == before
 
 
+def counts_hold_inside_a_cut(cluster):
+    cluster.begin(settings="heal: on")
+    with library.filtered(CUT):
+        for node in (1, 2, 2):
+            cluster.phones.call(node)
+        # Counts that are not repeated end after ten seconds.
+        time.sleep(13)
+        calls = len(cluster.servers[0].calls())
+        assert [library.size(server) for server in cluster.servers] == [calls] * 3
+    for _ in range(100):
+        assert [library.size(server) for server in cluster.servers] == [calls] * 3, "the return of the link shows"
+        time.sleep(0.1)
+
+
+def gateways_follow_the_node_that_probes(cluster):
+    modules, file = ("dispatcher", "load_balancer", "drouting"), f"{cluster.directory}/gateways.db"
+    Path(file).unlink(missing_ok=True)
+    with sqlite3.connect(file) as database:
+        for name in ("standard", *modules):
+            database.executescript(Path(cluster.servers[0].checkout, f"scripts/sqlite/{name}-create.sql").read_text())
+        database.executescript("""
+            INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101'), (1, 'sip:127.0.34.102');
+            INSERT INTO load_balancer (group_id, dst_uri, resources) VALUES (1, 'sip:127.0.34.101', 'calls=9');
+            INSERT INTO dr_gateways (gwid, type, address) VALUES ('g', 0, '127.0.34.101');
+            INSERT INTO dr_carriers (carrierid, gwlist) VALUES ('c', 'g');""")
+    database.close()
+    lines = 'loadmodule "db_sqlite.so"\n' + "".join(
+        f'loadmodule "{name}.so"\nmodparam("{name}", "db_url", "sqlite://{file}")\n'
+        f'modparam("{name}", "cluster_id", 1)\nmodparam("{name}", "cluster_sharing_tag", "vip")\n' for name in modules)
+    cluster.begin(lambda text: text.replace("route {", lines + "route {", 1), settings="heal: on")
+    first, second, _ = cluster.servers
+
+    def states(server):
+        return re.findall(r"'(?:[sS]tate|[eE]nabled)': '([\w ]+)'", str(
+            [server.ask(name) for name in ("ds_list", "lb_list", "dr_gw_status", "dr_carrier_status")]))
+
+    before = states(second)
+    with library.filtered(CUT):
+        time.sleep(3)
+        for is_on in (0, 1):
+            for number, state in ((101, "i"), (102, "p")):
+                for _ in range(3):
+                    first.ask("ds_set_state", state="a" if is_on else state, group=1, address=f"sip:127.0.34.{number}")
+            first.ask("lb_status", destination_id=1, new_status=is_on)
+            first.ask("dr_gw_status", gw_id="g", status=is_on)
+            first.ask("dr_carrier_status", carrier_id="c", status=is_on)
+            changed = sum(old != new for old, new in zip(before, states(first), strict=True))
+            assert changed == (0 if is_on else 5), states(first)
+            wait("server 2 follows", lambda: states(second) == states(first), 10)
+
+
+def a_large_server_completes_its_sync(cluster):
+    count = 100_000
+    cluster.begin(settings="heal: on")
+    for server in cluster.servers:
+        tool = cluster.launch(
+            "send", "contact", "--to", f"tcp:{address(server.node)}:5555", "--as-member", live.url(live.MEMBER), "--id",
+            str(live.MEMBER), "--to-node", str(server.node), "--release", cluster.release, "--aor", "many{n}",
+            "--contact", "sip:{n}@10.0.0.1", "--count", str(count))
+        assert tool.finish(120) == 0, tool.text(tool.errors)
+    wait("the agent has read its server", lambda: get(3, "/v1/repairs?limit=1")["entries"] > count, 120)
+    restarted = cluster.servers[2]
+    restarted.kill()
+    restarted.start(seed=False)
+    wait("the server is synced", restarted.is_synced, 120)
+    wait("it has all phones", lambda: restarted.contact_count() >= count, 30)
+
+
+def repair_serves_a_cluster_without_agents(cluster):
+    for agent in cluster.begin():
+        agent.stop()
+    first, second, _ = cluster.servers
+    first.register("left")
+    time.sleep(2)
+    began = int(time.time())
+    with library.filtered(CUT):
+        time.sleep(2)
+        second.cseq += first.cseq
+        second.register("left", expires=0)
+        second.register("new")
+        cluster.phones.call(2)
+        time.sleep(2)
+    cluster.settle()
+    command = ["repair", "--id", str(live.MEMBER)]
+    command += [word for node in NODES for word in ("--mi", f"http://{address(node)}:8888/mi")]
+    plan = cluster.look(*command, status=3)
+    assert "new-or-removed" in plan, plan
+    plan = cluster.look(*command, "--since", str(began), status=3)
+    assert "--apply writes" in plan, plan
+    assert "left" in first.users() and "new" not in first.users(), plan
+    cluster.look(*command, "--since", str(began), "--apply")
+    wait("the servers are equal", lambda: are_equal(cluster), 5)
+    assert "left" not in first.users() and "new" in first.users(), plan
+
+
 if __name__ == "__main__":
     if os.geteuid() != 0:
         print("healing skipped: cutting links needs root")
     else:
         sys.exit(live.main(members.Cluster, [
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
-            all_hosts_restart_and_lose_nothing, a_newer_log_is_kept]))
+            all_hosts_restart_and_lose_nothing, a_newer_log_is_kept, counts_hold_inside_a_cut,
+            gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
+            repair_serves_a_cluster_without_agents]))

@@ -9,7 +9,7 @@ extension LedgerRequest {
     var members: [(name: String, value: JSONValue)] {
         [
             ("reader", .of(reader)), ("now", .of(now)), ("run", .of(run)), ("next", .of(next)),
-            ("announcement", .of(announcement)),
+            ("announcement", .of(announcement)), ("nextCount", .of(nextCount)),
         ]
     }
 
@@ -18,7 +18,7 @@ extension LedgerRequest {
             let now = object["now"]?.integer, LedgerPage.numbers.contains(now)
         else { throw .malformed }
         self.init(reader: reader)
-        self.now = now
+        (self.now, nextCount) = (now, object["nextCount"]?.integer ?? 0)
         (self.run, self.next, announcement) = (run, next, object["announcement"]?.int32 ?? 0)
     }
 }
@@ -30,17 +30,18 @@ extension LedgerPage {
             ("now", .of(now)), ("listening", .bool(isListening)), ("gaps", .of(gaps)), ("learned", .bool(hasLearned)),
             ("path", .string(link.path.rawValue)), ("breaks", .of(link.breaks)), ("announcement", .of(announcement)),
             ("restarted", .bool(hasRestarted)), ("announcements", .array(announcements.map { .of($0.count) })),
+            ("holds", .bool(link.holdsPackets)), ("drains", .of(link.drains)), ("nextCount", .of(nextCount)),
+            ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
         ]
     }
 
-    var bytes: [UInt8] { announcements.joined() + entries }
+    var bytes: [UInt8] { (announcements + counts).joined() + entries }
 
     init(_ object: JSONValue, bytes: ArraySlice<UInt8>) throws(AgentFault) {
         guard let release = Release(object.text(of: "release")), let run = object["run"]?.int32,
             let next = object["next"]?.integer, let now = object["now"]?.integer,
             [next, now].allSatisfy(Self.numbers.contains), let gaps = object["gaps"]?.int32,
-            let path = ServerLink.Path(rawValue: object.text(of: "path")), let breaks = object["breaks"]?.int32,
-            let lengths = object["announcements"]?.array, lengths.count <= 2
+            let path = ServerLink.Path(rawValue: object.text(of: "path")), let breaks = object["breaks"]?.int32
         else { throw .malformed }
         self.init(release: release)
         (self.run, self.next, self.now, self.gaps) = (run, next, now, gaps)
@@ -48,12 +49,25 @@ extension LedgerPage {
         (hasLearned, link) = (object["learned"] == .bool(true), ServerLink(path, breaks: breaks))
         announcement = object["announcement"]?.int32 ?? 0
         hasRestarted = object["restarted"] == .bool(true)
+        (link.holdsPackets, link.drains) = (object["holds"] == .bool(true), object["drains"]?.int32 ?? 0)
+        nextCount = object["nextCount"]?.integer ?? 0
+        tags = (object["tags"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.string)
         var rest = bytes
+        announcements = try Self.packets(object["announcements"], atMost: 2, from: &rest)
+        counts = try Self.packets(object["counts"], atMost: Self.countLimit, from: &rest)
+        entries = Array(rest)
+    }
+
+    private static func packets(_ lengths: JSONValue?, atMost limit: Int, from rest: inout ArraySlice<UInt8>)
+        throws(AgentFault) -> [[UInt8]]
+    {
+        guard let lengths = lengths?.array, lengths.count <= limit else { throw .malformed }
+        var packets: [[UInt8]] = []
         for length in lengths {
             guard let length = length.int32.map(Int.init), (0...rest.count).contains(length) else { throw .malformed }
-            announcements.append(Array(rest.prefix(length)))
+            packets.append(Array(rest.prefix(length)))
             rest = rest.dropFirst(length)
         }
-        entries = Array(rest)
+        return packets
     }
 }

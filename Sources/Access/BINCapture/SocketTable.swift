@@ -8,7 +8,8 @@ package struct SocketTable: Sendable {
         package let remote: IPEndpoint
         package let isListening: Bool
         package let isEstablished: Bool
-        /// The number of bytes that wait after several timeouts, or for a peer that does not read; otherwise 0.
+        /// The number of bytes that wait after several timeouts, or for a peer that does not read; otherwise 0. TCP also
+        /// delivers those of a socket that was closed.
         package let blockedBytes: Int
     }
 
@@ -30,11 +31,13 @@ package struct SocketTable: Sendable {
             else { return nil }
             let (established, listening, windowProbe): (UInt32, UInt32, UInt32) = (1, 10, 4)
             let state = Self.number(words[5])
+            // The queue of a socket that opens or closes has one byte for that.
+            let waiting = max(Int(Self.number(words[6]) ?? 0) - (state == established ? 0 : 1), 0)
             let isBlocked =
-                state == established && (Self.number(words[10]) ?? 0 >= 3 || Self.number(words[8]) == windowProbe)
+                state != listening && (Self.number(words[10]) ?? 0 >= 3 || Self.number(words[8]) == windowProbe)
             return Socket(
                 local: local, remote: remote, isListening: state == listening, isEstablished: state == established,
-                blockedBytes: isBlocked ? Int(Self.number(words[6]) ?? 0) : 0)
+                blockedBytes: isBlocked ? waiting : 0)
         }
     }
 

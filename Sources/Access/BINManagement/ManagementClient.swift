@@ -67,6 +67,17 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         try await result(of: .uptime, within: timeout)["Up since"]?.string
     }
 
+    /// Returns the seconds since the start of the server.
+    package func age(within timeout: Duration) async throws(ManagementError) -> Int32? {
+        try await Int32(result(of: .uptime, within: timeout).text(of: "Up time").prefix { $0.isNumber })
+    }
+
+    /// Returns the latest report about the server's own sync of a capability.
+    package func syncReport(of capability: String, within timeout: Duration) async throws(ManagementError) -> String? {
+        try await resultIfAny(of: .syncReports(of: capability), within: timeout)?.array?.last?["Log"]?
+            .string
+    }
+
     /// Runs a command and returns its result.
     /// - Parameter each: receives the elements of the command's list, until it returns false.
     @discardableResult

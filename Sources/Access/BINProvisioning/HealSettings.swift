@@ -11,11 +11,14 @@ package struct HealSettings: Hashable, Sendable {
     /// The share of the contacts that repairs may remove within ten minutes, in percent.
     package var removalLimit: Int32 = 20
 
+    /// The ids of the members that change no records, such as mirrors. They need no agent.
+    package var readers: [Int32] = []
+
     package init() {}
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
         enum Key: String, CaseIterable {
-            case mode
+            case mode, readers
             case removalLimit = "removal-limit"
         }
         guard item.word == nil, !item.isNull else {
@@ -26,6 +29,8 @@ package struct HealSettings: Hashable, Sendable {
         try item.forEach(Key.self, of: "heal") { (key, value) throws(ProvisioningError) in
             switch key {
             case .mode: mode = try Self.mode(value)
+            case .readers:
+                readers = try value.list { (item) throws(ProvisioningError) in try item.number(1...Int32.max) }
             case .removalLimit: removalLimit = try value.number(0...100)
             }
         }

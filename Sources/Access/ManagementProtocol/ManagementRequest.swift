@@ -42,12 +42,16 @@ package struct ManagementRequest: Sendable {
     package static let storageStatistics = Self(
         "get_statistics", "statistics:get",
         ["statistics": ["usrloc:", "accepted_regs", "sql_total_queries", "cdb_total_queries"]])
-    package static let contactSyncReports = Self(
-        "sr_list_reports", "status_report:reports", ["group": "clusterer", "identifier": "cap:usrloc-contact-repl"])
     package static let contacts = Self("ul_dump", "usrloc:dump", list: "AORs")
     package static let addressesOfRecord = Self("ul_dump", "usrloc:dump", ["brief": 1], list: "AORs")
     package static let profiles = Self("list_all_profiles", "dialog:list_all_profiles")
     package static let pipes = Self("rl_list", "ratelimit:list", list: "Pipes")
+
+    package static func syncReports(of capability: String) -> Self {
+        Self(
+            "sr_list_reports", "status_report:reports",
+            ["group": "clusterer", "identifier": .string("cap:" + capability)])
+    }
 
     package static func activate(tag: String) -> Self {
         Self("clusterer_shtag_set_active", "clusterer:shtag_set_active", [.string(tag)])

@@ -4,6 +4,8 @@ package struct PeerSockets: Hashable, Sendable {
     package var ports: Set<UInt16> = []
     /// The number of bytes that TCP cannot deliver to the peer.
     package var blockedBytes = 0
+    /// The ports of the connections that may still deliver old packets, including closed ones.
+    package var latePorts: Set<UInt16> = []
 
     package init() {}
 }

@@ -1,9 +1,10 @@
 package import BINMessages
-import BINReplica
 
 // The comparison of a sync with the ledger (HE-15, HE-16).
 
 extension Healer {
+    typealias Difference = (key: RecordVersion.Key, item: RepairQueue.Item)
+
     /// Returns whether to read the server now. If so, call ``endReading(_:at:)`` afterwards.
     package mutating func beginReading(at now: Instant) -> Bool {
         advance(to: now)
@@ -36,19 +37,25 @@ extension Healer {
         let horizon = reading.start + offset - LedgerEntry.tolerance
         let isLearning = !hasLearned
         let present = Dictionary(records.lazy.map { ($0.key, 1) }, uniquingKeysWith: +)
-        var differences = compare(records, before: horizon) { present[$0] != 1 }
+        judgeTwinTrials(since: reading.start) { present[$0] != nil }
+        settleFoundCalls(among: records)
+        var differences =
+            compare(records, before: horizon) { present[$0] != 1 }
+            + compare(gateways: records.filter { $0.kind == .gateway }, before: horizon, isLearning: isLearning)
         let absent = ledger.keys {
-            $0.state == .live && ($0.latestTime < horizon || $0.isFound) && present[$0.key] == nil
-                && !$0.version.hasExpired(at: unixSeconds) && mayWrite($0)
+            ($0.state == .live || $0.isMissing) && ($0.latestTime < horizon || $0.isFound) && present[$0.key] == nil
+                && $0.version.kind != .gateway && !$0.version.hasExpired(at: unixSeconds) && mayWrite($0)
         }
-        for key in absent where !isLearning || !explainAbsence(of: key) {
-            ledger.mark(key) { $0.isMissing = true }
-            differences.append((key, .init(reason: .missing)))
+        for key in absent {
+            let isLive = ledger[key]?.state == .live
+            if isLive, isLearning, explainAbsence(of: key) { continue }
+            ledger.mark(key) { $0.isMissing = isLive }
+            if isLive { differences.append((key, .init(reason: .missing))) }
         }
-        (gap, missesOthers, memory.isRestoring) = (nil, false, false)
+        (gap, missesOthers, memory.isRestoring, memory.hasReadServer) = (nil, false, false, true)
         // The other agents may have to learn from their own syncs first.
         syncs.end(isClean: differences.isEmpty || !isLearning && (!settings.writes || isStopped), at: uptime)
-        if differences.isEmpty, syncs.isSettled, !peers.values.contains(where: { $0.link.path == .stalled }) {
+        if differences.isEmpty, syncs.isSettled, !peers.values.contains(where: mayGetLatePackets) {
             memory.disturbedSince = nil
         }
         guard !isLearning else { return }
@@ -62,29 +69,57 @@ extension Healer {
         for (key, item) in differences { queue.add(key, item, at: uptime) }
     }
 
+    /// Lets the calls that no log has follow the server with their sharing tag, as a server's own sync does (HE-4).
+    private mutating func settleFoundCalls(among records: [RecordVersion]) {
+        let own = Set((probing.tags ?? []).filter { $0.utf8.count <= 100 }.sorted().prefix(LedgerPage.tagLimit))
+        let others = peers.values.filter(isCurrent).flatMap { $0.page?.tags ?? [] }
+        for record in records where record.kind == .dialog && ledger[record.key]?.isFound != false {
+            guard case (let tag?, let start)? = packets.origin(of: record),
+                record.packet.count < LedgerEntry.packetLimit / 2
+            else { continue }
+            var entry = LedgerEntry(record, origin: settings.node, time: max(clock - 2 * LedgerEntry.tolerance, 0))
+            if !own.contains(tag) {
+                // The log of its owner has had time to show the call. The entry of an old one may have been ignored (HE-18).
+                guard ledger[record.key]?.state == .live, others.count(where: { $0 == tag }) == 1, hasLearned,
+                    (unixSeconds - start) * 1000 < Self.lifetime / 2
+                else { continue }
+                (entry.state, entry.isFound) = (.removed, true)
+            }
+            ledger.put(entry)
+        }
+        sharedTags = own
+    }
+
+    private func mayGetLatePackets(from peer: Peer) -> Bool {
+        peer.link.path == .stalled || peer.page?.link.holdsPackets == true
+    }
+
     /// Returns the records of which the server has a wrong version, and notes those that no log has.
     private mutating func compare(
         _ records: [RecordVersion], before horizon: Int64, isDoubled: (RecordVersion.Key) -> Bool
-    )
-        -> [(key: RecordVersion.Key, item: RepairQueue.Item)]
-    {
-        var differences: [(key: RecordVersion.Key, item: RepairQueue.Item)] = []
-        for record in records where !record.hasExpired(at: unixSeconds) {
+    ) -> [Difference] {
+        var differences: [Difference] = []
+        for record in records where record.kind != .gateway && !record.hasExpired(at: unixSeconds) {
             let known = ledger[record.key]
-            if known?.isMissing == true { ledger.mark(record.key) { $0.isMissing = false } }
+            if let known, known.isMissing, known.state != .removed { ledger.mark(record.key) { $0.isMissing = false } }
             if let known, known.latestTime >= horizon, !known.isFound { continue }
             guard let known, known.covers(record) else {
                 // An update of another dialog with the same id can have given it a higher CSeq.
                 let isSuspect =
                     gap == nil && !missesOthers && known?.isFound == false || !ledger.siblings(of: record.key).isEmpty
-                if known == nil || record.kind == .contact || !isSuspect { adopt(record, after: known) }
+                if known == nil || record.kind == .contact || !isSuspect && known?.state == .live {
+                    adopt(record, after: known)
+                }
                 continue
             }
             guard mayWrite(known) else { continue }
             if known.state == .removed || known.version.hasExpired(at: unixSeconds + 2) && isOlder(record, than: known)
             {
+                ledger.mark(record.key) { $0.isMissing = $0.state == .removed }
                 differences.append((record.key, .init(reason: .stale)))
-            } else if isOlder(record, than: known), !known.version.hasExpired(at: unixSeconds) {
+            } else if isOlder(record, than: known) || record.kind == .contact && isDoubled(record.key),
+                !known.version.hasExpired(at: unixSeconds)
+            {
                 let isHigher =
                     record.kind == .contact && (record.sequence >= known.version.sequence || isDoubled(record.key))
                 differences.append((record.key, .init(reason: .outdated, removesFirst: isHigher)))
@@ -104,7 +139,9 @@ extension Healer {
     /// Takes a version that no log has. Only one that was made during a gap goes to the other agents.
     private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?) {
         var entry = LedgerEntry(record, origin: settings.node, time: clock)
-        entry.isFound = true
+        // A log has shown that this call exists.
+        entry.isFound =
+            record.kind == .contact || known?.isFound != false || record.packet.count > LedgerEntry.packetLimit
         if let gap, record.kind == .contact, record.modified >= gap.unixSeconds, memory.hearsContacts {
             entry.time = max(gap.time, known.map { $0.time + 1 } ?? 0)
             (entry.slack, entry.isFound) = (max(clock - entry.time, 0), false)
@@ -128,17 +165,14 @@ extension Healer {
             let changes = siblings.filter { $0.state == .removed } + [entry]
             if changes.contains(where: { !$0.isFound && $0.latestTime >= since }) { return false }
         }
-        let (isOwn, isContact) = (entry.origin == settings.node, key.group.kind == .contact)
         // The server that made a record had it for certain, so its agent decides.
-        if !isOwn, peers[entry.origin].map(isCurrent) == true { return false }
-        if isOwn, gap != nil, isContact || !entry.isFound {
-            (entry.state, entry.isFound) = (.removed, false)
-        } else if entry.isFound {
+        if entry.origin != settings.node, peers[entry.origin].map(isCurrent) == true { return false }
+        guard !entry.isFound else {
             ledger.remove(key)
             return true
-        } else {
-            entry.state = .abandoned
         }
+        // The removal of another record can have hit this one, so its absence never counts as its own removal.
+        entry.state = .abandoned
         entry.slack = max(entry.slack, clock - entry.time)
         ledger.put(entry)
         return true

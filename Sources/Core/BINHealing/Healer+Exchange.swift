@@ -1,5 +1,4 @@
 package import BINMessages
-import BINReplica
 
 // The exchange of logs between agents, and their common clock.
 
@@ -25,6 +24,7 @@ extension Healer {
         request.now = clock
         guard let page = peers[node]?.page else { return request }
         (request.run, request.next, request.announcement) = (page.run, page.next, page.announcement)
+        request.nextCount = page.nextCount
         return request
     }
 
@@ -37,6 +37,8 @@ extension Healer {
         (page.isListening, page.hasLearned) = (isListening, hasLearned)
         page.hasRestarted = restartedAt != nil
         page.link = peers[request.reader]?.link ?? ServerLink(.none)
+        page.link.breaks &+= wrongRemovals
+        page.tags = hasLearned && !memory.isRestoring ? sharedTags.sorted() : []
         if request.run != run || request.announcement != announcement { page.announcements = announcements }
         page.next = ledger.read(from: request.run == run ? request.next : 0) { entry in
             guard page.entries.isEmpty || page.entries.count + entry.version.packet.count < LedgerEntry.packetLimit
@@ -45,6 +47,10 @@ extension Healer {
             return true
         }
         page.hasMore = page.next < ledger.end
+        let isUnheard = peers[request.reader] != nil && (page.link.path != .direct || page.link.holdsPackets)
+        (page.counts, page.nextCount) = counts.read(
+            from: isUnheard && request.run == run && !isPaused ? request.nextCount : counts.end,
+            room: LedgerEntry.packetLimit - page.entries.count, at: uptime)
         return page
     }
 
@@ -63,7 +69,7 @@ extension Healer {
         }
         let former = peer.page
         var head = page
-        (head.entries, head.announcements) = ([], [])
+        (head.entries, head.announcements, head.counts) = ([], [], [])
         peer.page = head
         if !page.hasMore { peer.readUntil = askedAt.nanoseconds / 1_000_000 }
         if page.run != former?.run, page.hasMore { peer.readUntil = nil }
@@ -76,8 +82,14 @@ extension Healer {
         peers[node] = peer
         adjustClock(to: page.now)
         if let former, former.link != page.link { noteDisturbance() }
+        if !Set(page.tags).isSubset(of: former?.tags ?? []) { syncs.request() }
         for entry in entries { take(logged: entry) }
-        return page.announcements.filter { settings.writes && packets.number(ofAnnouncement: $0, by: node) != nil }
+        if let former, former.run == page.run, former.link.drains != page.link.drains { queueRepeats() }
+        guard settings.writes else { return [] }
+        // Counts that have waited would replace newer ones.
+        let isFresh = uptime - askedAt.nanoseconds / 1_000_000 < LedgerEntry.tolerance
+        return page.announcements.filter { packets.number(ofAnnouncement: $0, by: node) != nil }
+            + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
     }
 
     private mutating func take(logged entry: LedgerEntry) {
@@ -90,7 +102,13 @@ extension Healer {
         entry.isMissing = isBroken || age >= Self.patience
         take(entry, carries: memory.isRestoring || isBroken && age < Self.patience)
         // The agents were apart, so the servers probably were.
-        if age >= Self.patience, ledger.end != end { syncs.request() }
+        let isOpen = entry.version.kind == .gateway && entry.state == .abandoned
+        if age >= Self.patience || isOpen, ledger.end != end { syncs.request() }
+    }
+
+    /// Whether the connection of a peer can deliver old packets at any moment.
+    package var expectsLatePackets: Bool {
+        peers.values.contains { isCurrent($0) && $0.page?.link.holdsPackets == true }
     }
 
     /// - Parameter reason: why an agent gives no log, as a phrase after "because".
@@ -106,7 +124,7 @@ extension Healer {
         guard step > LedgerEntry.tolerance / 10 else { return }
         if step > Self.lifetime, start > 0 {
             ledger.removeAll { $0.latestTime < start }
-            gap = nil
+            (gap, memory.hasReadServer) = (nil, false)
         }
         // This process has timed its changes by a clock that stood still while no agent ran here.
         for key in ledger.keys(where: { $0.origin == settings.node && $0.latestTime >= start }) {

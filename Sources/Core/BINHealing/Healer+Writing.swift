@@ -1,5 +1,4 @@
 package import BINMessages
-import BINReplica
 
 // The repairs, and the reasons to hold them back.
 
@@ -21,12 +20,14 @@ extension Healer {
         if let id = unheardPeer {
             return "the changes of node \(id) are not logged: \(peers[id]?.failure ?? "")"
         }
+        // A server hangs for good if it has kept about 2,000 packets during a sync (CL-92).
+        if queue.count > 500, serverSyncs.values.contains(.receiving) { return "the server has not ended its own sync" }
         guard hasLearned else { return "the agent must read its server after a gap in a log" }
         let learning = peers.filter { isCurrent($1) && $1.page?.hasLearned == false }.keys.min()
         return learning.map { "the agent of node \($0) must read its server after a gap in a log" }
     }
 
-    mutating func stop() { (memory.isStopped, queue) = (true, RepairQueue()) }
+    mutating func stop() { (memory.isStopped, queue, unfinishedSyncs) = (true, RepairQueue(), [:]) }
 
     /// Lets repairs go on after they have stopped, with any number of removals for ten minutes.
     package mutating func resume(at now: Instant) {
@@ -36,35 +37,48 @@ extension Healer {
         syncs.request()
     }
 
-    /// Returns the next repairs. Call this as often as the server can take them.
+    /// Returns the next repairs. Call this as often as the server can take them, and has confirmed the earlier ones.
     package mutating func repairs(limit: Int, at now: Instant) -> [Repair] {
         advance(to: now)
+        // The server has these calls, so no log is needed.
+        var repairs = exchange(&queue.urgent, with: []).compactMap { key in
+            ledger[key]?.state == .live && isListening ? repair(key, .init(reason: .protected)) : nil
+        }
         if isStopped { queue = RepairQueue() }
-        guard queue.count > 0, obstacle == nil else { return [] }
-        var repairs: [Repair] = []
+        guard queue.count > 0 || !unfinishedSyncs.isEmpty, obstacle == nil
+        else { return repairs }
+        if !queue.hasBulk { repairs += completeSyncs() }
         while repairs.count < limit, let (key, item) = queue.next(at: uptime) {
-            guard let entry = ledger[key], mayWrite(entry) else { continue }
-            let hasExpired = entry.state == .live && entry.version.hasExpired(at: unixSeconds)
-            if hasExpired, item.reason != .stale { continue }
-            if takesPhoneAway(entry) {
-                guard budget.allows(1, remaining: ledger.liveContacts, at: uptime) else {
-                    stop()
-                    break
-                }
-                budget.spend()
-            }
-            let isRemoval = hasExpired || entry.state == .removed
-            let removal =
-                isRemoval || item.removesFirst
-                ? packets.packet(removing: entry.version, upTo: entry.highestSequence) : nil
-            // The server of the latest change may be about to make another one.
-            let overwrites = entry.origin != settings.node || item.reason == .outdated
-            let record = isRemoval ? nil : packets.packet(storing: entry.version, overwrites: overwrites)
-            if settings.writes { ledger.mark(key) { [uptime] in $0.writtenAt = uptime } }
-            repairs.append(
-                Repair(entry, isRemoval: isRemoval, item.reason, packets: [removal, record].compactMap(\.self)))
+            if let repair = repair(key, item) { repairs.append(repair) }
         }
         return repairs
+    }
+
+    private mutating func repair(_ key: RecordVersion.Key, _ item: RepairQueue.Item) -> Repair? {
+        guard let entry = ledger[key], mayWrite(entry) else { return nil }
+        let hasExpired = entry.state == .live && entry.version.hasExpired(at: unixSeconds)
+        if hasExpired, item.reason != .stale { return nil }
+        if entry.isMissing, takesPhoneAway(entry) {
+            guard budget.allows(1, remaining: ledger.liveContacts, at: uptime) else {
+                stop()
+                return nil
+            }
+            budget.spend()
+        }
+        if settings.writes {
+            ledger.mark(key) { [uptime] in ($0.writtenAt, $0.isMissing) = (uptime, $0.isMissing && $0.state == .live) }
+        }
+        let origin = entry.isFound || entry.origin == 0 ? nil : entry.origin
+        let removal = { [packets] in
+            packets.repair(removing: entry.version, upTo: entry.highestSequence, item.reason, origin: origin)
+        }
+        guard !hasExpired, entry.state == .live else { return removal() }
+        // The server of the latest change may be about to make another one. Only *created* protects a call (DL-42).
+        let protects = item.reason == .restored && unfinishedSyncs[.dialog] != nil
+        let overwrites = entry.origin != settings.node && !protects || item.reason == .outdated
+        var repair = packets.repair(storing: entry.version, overwrites: overwrites, item.reason, origin: origin)
+        if item.removesFirst { repair.packets = removal().packets + repair.packets }
+        return repair
     }
 
     func mayWrite(_ entry: LedgerEntry) -> Bool {

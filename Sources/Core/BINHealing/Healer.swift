@@ -1,5 +1,4 @@
 package import BINMessages
-package import BINReplica
 
 /// Decides how to make one server equal to the logs of all agents (Spec/extensions/healing.md). It does no I/O and reads no clock.
 ///
@@ -17,7 +16,7 @@ package struct Healer: Sendable {
     package struct Settings: Sendable {
         package var node: Int32
         /// The kinds of records that the server shares.
-        package var kinds: [ClusterRecord.Kind] = [.contact, .dialog]
+        package var kinds: [RecordVersion.Kind] = [.contact, .dialog, .gateway]
         /// The share of the contacts that repairs may remove, in percent.
         package var removalShare = 20
         /// Whether repairs reach the server. Otherwise they are only reported.
@@ -49,6 +48,18 @@ package struct Healer: Sendable {
     var queue = RepairQueue()
     var budget: RemovalBudget
     var syncs = SyncSchedule()
+    var counts = CountLog()
+    var probing = Probing()
+    /// The addresses of record that the server has just removed, each with the time.
+    private var removedAoRs: [(group: RecordVersion.Group, time: Int64)] = []
+    /// The number of times that such a packet has removed a live contact from the other servers.
+    private(set) var wrongRemovals: Int32 = 0
+    /// The sharing tags whose calls the ledger has shared, as of the latest comparison.
+    var sharedTags: Set<String> = []
+    var twinTrials: [TwinTrial] = []
+    var serverSyncs: [RecordVersion.Kind: ServerSync] = [:]
+    /// The numbers of chunks of the failed syncs that the agent completes.
+    var unfinishedSyncs: [RecordVersion.Kind: Int32] = [:]
 
     /// The milliseconds on the monotonic clock, and the Unix time, of the latest call.
     private(set) var uptime: Int64
@@ -93,7 +104,8 @@ package struct Healer: Sendable {
     var clock: Int64 { min(uptime + offset, LedgerEntry.numbers.upperBound - 1) }
     var isPaused: Bool { pause.contains(uptime) }
 
-    mutating func advance(to now: Instant) {
+    /// Notes that the process runs. Call this at least once a second, or it counts as suspended.
+    package mutating func advance(to now: Instant) {
         let time = max(now.nanoseconds / 1_000_000, uptime)
         if time - uptime > 1000 {
             pause = (isPaused ? pause.lowerBound : uptime)..<time + 1000
@@ -115,6 +127,8 @@ package struct Healer: Sendable {
             announcements = number == 0 ? [packet] : [announcements[0], packet]
             return announcement &+= 1
         }
+        if packets.hasCounts(packet, of: settings.node) { return counts.append(packet, at: uptime) }
+        if let group = packets.group(removedBy: packet) { return removedAoRs.append((group, clock)) }
         let whole = packets.version(in: packet)
         let version =
             whole
@@ -129,28 +143,11 @@ package struct Healer: Sendable {
         if version.kind == .contact, !version.isRemoval, replacesTwins(version, known) {
             entry.replacedTwinsAt = entry.time
         }
+        if withholds(version) { entry.state = .abandoned }
         take(entry, carries: false)
-    }
-
-    /// Finds out from the server's packets whether a new Call-ID replaces a contact (HE-8).
-    private mutating func replacesTwins(_ version: RecordVersion, _ known: LedgerEntry?) -> Bool {
-        let twins = ledger.siblings(of: version.key).filter {
-            $0.key.name == version.key.name && $0.state == .live && !$0.version.hasExpired(at: unixSeconds)
+        if version.kind == .dialog, !version.isRemoval, known == nil, awaitsDialogs {
+            queue.add(version.key, .init(reason: .protected), at: uptime)
         }
-        // Only an undisturbed server has what the ledger says.
-        let isCalm = isListening && gap == nil && !missesOthers && !memory.isRestoring && memory.disturbedSince == nil
-        switch version.matching {
-        case .inserted:
-            let hasRested = twins.contains { $0.isFound || clock - $0.latestTime > 3 * LedgerEntry.tolerance }
-            if isCalm, hasRested { memory.keepsTwins = true }
-        case .updated:
-            // A refresh says nothing about the other contacts.
-            if known?.state == .live { return false }
-            if isCalm, !twins.isEmpty { memory.keepsTwins = false }
-        case .replaces: return true
-        case .keeps, .unknown: return false
-        }
-        return !memory.keepsTwins
     }
 
     /// Merges a change, and queues the records that the servers' own packets may not set right (HE-13).
@@ -159,6 +156,8 @@ package struct Healer: Sendable {
         if entry.version.kind == .contact, !entry.isFound { memory.hearsContacts = true }
         let before = ledger.groups[entry.key.group] ?? []
         let changed = ledger.merge(entry)
+        guard !changed.isEmpty else { return }
+        if carries, entry.version.kind == .contact, entry.state == .live, before.isEmpty { budget.credit() }
         let isConflict = before.contains { other in
             let isClose = !other.isFound && abs(other.time - entry.time) < 2 * LedgerEntry.tolerance
             guard entry.version.kind == .contact else {
@@ -172,7 +171,7 @@ package struct Healer: Sendable {
             let wasWritten = ledger[key]?.writtenAt.map { uptime - $0 < 5000 } ?? false
             if carries || wasWritten { queue.add(key, .init(reason: carries ? .carried : .conflict), at: uptime) }
         }
-        guard isConflict, !changed.isEmpty, !entry.isFound, clock - entry.latestTime < 5000 else { return }
+        guard isConflict, !entry.isFound, clock - entry.latestTime < 5000 else { return }
         for other in ledger.groups[entry.key.group] ?? [] where other.state == .live || clock - other.latestTime < 5000
         {
             queue.add(other.key, .init(reason: .conflict), at: uptime)
@@ -191,6 +190,12 @@ package struct Healer: Sendable {
         syncs.discardReading()
         syncs.request()
     }
+
+    /// Notes that the server belongs to no federation, so that its member gets all changes of contacts (UL-23).
+    package mutating func noteContactsAreShared() { memory.hearsContacts = true }
+
+    /// Whether contacts are repaired. In a possible federation, a change must first show that they arrive.
+    package var hearsContacts: Bool { memory.hearsContacts }
 
     /// Notes that something else has shown a difference between the servers.
     package mutating func noteDifference() { syncs.request() }
@@ -216,6 +221,8 @@ package struct Healer: Sendable {
             peers[id] = peer
         }
         if exchange(&hasSynced, with: false) { queueDialogsAtRisk() }
+        checkRemovedAoRs()
+        releaseFailures()
         compareIfReady()
         sweep()
     }
@@ -229,19 +236,38 @@ package struct Healer: Sendable {
         queueAll()
     }
 
+    /// Notices when the server has removed an address of record with a contact that it lacked (UL-47).
+    private mutating func checkRemovedAoRs() {
+        // The removals of its contacts may follow the packet.
+        let due = removedAoRs.prefix { clock - $0.time >= 300 }
+        removedAoRs.removeFirst(due.count)
+        let hasHit = due.contains { group, time in
+            ledger.groups[group]?.contains {
+                $0.state == .live && $0.time <= time && !$0.version.hasExpired(at: unixSeconds)
+            } == true
+        }
+        guard hasHit else { return }
+        wrongRemovals &+= 1
+        noteDisturbance()
+    }
+
     mutating func queueAll() {
         queue = RepairQueue()
         for key in ledger.keys(where: { $0.state == .live }) { queue.add(key, .init(reason: .restored), at: uptime) }
     }
 
-    /// Queues the dialogs that a server's own sync gets wrong: young ones, and those with the id of another (DL-35, DL-41).
-    private mutating func queueDialogsAtRisk() {
-        let keys = ledger.keys {
-            $0.version.kind == .dialog
-                && (!$0.isFound && clock - $0.latestTime < 5000
-                    || $0.state == .live && !ledger.siblings(of: $0.key).isEmpty)
+    /// Queues the groups that have changed since the links were last in order. Late packets can have hit any of them.
+    mutating func queueRepeats() {
+        let since = memory.disturbedSince ?? clock
+        let changed = ledger.groups.values.filter { $0.contains { !$0.isFound && $0.latestTime >= since } }
+        // Late packets certainly undo a change that their sender did not know. The queue begins with its last entry.
+        let isContested = { (group: [LedgerEntry]) in group.count > 1 || group.contains(where: \.isContested) }
+        for group in changed.filter({ !isContested($0) }) + changed.filter(isContested) {
+            // Only a sync can tell how many contacts the other removals would take.
+            for entry in group where entry.state == .live || !entry.isMissing && entry.latestTime >= since {
+                queue.add(entry.key, .init(reason: .repeated), at: uptime)
+            }
         }
-        for key in keys { queue.add(key, .init(reason: .conflict), at: uptime) }
     }
 
     mutating func noteDisturbance() {
@@ -262,13 +288,23 @@ package struct Healer: Sendable {
         blockedSince = isBlocked ? blockedSince ?? uptime : nil
         if ledger.count > Self.entryLimit { isFull = true }
         if isFull && ledger.count > 0 || uptime - (blockedSince ?? uptime) > Self.lifetime {
-            ledger.removeAll { _ in true }
-            (blockedSince, gap) = (nil, nil)
+            forgetAll()
+            blockedSince = nil
         }
         guard uptime - sweptAt > 60_000 else { return }
         sweptAt = uptime
         ledger.removeAll { [clock, unixSeconds] in
-            clock - $0.latestTime > Self.lifetime && ($0.state != .live || $0.version.hasExpired(at: unixSeconds))
+            clock - $0.latestTime > Self.lifetime
+                && ($0.state != .live || $0.version.kind == .gateway || $0.version.hasExpired(at: unixSeconds))
+        }
+    }
+
+    mutating func forgetAll() {
+        ledger.removeAll { _ in true }
+        (gap, memory.hasReadServer, unfinishedSyncs) = (nil, false, [:])
+        for id in peers.keys {
+            peers[id]?.page = nil
+            peers[id]?.readUntil = nil
         }
     }
 }

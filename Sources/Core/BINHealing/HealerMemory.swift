@@ -1,5 +1,4 @@
 import BINMessages
-import BINReplica
 
 /// The values of a ``Healer`` that outlive its process, apart from the entries.
 package struct HealerMemory: Hashable, Sendable {
@@ -17,6 +16,8 @@ package struct HealerMemory: Hashable, Sendable {
     /// Whether any log has had a change of a contact.
     package var hearsContacts = false
     package var knewAllPeers = false
+    /// Whether the ledger has all records of the server, because a sync has been compared with it.
+    package var hasReadServer = false
     /// Whether the server keeps contacts that differ only in their Call-ID (`matching_mode` 1).
     package var keepsTwins = false
 
@@ -50,7 +51,7 @@ package struct HealerMemory: Hashable, Sendable {
     private static var flags: [String: WritableKeyPath<Self, Bool>] {
         [
             "restoring": \.isRestoring, "stopped": \.isStopped, "hears-contacts": \.hearsContacts,
-            "knew-all-peers": \.knewAllPeers, "keeps-twins": \.keepsTwins,
+            "knew-all-peers": \.knewAllPeers, "keeps-twins": \.keepsTwins, "read-server": \.hasReadServer,
         ]
     }
 
@@ -66,7 +67,7 @@ extension Healer {
     /// The entries of one group, as the file has them; none if the group has ended.
     package typealias Row = (name: [UInt8], entries: [UInt8])
 
-    /// Returns what has changed since the latest call.
+    /// Returns the changes since the latest call.
     package mutating func takeUnsaved() -> (memory: HealerMemory, rows: [Row]) {
         var saved = memory
         (saved.clock, saved.unixSeconds) = gap ?? (clock, unixSeconds)
@@ -74,7 +75,7 @@ extension Healer {
         let rows: [Row] = exchange(&ledger.unsaved, with: []).map { group in
             var bytes: [UInt8] = []
             for entry in ledger.groups[group] ?? [] { entry.append(to: &bytes, forOwnUse: true) }
-            return ([group.kind == .contact ? 0 : 1] + group.name, bytes)
+            return ([group.kind.rawValue] + group.name, bytes)
         }
         return (saved, rows)
     }
@@ -95,8 +96,7 @@ extension Healer {
         (offset, provisionalSince) = (start - uptime, start)
         // The removals of that time may be forgotten. The wall clock decides no conflict here.
         if downtime.map({ _ in start - saved.clock }) ?? (unixSeconds - saved.unixSeconds) * 1000 > Self.lifetime {
-            ledger.removeAll { _ in true }
-            gap = nil
+            forgetAll()
         }
         if memory.isRestoring { queueAll() }
         return true

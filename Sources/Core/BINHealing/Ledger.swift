@@ -1,5 +1,3 @@
-import BINReplica
-
 /// The latest state of each record, in the order in which this agent learned of it. So the log is as large as the data.
 struct Ledger: Sendable {
     typealias Group = RecordVersion.Group
@@ -27,7 +25,9 @@ struct Ledger: Sendable {
         var entry = known?.merged(with: change) ?? change
         if let known {
             (entry.position, entry.writtenAt, entry.isMissing) = (known.position, known.writtenAt, known.isMissing)
+            entry.isContested = known.isContested
             guard entry != known else { return [] }
+            if !known.isFound, known.origin != change.origin { entry.isContested = true }
             entry.isMissing = change.isMissing
         }
         put(entry)

@@ -1,10 +1,8 @@
-import BINReplica
-
 /// The latest known state of one record. Times are milliseconds on the common clock of the agents (HE-5).
 struct LedgerEntry: Hashable, Sendable {
     enum State: Int32, Sendable {
         case live
-        /// The record has vanished while changes were missed, so no agent writes or removes it.
+        /// The present state is not known, so no agent writes or removes the record.
         case abandoned
         case removed
     }
@@ -26,8 +24,10 @@ struct LedgerEntry: Hashable, Sendable {
 
     /// Whether a sync has shown the record, and no log. It may be outdated.
     var isFound = false
-    /// Whether the server may never have got the record, or the latest sync lacked it.
+    /// Whether the server may never have got this state, or the latest sync had another one.
     var isMissing = false
+    /// Whether different servers have changed the record.
+    var isContested = false
     /// The uptime at which the record was last written.
     var writtenAt: Int64?
     /// The position in the log.
@@ -65,6 +65,9 @@ struct LedgerEntry: Hashable, Sendable {
             result =
                 isEnded || logged.covers(found.version) || logged.version.sequence > found.version.sequence
                 ? logged : found
+            if version.kind == .dialog, result.state == .live, result.version.packet.count <= Self.packetLimit {
+                result.isFound = false
+            }
         } else if loser.disproves(winner) {
             result = loser
             (result.origin, result.time) = (0, winner.time + 1)

@@ -9,6 +9,7 @@ package struct LedgerRequest: Hashable, Sendable {
     package var run: Int32 = 0
     package var next: Int64 = 0
     package var announcement: Int32 = 0
+    package var nextCount: Int64 = 0
 
     package init(reader: Int32) { self.reader = reader }
 }
@@ -30,16 +31,23 @@ package struct LedgerPage: Hashable, Sendable {
     package var hasRestarted = false
     /// Whether it has read its server since it learned of the latest gap in any log.
     package var hasLearned = false
+    /// The sharing tags of its server whose calls are all in the log (HE-4).
+    package var tags: [String] = []
     /// The link of its server to that of the reader.
     package var link = ServerLink(.none)
     /// A number that changes with ``announcements``.
     package var announcement: Int32 = 0
     /// The first and the latest CAP_UPDATE of a restarted server, unless the reader has them (HE-19).
     package var announcements: [[UInt8]] = []
+    /// The latest packets with counts while the server of the reader does not get them, and the position after them (HE-20).
+    package var counts: [[UInt8]] = []
+    package var nextCount: Int64 = 0
     package var entries: [UInt8] = []
 
     /// The values of times and positions.
     package static let numbers = LedgerEntry.numbers
+    package static let tagLimit = 32
+    package static let countLimit = CountLog.pageLimit
 
     package init(release: Release) { self.release = release }
 }
@@ -57,6 +65,10 @@ package struct ServerLink: Hashable, Sendable {
     package var path: Path
     /// A number that changes whenever packets may have been lost.
     package var breaks: Int32
+    /// Whether a connection still has old packets, which may be one of an earlier process.
+    package var holdsPackets = false
+    /// A number that changes whenever such a connection has drained or ended.
+    package var drains: Int32 = 0
 
     package init(_ path: Path, breaks: Int32 = 0) { (self.path, self.breaks) = (path, breaks) }
 

@@ -8,7 +8,7 @@ package struct RecordPackets: Sendable {
     private let messages: ReleaseMessages
     private let contacts: ContactLayout
     private let sync: ClustererLayout
-    private let routing: Routing
+    let routing: Routing
 
     /// The layout of 3.4 to 4.0.
     private static let dialogs = DialogLayout.l
@@ -23,28 +23,39 @@ package struct RecordPackets: Sendable {
         (self.release, self.contacts, self.sync, self.routing) = (release, contacts, sync, routing)
     }
 
+    /// Returns the packets of the newest release that can have sent a sync; nil if none can be healed.
+    package init?(reading sync: [[UInt8]], routing: Routing) {
+        let candidates = ReleaseSet.all.releases.filter { $0 <= .newest }.reversed().lazy
+        let found = candidates.compactMap { RecordPackets($0, routing: routing) }.first { packets in
+            sync.allSatisfy { packets.versions(inSync: $0) != nil }
+        }
+        guard let found else { return nil }
+        self = found
+    }
+
     /// Returns whether the servers of a release send the same packets.
     package func accepts(_ other: Release) -> Bool {
+        guard other != release else { return true }
         let layouts = ReplicationLayouts(other)
         return layouts.contact == contacts && layouts.dialog == Self.dialogs
     }
 
     // MARK: Reading
 
-    private func message(in packet: [UInt8]) -> (kind: MessageKind, body: Range<Int>)? {
+    func message(in packet: [UInt8]) -> (kind: MessageKind, body: Range<Int>, header: PacketHeader)? {
         let bytes = packet.span.bytes
         guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3), header.length == packet.count,
             let opened = try? OpenedPacket(bytes, header)
         else { return nil }
-        return messages.kind(of: opened).map { ($0, opened.body) }
+        return messages.kind(of: opened).map { ($0, opened.body, header) }
     }
 
-    private func decode<M: Message>(_: M.Type, _ packet: [UInt8], _ body: Range<Int>, _ layout: M.Layout) -> M? {
+    func decode<M: Message>(_: M.Type, _ packet: [UInt8], _ body: Range<Int>, _ layout: M.Layout) -> M? {
         try? M(decoding: packet.span.bytes, range: body, in: layout)
     }
 
     private func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind)? {
-        guard let (kind, body) = message(in: packet) else { return nil }
+        guard let (kind, body, _) = message(in: packet) else { return nil }
         switch kind {
         case .contactInsert: return decode(ContactInsert.self, packet, body, contacts).map { ($0.record, kind) }
         case .contactUpdate: return decode(ContactUpdate.self, packet, body, contacts).map { ($0.record, kind) }
@@ -59,7 +70,7 @@ package struct RecordPackets: Sendable {
     }
 
     private func dialog(in packet: [UInt8]) -> DialogState? {
-        guard let (kind, body) = message(in: packet) else { return nil }
+        guard let (kind, body, _) = message(in: packet) else { return nil }
         switch kind {
         case .dialogCreated: return decode(DialogCreated.self, packet, body, Self.dialogs)?.content
         case .dialogUpdated: return decode(DialogUpdated.self, packet, body, Self.dialogs)?.content
@@ -77,7 +88,7 @@ package struct RecordPackets: Sendable {
     package func version(in packet: [UInt8]) -> RecordVersion? {
         func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
         if let (record, kind) = contact(in: packet), !record.aor.isEmpty, !record.contact.isEmpty {
-            let group = RecordVersion.Group(kind: .contact, name: text(record.domain) + [0] + text(record.aor))
+            let group = Self.group(record.domain, record.aor, in: packet)
             var version = RecordVersion(
                 .init(group: group, name: text(record.contact), instance: text(record.callID)), packet: packet)
             (version.isRemoval, version.sequence) = (kind == .contactDelete, Int64(max(record.cseq, 0)))
@@ -85,6 +96,11 @@ package struct RecordPackets: Sendable {
             version.expires = Int64(min(record.expires, 1 << 40))
             let usual: RecordVersion.Matching = kind == .contactInsert ? .inserted : .updated
             version.matching = [-1: usual, 0: .replaces, 1: .keeps][record.match.mode] ?? .unknown
+            return version
+        }
+        if let gateway = gateway(in: packet) {
+            var version = RecordVersion(gateway.key, packet: packet)
+            version.sequence = gateway.state.rawValue
             return version
         }
         // An empty Call-ID would crash the server (DL-37).
@@ -99,6 +115,16 @@ package struct RecordPackets: Sendable {
         return version
     }
 
+    /// Returns the address of record that a packet removes with all its contacts; nil for other packets.
+    func group(removedBy packet: [UInt8]) -> RecordVersion.Group? {
+        guard let (kind, body, _) = message(in: packet), kind == .aorDelete else { return nil }
+        return decode(AoRDelete.self, packet, body, contacts).map { Self.group($0.domain, $0.aor, in: packet) }
+    }
+
+    private static func group(_ table: Text, _ aor: Text, in packet: [UInt8]) -> RecordVersion.Group {
+        RecordVersion.Group(kind: .contact, name: Array(packet[table.range] + [0] + packet[aor.range]))
+    }
+
     private static func group(ofDialog number: Int32) -> RecordVersion.Group {
         RecordVersion.Group(kind: .dialog, name: [UInt8](littleEndian: number))
     }
@@ -107,12 +133,20 @@ package struct RecordPackets: Sendable {
         DialogText.records(packet.span.bytes.extracting(state.variables.range), .typed) ?? []
     }
 
+    /// Returns the sharing tag of a dialog, and the Unix time at which it began.
+    func origin(of version: RecordVersion) -> (tag: String?, start: Int64)? {
+        dialog(in: version.packet).map { state in
+            let tag = variables(of: state, in: version.packet).first { $0.name == Array(Dialog.tagVariable.utf8) }
+            return (tag.map { String(wire: $0.value) }, Int64(UInt32(truncatingIfNeeded: state.startTime)))
+        }
+    }
+
     /// Returns a dialog with the variable or the CSeq that a packet changes; nil if it changes none.
     /// - Parameter candidates: returns the known dialogs of a group.
     func dialog(
         amendedBy packet: [UInt8], among candidates: (RecordVersion.Group) -> [RecordVersion]
     ) -> RecordVersion? {
-        guard let (kind, body) = message(in: packet) else { return nil }
+        guard let (kind, body, _) = message(in: packet) else { return nil }
         let value = kind == .dialogValue ? decode(DialogValue.self, packet, body, Self.dialogs) : nil
         let cseq = kind == .dialogCSeqUpdate ? decode(DialogCSeqUpdate.self, packet, body, Self.dialogs) : nil
         guard let number = value?.hashID ?? cseq?.hashID, let callID = value?.callID ?? cseq?.callID,
@@ -139,23 +173,38 @@ package struct RecordPackets: Sendable {
         return encode(message, Self.dialogs, texts).flatMap(version)
     }
 
-    /// Returns the records in a packet of a sync; nil if it is damaged.
+    /// Returns the records in all packets of syncs; nil if one cannot be read.
+    package func versions(inSync packets: [[UInt8]]) -> [RecordVersion]? {
+        var all: [RecordVersion] = []
+        for packet in packets {
+            guard let versions = versions(inSync: packet) else { return nil }
+            all += versions
+        }
+        return all
+    }
+
+    /// Returns the records in a packet of a sync; nil if it is damaged, or in the layout of another release.
     package func versions(inSync packet: [UInt8]) -> [RecordVersion]? {
-        guard let (kind, body) = message(in: packet), kind == .syncPacket,
+        guard let (kind, body, _) = message(in: packet), kind == .syncPacket,
             let content = decode(SyncPacket.self, packet, body, sync)
         else { return nil }
         let chunks = SyncChunks(packet.span.bytes, range: content.chunks.range, isSized: true)
-        let hasContacts = packet[content.capability.range].elementsEqual(ClusterRecord.Kind.contact.capability.utf8)
+        let capability = String(wire: Array(packet[content.capability.range]))
         var versions: [RecordVersion] = []
         for range in chunks.contents where !range.isEmpty {
             let chunk = Array(packet[range])
             let single: [UInt8]?
-            if hasContacts {
-                guard let message = decode(ContactSyncChunk.self, chunk, chunk.indices, contacts) else { return nil }
+            if capability == CapabilityName.contacts {
+                guard content.dataVersion == ContactSyncChunk.identity(in: contacts)?.version.map(Int32.init),
+                    let message = decode(ContactSyncChunk.self, chunk, chunk.indices, contacts)
+                else { return nil }
                 single = message.kind == 0 ? nil : encode(message.contact, contacts, chunk)
-            } else {
+            } else if capability == CapabilityName.dialogs {
                 guard let message = decode(DialogCreated.self, chunk, chunk.indices, Self.dialogs) else { return nil }
                 single = encode(message, Self.dialogs, chunk)
+            } else {
+                guard let gateway = gateway(inChunk: chunk, of: capability) else { return nil }
+                single = packets(setting: gateway).last
             }
             if let version = single.flatMap(version), !version.isRemoval { versions.append(version) }
         }
@@ -164,22 +213,46 @@ package struct RecordPackets: Sendable {
 
     /// Returns the sequence number of a CAP_UPDATE that a node has made itself; nil for other packets.
     func number(ofAnnouncement packet: [UInt8], by node: Int32) -> Int32? {
-        guard let (kind, body) = message(in: packet), kind == .capabilityUpdate,
+        guard let (kind, body, _) = message(in: packet), kind == .capabilityUpdate,
             let update = decode(CapabilityUpdate.self, packet, body, sync), update.origin.source == node
         else { return nil }
         return update.sequence
     }
 
-    // MARK: Writing
-
-    private func encode<M: Message>(_ message: M, _ layout: M.Layout, _ texts: [UInt8]) -> [UInt8]? {
-        guard var producer = try? ReplicationProducer(for: release, routing: routing) else { return nil }
-        return try? producer.packet(of: message, in: layout, texts: texts)
+    /// Returns whether a packet has the counts of profiles or pipes of a node.
+    func hasCounts(_ packet: [UInt8], of node: Int32) -> Bool {
+        guard let (kind, _, header) = message(in: packet), kind == .profileCounters || kind == .pipeCounters,
+            let trailer = try? Routing(trailerOf: packet.span.bytes, header: header)
+        else { return false }
+        return (trailer.cluster, trailer.source, trailer.destinationCluster) == (routing.cluster, node, nil)
     }
 
-    /// Returns the packet that gives a server a record, and no other one (HE-14).
+    // MARK: Writing
+
+    /// Returns the counts of a node as that node would send them to the own server (HE-20); nil for other packets.
+    func packet(passingCounts packet: [UInt8], of node: Int32) -> [UInt8]? {
+        hasCounts(packet, of: node) ? packet.dropLast(4) + [UInt8](littleEndian: routing.destination) : nil
+    }
+
+    /// Returns the packet that completes a sync of which the server has got a number of chunks (HE-23).
+    func packet(endingSyncOf capability: String, chunks: Int32) -> [UInt8]? {
+        var end = SyncEnd()
+        (end.capability, end.chunkCount) = (Text(0..<capability.utf8.count), chunks)
+        return encode(end, sync, Array(capability.utf8))
+    }
+
+    func encode<M: Message>(_ message: M, _ layout: M.Layout, _ texts: [UInt8]) -> [UInt8]? {
+        message.packet(in: layout, texts: texts, routing: routing)
+    }
+
+    /// Returns the packets that give a server a record, and no other one (HE-14).
     /// - Parameter overwrites: whether a server that has the dialog takes its fields.
-    func packet(storing version: RecordVersion, overwrites: Bool) -> [UInt8]? {
+    func packets(storing version: RecordVersion, overwrites: Bool) -> [[UInt8]] {
+        if let gateway = gateway(in: version.packet) { return packets(setting: gateway) }
+        return packet(storing: version, overwrites: overwrites).map { [$0] } ?? []
+    }
+
+    private func packet(storing version: RecordVersion, overwrites: Bool) -> [UInt8]? {
         if let record = contact(in: version.packet)?.record {
             var insert = ContactInsert()
             insert.record = record

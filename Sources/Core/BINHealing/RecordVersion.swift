@@ -1,10 +1,12 @@
-package import BINReplica
-
-/// One state of a contact or dialog, as a server has sent it.
+/// One state of a contact, a dialog or a gateway, as a server has sent it.
 package struct RecordVersion: Hashable, Sendable {
+    package enum Kind: UInt8, Sendable {
+        case contact, dialog, gateway
+    }
+
     /// The records that one packet can hit together: the contacts of an AoR, or the dialogs with one number (HE-3).
     package struct Group: Hashable, Sendable {
-        package let kind: ClusterRecord.Kind
+        package let kind: Kind
         package let name: [UInt8]
     }
 
@@ -30,9 +32,10 @@ package struct RecordVersion: Hashable, Sendable {
 
     package let key: Key
     package var isRemoval = false
-    /// A number that grows with each request: the CSeq of a contact, or the CSeqs and the state of a dialog.
+    /// A number that grows with each request: the CSeq of a contact, or the CSeqs and the state of a dialog. For a
+    /// gateway, it is the state.
     var sequence: Int64 = 0
-    /// The `lastModified` of a contact. It only tells versions apart, because the clock of its server may be wrong.
+    /// The `lastModified` of a contact. For agents, it only tells versions apart, because the clock of its server may be wrong.
     var modified: Int64 = 0
     /// The Unix time of the expiry; 0 for never.
     var expires: Int64 = 0
@@ -43,7 +46,8 @@ package struct RecordVersion: Hashable, Sendable {
 
     init(_ key: Key, packet: [UInt8]) { (self.key, self.packet) = (key, packet) }
 
-    var kind: ClusterRecord.Kind { key.group.kind }
+    var kind: Kind { key.group.kind }
+    var gatewayState: Gateway.State? { kind == .gateway ? Gateway.State(rawValue: sequence) : nil }
 
     /// Returns whether a server may already have let the record expire.
     func hasExpired(at unixSeconds: Int64) -> Bool { expires != 0 && expires - 2 <= unixSeconds }

@@ -22,6 +22,9 @@ struct RemovalBudget: Sendable {
 
     mutating func spend() { spent += 1 }
 
+    /// Notes a new phone that the agent passes on. Phones that come and go during a long split then cost nothing.
+    mutating func credit() { spent = max(spent - 1, 0) }
+
     /// Allows all removals for one period.
     mutating func lift(at uptime: Int64) { (start, isLifted) = (uptime, true) }
 }

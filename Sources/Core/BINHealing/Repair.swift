@@ -1,7 +1,6 @@
-package import BINReplica
 import BINWire
 
-/// A change that an agent makes on its own server.
+/// A change that an agent or the command `repair` makes on one server.
 package struct Repair: Hashable, Sendable {
     package enum Reason: String, CaseIterable, Sendable {
         /// A sync has shown that the server lacks the record.
@@ -14,27 +13,85 @@ package struct Repair: Hashable, Sendable {
         case carried
         /// Another change can have hit the record by mistake.
         case conflict
-        /// The server has restarted.
+        /// Late packets can have undone the change.
+        case repeated
+        /// The server has restarted, or its own sync has failed.
         case restored
+        /// The server waits for a sync that would drop this call.
+        case protected
     }
 
-    package let kind: ClusterRecord.Kind
-    package let isRemoval: Bool
+    package enum Action: String, Sendable {
+        case store, remove
+        /// A gateway is used again, is probed until it answers, or is switched off.
+        case enable, probe, disable
+        /// The server's own sync counts as complete.
+        case complete
+    }
+
+    /// The record as people know it.
+    package struct Subject: Hashable, Sendable {
+        package enum Kind: String, Sendable {
+            case contact, dialog, gateway, sync
+        }
+
+        package let kind: Kind
+        package var aor: String?
+        /// The URI of a contact.
+        package var contact: String?
+        package var callID: String?
+        /// The gateway, or the capability of a sync.
+        package var name: String?
+
+        package init(_ kind: Kind) { self.kind = kind }
+    }
+
+    package let subject: Subject
+    package let action: Action
     package let reason: Reason
     /// The node whose server has made the change; nil if it is unknown.
     package let origin: Int32?
-    package let packets: [[UInt8]]
-    private let key: RecordVersion.Key
+    package var packets: [[UInt8]] = []
 
-    init(_ entry: LedgerEntry, isRemoval: Bool, _ reason: Reason, packets: [[UInt8]]) {
-        (kind, key, origin) = (entry.version.kind, entry.key, entry.isFound || entry.origin == 0 ? nil : entry.origin)
-        (self.isRemoval, self.reason, self.packets) = (isRemoval, reason, packets)
+    package init(_ action: Action, _ subject: Subject, _ reason: Reason, origin: Int32?) {
+        (self.action, self.subject, self.reason, self.origin) = (action, subject, reason, origin)
+    }
+}
+
+extension RecordPackets {
+    func subject(of version: RecordVersion) -> Repair.Subject {
+        let key = version.key
+        var subject = Repair.Subject(version.kind == .contact ? .contact : version.kind == .dialog ? .dialog : .gateway)
+        switch version.kind {
+        case .contact:
+            subject.aor = String(wire: Array(key.group.name.drop { $0 != 0 }.dropFirst()))
+            (subject.contact, subject.callID) = (String(wire: key.name), String(wire: key.instance))
+        case .dialog: subject.callID = String(wire: key.name)
+        case .gateway: subject.name = gateway(in: version.packet)?.title
+        }
+        return subject
     }
 
-    package var callID: String { String(wire: kind == .contact ? key.instance : key.name) }
-    /// The address of record and the URI of a contact; nil for a dialog.
-    package var contact: (aor: String, uri: String)? {
-        guard kind == .contact else { return nil }
-        return (String(wire: Array(key.group.name.drop { $0 != 0 }.dropFirst())), String(wire: key.name))
+    /// - Parameter sequence: the highest CSeq with which the server may have the contact.
+    func repair(removing version: RecordVersion, upTo sequence: Int64, _ reason: Repair.Reason, origin: Int32?)
+        -> Repair
+    {
+        var repair = Repair(.remove, subject(of: version), reason, origin: origin)
+        repair.packets = packet(removing: version, upTo: sequence).map { [$0] } ?? []
+        return repair
+    }
+
+    /// - Parameter overwrites: whether a server that has the dialog takes its fields.
+    func repair(storing version: RecordVersion, overwrites: Bool, _ reason: Repair.Reason, origin: Int32?) -> Repair {
+        let action: Repair.Action =
+            switch version.gatewayState {
+            case nil: .store
+            case .working?: .enable
+            case .failed?: .probe
+            case .off?: .disable
+            }
+        var repair = Repair(action, subject(of: version), reason, origin: origin)
+        repair.packets = packets(storing: version, overwrites: overwrites)
+        return repair
     }
 }

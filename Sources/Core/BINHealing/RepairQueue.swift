@@ -4,11 +4,16 @@ struct RepairQueue: Sendable {
         let reason: Repair.Reason
         /// Whether the server has the contact twice or with a higher CSeq, so that an insert would not replace it.
         var removesFirst = false
+
+        var isFresh: Bool { reason == .carried || reason == .conflict }
+        var isShown: Bool { reason == .missing || reason == .outdated || reason == .stale }
     }
 
     private var items: [RecordVersion.Key: Item] = [:]
     private var fresh: ArraySlice<(key: RecordVersion.Key, due: Int64)> = []
     private var bulk: [RecordVersion.Key] = []
+    /// The calls to protect. They wait for nothing.
+    var urgent: [RecordVersion.Key] = []
 
     /// The time for which a fresh change waits, in milliseconds. The packets of the servers come first.
     private static let delay: Int64 = 300
@@ -17,20 +22,24 @@ struct RepairQueue: Sendable {
     var hasBulk: Bool { !bulk.isEmpty }
 
     mutating func add(_ key: RecordVersion.Key, _ item: Item, at uptime: Int64) {
-        guard items[key] == nil else { return }
-        items[key] = item
-        if item.reason == .carried || item.reason == .conflict {
-            fresh.append((key, uptime + Self.delay))
+        guard item.reason != .protected else { return urgent.append(key) }
+        if let waiting = items[key] {
+            // A sync knows more than the reasons for which a record is written unseen.
+            if item.isShown, !waiting.isShown { items[key] = item }
+            guard item.isFresh, !waiting.isFresh else { return }
         } else {
-            bulk.append(key)
+            items[key] = item
         }
+        if item.isFresh { fresh.append((key, uptime + Self.delay)) } else { bulk.append(key) }
     }
 
     mutating func next(at uptime: Int64) -> (key: RecordVersion.Key, item: Item)? {
-        let isDue = fresh.first.map { $0.due <= uptime } ?? false
-        guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else { return nil }
-        // A slice keeps the memory of the items that have left it.
-        if isDue, fresh.startIndex > fresh.count + 1000 { fresh = ArraySlice(Array(fresh)) }
-        return items.removeValue(forKey: key).map { (key, $0) }
+        while true {
+            let isDue = fresh.first.map { $0.due <= uptime } ?? false
+            guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else { return nil }
+            // A slice keeps the memory of the items that have left it.
+            if isDue, fresh.startIndex > fresh.count + 1000 { fresh = ArraySlice(Array(fresh)) }
+            if let item = items.removeValue(forKey: key) { return (key, item) }
+        }
     }
 }

@@ -30,7 +30,7 @@ extension ClusterMember {
         settle()
     }
 
-    /// Sends a neighbour a flooded packet of another node, as if this member had got it on a link (HE-19).
+    /// Sends a neighbour a packet of another node as it is (HE-19, HE-20).
     package mutating func pass(_ packet: [UInt8], to id: Int32) {
         if nextHop(to: id) == id { actions.append(.send(packet, to: id)) }
     }

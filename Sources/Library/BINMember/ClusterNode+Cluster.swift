@@ -174,7 +174,7 @@ extension ClusterNode {
 
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
 
-    /// Sends a neighbour a flooded packet of another node.
+    /// Sends a neighbour a packet of another node as it is.
     package func pass(_ packet: [UInt8], to node: Int32) { act { member, _ in member.pass(packet, to: node) } }
 
     /// Enables or disables this node. A disabled node sends no packets and ignores received ones.

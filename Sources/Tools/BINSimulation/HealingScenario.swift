@@ -122,8 +122,10 @@ private struct SimulatedUsers {
             let live = calls.filter(\.isLive).map(\.callID)
             return Set(contacts.map(\.uri) + server.dialogs.map(\.callID).filter(live.contains))
         }
-        let before = present()
+        // A single packet that stores a record removes none.
+        let before = repair.action == .store && repair.packets.count == 1 ? [] : present()
         for packet in repair.packets { server.apply(packet) }
+        guard !before.isEmpty else { return }
         violations += before.subtracting(present()).map { "an agent has removed \($0) as \(repair.reason)" }
     }
 

@@ -39,7 +39,6 @@ struct HealingWorld {
         let stalls: Bool
         let partsAgents: Bool
         var end: Int64
-        var held: [(packet: [UInt8], host: Int)] = []
     }
 
     var random: SeededRandom
@@ -50,6 +49,8 @@ struct HealingWorld {
     /// The links as each agent sees them, up to two seconds late.
     private var links: [[Int32: ServerLink]] = []
     private var breaks: [[Int32]] = []
+    /// For each sender and receiver, the packets that TCP still holds after a split, and the number of such bursts so far.
+    private var late: [[(packets: [[UInt8]], due: Int64, drains: Int32)]] = []
     private let omission: HealingScenario.Omission?
     private let packets = RecordPackets(ModelServer.release, routing: Routing(cluster: 1, source: 99, destination: 1))
 
@@ -62,11 +63,14 @@ struct HealingWorld {
             hosts.append(Host(node: node, server: ModelServer(node), skew: skew))
         }
         breaks = hosts.map { _ in hosts.map { _ in 0 } }
+        late = hosts.map { _ in hosts.map { _ in ([], 0, 0) } }
         links = hosts.indices.map(currentLinks)
         for index in hosts.indices { startAgent(index) }
     }
 
-    var isSettled: Bool { hosts.allSatisfy { $0.agent?.isSettled == true } }
+    var isSettled: Bool {
+        hosts.allSatisfy { $0.agent?.isSettled == true } && late.joined().allSatisfy(\.packets.isEmpty)
+    }
 
     private func areApart(_ first: Int, _ second: Int) -> Bool {
         split.map { $0.sides[first] != $0.sides[second] } ?? false
@@ -109,10 +113,21 @@ struct HealingWorld {
 
     private mutating func endFaults() {
         if let ended = split, ended.end <= now {
-            let isHidden = ended.stalls && omission == .repeatAfterStall
-            for item in ended.held { inFlight.add(item, at: now + (isHidden ? 8000 : 0)) }
             breakLinks { ended.sides[$0] != ended.sides[$1] }
             split = nil
+            // TCP tries again only after a while.
+            for sender in hosts.indices {
+                for receiver in hosts.indices { late[sender][receiver].due = now + Int64(random.below(8000)) }
+            }
+        }
+        for sender in hosts.indices {
+            for receiver in hosts.indices where !late[sender][receiver].packets.isEmpty {
+                guard late[sender][receiver].due <= now, !areApart(sender, receiver) else { continue }
+                for packet in exchange(&late[sender][receiver].packets, with: []) {
+                    inFlight.add((packet, receiver), at: now)
+                }
+                late[sender][receiver].drains += 1
+            }
         }
         for index in hosts.indices {
             if !hosts[index].isUp, hosts[index].returns.server <= now {
@@ -146,10 +161,10 @@ struct HealingWorld {
         for packet in change(&hosts[index].server) {
             log(packet, at: index)
             for other in hosts.indices where other != index && hosts[other].isUp {
-                if !areApart(index, other) {
+                if !late[index][other].packets.isEmpty || areApart(index, other) && split?.stalls == true {
+                    late[index][other].packets.append(packet)
+                } else if !areApart(index, other) {
                     inFlight.add((packet, other), at: now + Self.stride)
-                } else if split?.stalls == true {
-                    split?.held.append((packet, other))
                 }
             }
         }
@@ -182,7 +197,12 @@ struct HealingWorld {
         for other in hosts.indices where other != index {
             let cut: ServerLink.Path = split?.stalls == true ? .stalled : .none
             let path = !hosts[index].isUp || !hosts[other].isUp ? .none : areApart(index, other) ? cut : .direct
-            links[hosts[other].node] = ServerLink(path, breaks: breaks[index][other])
+            var link = ServerLink(path, breaks: breaks[index][other])
+            if omission != .repeatAfterStall {
+                (link.holdsPackets, link.drains) = (!late[index][other].packets.isEmpty, late[index][other].drains)
+                if link.holdsPackets, path == .direct { link.path = .stalled }
+            }
+            links[hosts[other].node] = link
         }
         return links
     }

@@ -66,7 +66,7 @@ package struct ModelServer {
             for dialog in dialogs {
                 var created = DialogCreated()
                 created.content = dialog.state
-                all.append(try producer.packet(of: created, in: .l, texts: dialog.texts))
+                all.append(created.packet(in: .l, texts: dialog.texts, routing: routing) ?? [])
             }
             return all
         }
@@ -113,7 +113,7 @@ package struct ModelServer {
         updated.content = state
         (deleted.callID, deleted.fromTag, deleted.toTag) = (state.callID, state.fromTag, state.toTag)
         deleted.hashID = state.hashID
-        if ends { return packets { [try $0.packet(of: deleted, in: layout, texts: texts)] }.first ?? [] }
-        return packets { [try $0.packet(of: updated, in: layout, texts: texts)] }.first ?? []
+        if ends { return deleted.packet(in: layout, texts: texts, routing: routing) ?? [] }
+        return updated.packet(in: layout, texts: texts, routing: routing) ?? []
     }
 }

@@ -46,7 +46,8 @@ struct RootCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "Live cluster",
                 subcommands: [
-                    JoinCommand.self, TopologyCommand.self, DiffCommand.self, TagCommand.self, PingCommand.self,
+                    JoinCommand.self, TopologyCommand.self, DiffCommand.self, RepairCommand.self, TagCommand.self,
+                    PingCommand.self,
                     MessageCommand.self,
                 ]),
             CommandGroup(

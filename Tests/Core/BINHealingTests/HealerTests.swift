@@ -185,7 +185,7 @@ import Testing
         pair.run(5)
         pair.link(true)
         pair.run(10)
-        #expect(pair.repairs.first?.contact?.aor == "alice" && pair.repairs.first?.reason == .missing)
+        #expect(pair.repairs.first?.subject.aor == "alice" && pair.repairs.first?.reason == .missing)
         #expect(pair.agents.allSatisfy { $0?.isSettled == true })
     }
 
@@ -238,9 +238,8 @@ import Testing
         var value = DialogValue()
         (value.callID, value.variable, value.text) = (Text(0..<4), Text(4..<5), Text(5..<6))
         (value.hashID, value.valueType) = (1, 1)
-        var producer = try ReplicationProducer(
-            for: ModelServer.release, routing: Routing(cluster: 1, source: 1, destination: 2))
-        let packet = try producer.packet(of: value, in: .l, texts: Array("callkv".utf8))
+        let routing = Routing(cluster: 1, source: 1, destination: 2)
+        let packet = try #require(value.packet(in: .l, texts: Array("callkv".utf8), routing: routing))
         pair.change(at: 0) { server in
             server.apply(packet)
             return [packet]

@@ -17,6 +17,10 @@ struct Pair {
     var serversAreLinked = true
     var agentsAreLinked = true
     var repairs: [Repair] = []
+    /// The packets of one server that an agent has passed to the other one.
+    var passed: [[UInt8]] = []
+    /// The packets that each server adds to a sync.
+    var gateways: [[[UInt8]]] = [[], []]
     var now = Instant(nanoseconds: 0, unixSeconds: 0)
     private var milliseconds: Int64 = 0
     private let writes: Bool
@@ -72,10 +76,11 @@ struct Pair {
                 agent.tick(
                     links: [other: ServerLink(serversAreLinked ? .direct : .none)], serverStart: starts[index], at: now)
                 if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
-                    _ = agent.take(page, of: other, askedAt: now, at: now)
+                    passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
                 if agent.beginReading(at: now) {
-                    agent.endReading(servers[index].sync.compactMap(Self.packets.version(in:)), at: now)
+                    agent.endReading(
+                        (servers[index].sync + gateways[index]).compactMap(Self.packets.version(in:)), at: now)
                 }
                 for repair in agent.repairs(limit: 200, at: now) {
                     repairs.append(repair)

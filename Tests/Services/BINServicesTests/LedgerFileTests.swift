@@ -34,7 +34,8 @@
             #expect(healer.size.entries == 15)
             healer.tick(links: [:], serverStart: "later", at: now)
             let repairs = healer.repairs(limit: 100, at: now)
-            #expect(repairs.count { $0.contact != nil } == 5 && repairs.count { $0.contact == nil } == 3)
+            #expect(
+                repairs.count { $0.subject.kind == .contact } == 5 && repairs.count { $0.subject.kind == .dialog } == 3)
             #expect(repairs.allSatisfy { $0.reason == .restored && $0.packets.count == 1 })
         }
 
@@ -48,6 +49,13 @@
             let error = #expect(throws: StoreFailure.self) { try self.open() }
             #expect(error?.description.contains(words) == true)
             #expect(FileManager.default.contents(atPath: path) == before)
+        }
+
+        @Test func `the latest repairs are kept`() throws {
+            let file = try LedgerFile(path: path)
+            #expect(try file.read().repairs.count == 2)
+            try file.append(repairs: ["a", "b", "c"], keeping: 2)
+            #expect(try file.read().repairs == ["b", "c"])
         }
 
         @Test func `the log begins anew after an upgrade to other packets`() throws {

@@ -131,7 +131,7 @@ package struct LocalTraffic: Sendable {
             && listings.allSatisfy { $0.peers.values.contains { $0.isReachable && $0.url?.transport == .bins } }
     }
 
-    /// Returns the server's connections with each peer to which it can send; nil if the system does not tell.
+    /// Returns the server's connections with each peer to which it can send, or has sent late packets; nil if the system does not tell.
     package func connections() async -> [Int32: PeerSockets]? {
         guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
         var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
@@ -139,7 +139,8 @@ package struct LocalTraffic: Sendable {
         // Other servers and agents of this machine connect to the same peers, but from other addresses.
         let bound = Set(table.sockets.filter(\.isListening).map(\.local.address))
         let own = listening.compactMap { IPAddress($0.host) }.filter(bound.contains)
-        let sockets = table.sockets.filter { $0.isEstablished && (own.isEmpty || own.contains($0.local.address)) }
+        let all = table.sockets.filter { own.isEmpty || own.contains($0.local.address) }
+        let sockets = all.filter(\.isEstablished)
         for socket in sockets {
             if let peer = peers.first(where: { $0.endpoint == socket.remote }) {
                 found[peer.id, default: PeerSockets()].ports.insert(socket.local.port)
@@ -152,7 +153,12 @@ package struct LocalTraffic: Sendable {
         }
         // A server sends only on connections that it has opened (TR-1). An accepted one can outlast a cut unnoticed.
         let remotes = Set(sockets.map(\.remote))
-        return found.filter { id, _ in peers.contains { $0.id == id && remotes.contains($0.endpoint) } }
+        found = found.filter { id, _ in peers.contains { $0.id == id && remotes.contains($0.endpoint) } }
+        for socket in all where socket.blockedBytes > 0 {
+            guard let peer = peers.first(where: { $0.endpoint == socket.remote }) else { continue }
+            found[peer.id, default: PeerSockets()].latePorts.insert(socket.local.port)
+        }
+        return found
     }
 
     /// Throws the reason why the traffic cannot be read, if there is one.

@@ -57,7 +57,7 @@ extension Server {
         guard cluster(sharing: .contact) != nil else { return false }
         // Before 3.6, each cachedb that can hold contacts counts its queries.
         if let release, release < Release(3, 6, 0) { return true }
-        let reports = try await client.resultIfAny(of: .contactSyncReports, within: timeout)
+        let reports = try await client.resultIfAny(of: .syncReports(of: CapabilityName.contacts), within: timeout)
         return reports?["Reports"]?.array?.isEmpty != true
     }
 }

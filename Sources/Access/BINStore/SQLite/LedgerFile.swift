@@ -37,7 +37,8 @@ package final class LedgerFile: Sendable {
                         """
                         PRAGMA user_version = \(Self.version);
                         CREATE TABLE healer (name TEXT PRIMARY KEY, value TEXT NOT NULL);
-                        CREATE TABLE ledger (name BLOB PRIMARY KEY, entries BLOB NOT NULL)
+                        CREATE TABLE ledger (name BLOB PRIMARY KEY, entries BLOB NOT NULL);
+                        CREATE TABLE repairs (number INTEGER PRIMARY KEY, repair TEXT NOT NULL)
                         """)
                 }
             } catch {
@@ -48,12 +49,12 @@ package final class LedgerFile: Sendable {
         #endif
     }
 
-    /// Returns the named values, and the entries of each row.
-    package func read() throws(StoreFailure) -> (values: [String: String], rows: [[UInt8]]) {
+    /// Returns the named values, the entries of each row, and the repairs in their order.
+    package func read() throws(StoreFailure) -> (values: [String: String], rows: [[UInt8]], repairs: [String]) {
         #if SQLite
             do {
                 return try file.read { database in
-                    var (values, rows) = ([String: String](), [[UInt8]]())
+                    var (values, rows, repairs) = ([String: String](), [[UInt8]](), [String]())
                     try database.forEachRow(of: "SELECT name, value FROM healer") { row in
                         values[row.text("name")] = row.text("value")
                         return true
@@ -62,13 +63,32 @@ package final class LedgerFile: Sendable {
                         rows.append(row.bytes("entries"))
                         return true
                     }
-                    return (values, rows)
+                    try database.forEachRow(of: "SELECT repair FROM repairs ORDER BY number") { row in
+                        repairs.append(row.text("repair"))
+                        return true
+                    }
+                    return (values, rows, repairs)
                 }
             } catch {
                 throw StoreFailure(error, path)
             }
         #else
-            ([:], [])
+            ([:], [], [])
+        #endif
+    }
+
+    /// Appends repairs, and removes all but the latest `limit`.
+    package func append(repairs: [String], keeping limit: Int) throws(StoreFailure) {
+        #if SQLite
+            do {
+                try file.write { database in
+                    for repair in repairs { try database.run("INSERT INTO repairs (repair) VALUES (?)", repair) }
+                    try database.run(
+                        "DELETE FROM repairs WHERE number <= (SELECT max(number) FROM repairs) - ?", Int64(limit))
+                }
+            } catch {
+                throw StoreFailure(error, path)
+            }
         #endif
     }
 

@@ -107,7 +107,9 @@ public struct Dialog: Sendable {
     }
 
     /// The sharing tag of the dialog, from its variable `dlgX_shtag` (DL-11).
-    public var sharingTag: String? { variable("dlgX_shtag").map { String(decoding: $0, as: UTF8.self) } }
+    public var sharingTag: String? { variable(Self.tagVariable).map { String(decoding: $0, as: UTF8.self) } }
+
+    package static let tagVariable = "dlgX_shtag"
 
     /// The approximate memory of the dialog in bytes.
     var size: Int {

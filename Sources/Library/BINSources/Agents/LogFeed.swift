@@ -23,6 +23,8 @@ package final class LogFeed: Sendable {
         var links = PeerLinks()
         var merge = ChangeMerge()
         var sockets: [Int32: PeerSockets]?
+        /// For each peer, a number that grows whenever a connection with late packets has drained or ended.
+        var drains: [Int32: Int32] = [:]
         /// The time since which the traffic has a gap, and the latest one at which it could not be read at all.
         var blind: (since: Duration?, unread: Duration?)
         var asked: Set<Int32> = []
@@ -41,6 +43,8 @@ package final class LogFeed: Sendable {
 
     /// How long the traffic may lack the signs of a peer. By default, an idle server sends a PING every four seconds.
     private static let patience = Duration.seconds(6)
+    /// The usual time between two looks at the sockets.
+    static let socketPause = Duration.seconds(2)
 
     /// - Parameter guest: a member that changes no record.
     package init(_ members: LoopbackMembers, ignoring guest: Int32?) { (self.members, self.guest) = (members, guest) }
@@ -61,15 +65,17 @@ package final class LogFeed: Sendable {
 
     /// Returns the links of the server to the nodes of a cluster.
     package func links(in listing: ClusterListing?, except idle: Set<Int32>) -> [Int32: ServerLink] {
-        let (links, hasSockets) = state.act { ($0.links, $0.sockets != nil) }
+        let (links, all, drains) = state.act { ($0.links, $0.sockets, $0.drains) }
         var found: [Int32: ServerLink] = [:]
         for (id, peer) in listing?.peers ?? [:] where !idle.contains(id) && (id != guest || peer.isReachable) {
             var path: ServerLink.Path = peer.isReachable && peer.isEnabled ? .indirect : .none
-            if let (isDirect, sockets) = links.link(to: id), isDirect, hasSockets {
+            if let (isDirect, sockets) = links.link(to: id), isDirect, all != nil {
                 // A busy server keeps calling a link up while each of its connections fails (CL-85).
                 path = sockets.ports.isEmpty ? .none : sockets.blockedBytes > 0 ? .stalled : .direct
             }
             found[id] = ServerLink(path, breaks: links.breaks[id] ?? 0)
+            found[id]?.holdsPackets = all?[id]?.latePorts.isEmpty == false
+            found[id]?.drains = drains[id] ?? 0
         }
         return found
     }
@@ -77,7 +83,20 @@ package final class LogFeed: Sendable {
     /// Notes that the agent has changed records of its server, which neither the traffic nor the logs show.
     package func noteRepairs() { state.act { $0.hasRepairs = true } }
 
-    func note(_ sockets: [Int32: PeerSockets]?) { state.act { $0.sockets = sockets } }
+    /// Takes a look at the sockets, and returns the time until the next one.
+    /// - Parameter cost: the duration of this look.
+    func note(_ sockets: [Int32: PeerSockets]?, after cost: Duration) -> Duration {
+        state.act { state in
+            for (id, former) in exchange(&state.sockets, with: sockets) ?? [:]
+            where !former.latePorts.isSubset(of: sockets?[id]?.latePorts ?? []) {
+                state.drains[id, default: 0] &+= 1
+            }
+        }
+        guard members.tap != nil else { return Self.socketPause }
+        // Late packets undo repairs, so their arrival must show at once.
+        let isUrgent = sockets?.values.contains { !$0.latePorts.isEmpty } == true
+        return min(max(.milliseconds(isUrgent ? 50 : 500), cost * 4), Self.socketPause)
+    }
 
     // MARK: Reading
 

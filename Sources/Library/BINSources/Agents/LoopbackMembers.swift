@@ -1,5 +1,6 @@
 import AgentProtocol
 import BINCapture
+import BINHealing
 import BINManagement
 package import BINMember
 import BINMessages
@@ -78,9 +79,11 @@ package final class LoopbackMembers: SourceObserver {
         state.act { $0.seats[cluster].flatMap { $0.failure == nil ? $0.member : nil } }.map { ($0.node, $1) }
     }
 
+    package func source(in cluster: Int32) -> MemberSource? { state.act { $0.seats[cluster]?.member?.source } }
+
     /// Returns whether the member of a cluster and its server have links to each other.
     package func isLinked(in cluster: Int32) -> Bool {
-        state.act { $0.seats[cluster]?.member?.source }?.roster.peers.contains(where: \.isLinked) ?? false
+        source(in: cluster)?.roster.peers.contains(where: \.isLinked) ?? false
     }
 
     /// Returns why the member of a cluster misses changes, as a phrase after "because"; nil if it gets all.
@@ -120,7 +123,7 @@ package final class LoopbackMembers: SourceObserver {
         seat(sharing: kind)?.1.member?.source.donors(of: kind).isEmpty == false
     }
 
-    package func sync(_ kind: Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws {
+    func sync(_ kind: Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws {
         try await seat(sharing: kind)?.1.member?.source.sync(kind, from: node, receive)
     }
 
@@ -202,7 +205,9 @@ package final class LoopbackMembers: SourceObserver {
             }
             var configuration = ClusterNode.Configuration(member: member)
             try prepare(&configuration)
-            let source = try MemberSource(configuration)
+            var options = MemberSource.Options()
+            options.others = tap == nil ? [] : Gateway.capabilities
+            let source = try MemberSource(configuration, options)
             source.add(Listener(cluster: cluster, members: self))
             state.act { $0.seats[cluster]?.member = (source, end) }
             note(gap: "the agent has just joined", in: cluster)
@@ -233,10 +238,11 @@ package final class LoopbackMembers: SourceObserver {
             members.tap?.receive(bytes.array, cluster)
         }
 
-        func change(_ bytes: RawSpan, _: PacketHeader, of _: Kind?, by _: Int32, at _: IPAddress) {
+        func change(_ bytes: RawSpan, _: PacketHeader, of kind: Kind?, by _: Int32, at _: IPAddress) {
             let packet = bytes.array
-            members.state.act { $0.log.append(packet, at: members.uptime) }
             members.tap?.receive(packet, cluster)
+            guard kind != nil else { return }
+            members.state.act { $0.log.append(packet, at: members.uptime) }
         }
 
         func note(_ event: SourceEvent) {

@@ -23,7 +23,8 @@ final class MemberFeed: LinkObserver {
         var federationDoubt: ClusterGap?
         var pauses = PauseWatch()
         var guards: [Int32: CrashGuard] = [:]
-        var reads: [Kind: Read] = [:]
+        /// The running syncs, by their capabilities.
+        var reads: [String: Read] = [:]
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
     }
@@ -79,7 +80,7 @@ final class MemberFeed: LinkObserver {
         // The gaps come first. Otherwise an observer could take the lack of a donor for a lack of records.
         let reading = state.act { state in
             state.roster = roster
-            return Set(state.reads.keys)
+            return Set(state.reads.keys.compactMap(Kind.init(capability:)))
         }
         if observers.interests.contains(.traffic) { observers.note(.member(member.snapshot)) }
         observers.note(.tick)
@@ -95,8 +96,7 @@ final class MemberFeed: LinkObserver {
     func note(_ event: ClusterEvent) {
         switch event {
         case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
-        case .sync(let name, let step):
-            if let kind = Kind(capability: "\(name)") { state.act { $0.reads[kind] }?.steps.yield(step) }
+        case .sync(let name, let step): state.act { $0.reads["\(name)"] }?.steps.yield(step)
         case .capabilityChanged(let node, let name, isSynced: true):
             // A server does not pass on the records that it gets in a sync. Only the donor's records make up the copy.
             guard let kind = Kind(capability: "\(name)"), state.act({ $0.donors[kind] }) == node else { return }
@@ -122,13 +122,13 @@ final class MemberFeed: LinkObserver {
 
     struct Handler: CapabilityHandler {
         let capability: String
-        let kind: Kind
+        let kind: Kind?
         let feed: MemberFeed
 
         func receive(_ delivery: Delivery, on connection: PacketConnection?) {
             let (packet, header, node) = (delivery.packet, delivery.header, delivery.source)
             let observers = feed.state.act { state in
-                state.senders[kind, default: SortedIDs()].insert(node)
+                if let kind { state.senders[kind, default: SortedIDs()].insert(node) }
                 if kind == .profile { state.guards[node, default: CrashGuard()].learn(from: packet.span.bytes, header) }
                 return state.observers
             }
@@ -137,7 +137,7 @@ final class MemberFeed: LinkObserver {
         }
 
         func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
-            feed.state.act { $0.reads[kind] }?.receive(part.packet.span.bytes, part.header)
+            feed.state.act { $0.reads[capability] }?.receive(part.packet.span.bytes, part.header)
             if let count = part.count { return count }
             // Chunks of sync v1 have no size, but each begins with the marker.
             return part.chunks.dropLast(3).count { offset in
@@ -146,6 +146,6 @@ final class MemberFeed: LinkObserver {
             }
         }
 
-        func chunks(for node: Int32) -> SyncChunkSource? { feed.served?.chunks(of: kind, for: node) }
+        func chunks(for node: Int32) -> SyncChunkSource? { kind.flatMap { feed.served?.chunks(of: $0, for: node) } }
     }
 }

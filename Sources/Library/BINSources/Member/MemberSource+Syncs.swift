@@ -15,17 +15,42 @@ extension MemberSource {
     }
 
     package func sync(_ kind: Kind, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
-        guard let turns = turns[kind] else { return }
+        try await sync(capability: kind.capability, from: donor, receive)
+    }
+
+    /// Returns the packets of one sync per capability. Throws an error unless all are complete in time.
+    package func packets(of capabilities: [String], on node: Int32) async throws -> [[UInt8]] {
+        let received = SharedValue<[[UInt8]]>([])
+        for capability in capabilities {
+            let tasks: [@Sendable () async throws -> Void] = [
+                {
+                    try await self.sync(capability: capability, from: SourceNode(node)) { bytes, _ in
+                        let packet = bytes.array
+                        received.act { $0.append(packet) }
+                    }
+                },
+                {
+                    try await Task.sleep(for: Self.syncLimit)
+                    throw BrokenSync(description: "it did not send all of them in time")
+                },
+            ]
+            try await race(tasks)
+        }
+        return received.act { $0 }
+    }
+
+    private func sync(capability: String, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
+        guard let turns = turns[capability] else { return }
         await turns.take()
-        let name = WireName(kind.capability)
+        let (name, kind) = (WireName(capability), Kind(capability: capability))
         let (steps, continuation) = AsyncStream.makeStream(of: SyncStep.self)
         feed.state.act {
-            $0.reads[kind] = MemberFeed.Read(receive: receive, steps: continuation)
+            $0.reads[capability] = MemberFeed.Read(receive: receive, steps: continuation)
             // A guest announces each of its own reads, so two guests would make each other read for ever.
-            $0.donors[kind] = donor.isGuest ? nil : donor.id
+            if let kind { $0.donors[kind] = donor.isGuest ? nil : donor.id }
         }
         defer {
-            feed.state.act { $0.reads[kind] = nil }
+            feed.state.act { $0.reads[capability] = nil }
             turns.pass()
         }
         var failure = "it does not send them"
@@ -42,7 +67,7 @@ extension MemberSource {
             }
         }
         // An unsynced member would repeat the request by itself. For a served copy, its offer sets this state.
-        if options.served?.offers(kind) != true { await node.setSynced(name, true) }
+        if kind.flatMap({ options.served?.offers($0) }) != true { await node.setSynced(name, true) }
         try Task.checkCancellation()
         throw BrokenSync(description: failure)
     }

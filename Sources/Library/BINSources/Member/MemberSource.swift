@@ -13,6 +13,8 @@ package final class MemberSource: ClusterSource {
     package struct Options: Sendable {
         /// The kinds of records to receive.
         package var kinds = Kind.allCases
+        /// Further capabilities whose packets and syncs it takes.
+        package var others: [String] = []
         /// Whether the member asks a question and leaves. It then waits for a donor.
         package var isBrief = false
         /// Whether the member keeps its configured timers. Otherwise one that stays pings often, to notice gaps soon.
@@ -35,8 +37,8 @@ package final class MemberSource: ClusterSource {
     let configuration: ClusterNode.Configuration
     let options: Options
     let feed: MemberFeed
-    /// A member can have one sync of a kind at a time.
-    let turns = [Kind.contact: Turns(), .dialog: Turns()]
+    /// A member can have one sync of a capability at a time.
+    let turns: [String: Turns]
 
     /// - Parameter makeNode: creates the node, which must have the given handlers.
     package init(
@@ -61,6 +63,7 @@ package final class MemberSource: ClusterSource {
             configuration.member.receive(
                 kind.capability(in: release), serving: options.served?.offers(kind) == true, announced: options.isBrief)
         }
+        for name in options.others { configuration.member.receive(name, serving: false, announced: false) }
         if options.isBrief {
             // Fails before joining if the release cannot sync the records.
             var requester = configuration.member
@@ -78,13 +81,16 @@ package final class MemberSource: ClusterSource {
                 time: .now, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address)
             observers.receive(bytes, header, from: origin)
         }
-        let handlers = options.kinds.map {
-            MemberFeed.Handler(capability: $0.capability(in: release), kind: $0, feed: feed)
-        }
+        let handlers =
+            options.kinds.map { MemberFeed.Handler(capability: $0.capability(in: release), kind: $0, feed: feed) }
+            + options.others.map { MemberFeed.Handler(capability: $0, kind: nil, feed: feed) }
+        let synced = [Kind.contact, .dialog].map(\.capability) + options.others
+        turns = Dictionary(synced.map { ($0, Turns()) }) { first, _ in first }
         node = try makeNode(configuration, handlers)
         (self.configuration, self.options, self.feed) = (configuration, options, feed)
     }
 
+    package var timeout: Duration { options.timeout }
     package var clusters: [Int32] { [configuration.member.cluster] }
     package var member: MemberConfiguration? { configuration.member }
     package var servers: [Int32] { roster.peers.filter(\.isServer).map(\.id) }

@@ -41,12 +41,15 @@ final class LocalFeed: Sendable {
     }
 
     /// Looks at the server's connections again and again, until the task is cancelled.
-    func watchSockets(every pause: Duration, _ note: ([Int32: PeerSockets]?) -> Void) async {
+    /// - Parameter pause: returns the time until the next look, given the duration of this one.
+    func watchSockets(_ pause: ([Int32: PeerSockets]?, Duration) -> Duration) async {
+        var next = Duration.zero
         repeat {
+            let began = ContinuousClock.now
             let sockets = await traffic.act { $0 }.connections()
-            note(sockets)
+            next = pause(sockets, .now - began)
             if let sockets { observers.note(.blocked(sockets.mapValues(\.blockedBytes).filter { $1 > 0 })) }
-        } while (try? await Task.sleep(for: pause)) != nil
+        } while (try? await Task.sleep(for: next)) != nil
     }
 
     /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.

@@ -96,9 +96,7 @@ package final class ServerSource: ClusterSource {
                 tasks.addTask { await feed.countRegistrations(within: group.timeout) }
             }
             if observers.interests.contains(.health) {
-                // Repairs wait for the end of a stalled connection.
-                let pause = Duration.seconds(logs?.members.tap == nil ? 2 : 0.5)
-                tasks.addTask { await feed.watchSockets(every: pause) { logs?.note($0) } }
+                tasks.addTask { await feed.watchSockets { logs?.note($0, after: $1) ?? LogFeed.socketPause } }
             }
             tasks.addTask { await logs?.run() }
             await tick(observers) {

@@ -94,6 +94,7 @@ final class AgentConsole: ConsoleModel {
         return [
             "host": .string(OwnHost.name), "node": .of(own.node), "cluster": .of(own.console.doctor.id),
             "otherClusters": .array(own.otherDoctors.map { .of($0.id) }), "steps": stepList,
+            "heals": .bool(parts.act { $0.healing != nil }),
             "others": .array(others.table.act { $0.json(of: nodes, at: others.uptime) }),
         ]
     }
@@ -159,5 +160,9 @@ final class AgentConsole: ConsoleModel {
     func story(of subject: Timeline.Subject) async throws -> ClusterStory {
         guard let live else { throw ConsoleProblem(.serviceUnavailable, absence) }
         return try await live.story(of: subject)
+    }
+
+    func repairs(of subject: Timeline.Subject) async throws -> [JSONValue]? {
+        try await parts.act { $0.healing }?.repairs(of: subject, limit: 200)
     }
 }

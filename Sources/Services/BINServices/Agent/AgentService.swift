@@ -172,7 +172,7 @@ package struct AgentService: Sendable {
             ? nil
             : HealingService(
                 settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
-                idleGuests: Set(planMembers))
+                idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
             LoopbackMembers(rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node)
         let source =

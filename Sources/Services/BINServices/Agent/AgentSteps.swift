@@ -166,7 +166,11 @@ struct AgentSteps: Sendable {
             return Step(name: "heal", isActive: true, state: work + (state.fileFailure.map { ", but \($0)" } ?? ""))
         }
         guard state.isStopped else {
-            return Step(name: "heal", isActive: false, state: obstacle, next: [mend], cost: "none")
+            let next = [
+                "If this lasts, mend the cause. Each server needs an agent that heals, with the key and the row.",
+                "Name a member that changes no records, such as a mirror, as 'heal: {readers: [ID]}'.",
+            ]
+            return Step(name: "heal", isActive: false, state: obstacle, next: next, cost: "none")
         }
         return Step(
             name: "heal", isActive: false, state: obstacle,

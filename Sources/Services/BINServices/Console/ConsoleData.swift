@@ -25,11 +25,7 @@ package struct ConsolePage: Sendable {
 
 extension NIOThreadPool {
     /// The thread for searches, which look at every record. In the shared pool, they would delay the votes on leases.
-    static let searches = {
-        let pool = NIOThreadPool(numberOfThreads: 1)
-        pool.start()
-        return pool
-    }()
+    static let searches = NIOThreadPool.oneThread()
 }
 
 extension ClusterData: ConsoleData {

@@ -28,6 +28,8 @@ package protocol ConsoleModel: Sendable {
     func data(at time: CaptureTime?) async throws -> any ConsoleData
     /// Returns the history of a user or call.
     func story(of subject: Timeline.Subject) async throws -> ClusterStory
+    /// Returns the repairs of a user or call, oldest first; nil unless an agent heals.
+    func repairs(of subject: Timeline.Subject) async throws -> [JSONValue]?
 }
 
 extension ConsoleModel {
@@ -36,6 +38,7 @@ extension ConsoleModel {
     package var incidents: [Incident] { [] }
     package var view: JSONValue? { nil }
     package func hostNames() -> [Int32: String] { [:] }
+    package func repairs(of subject: Timeline.Subject) -> [JSONValue]? { nil }
 }
 
 /// A capture for the console.

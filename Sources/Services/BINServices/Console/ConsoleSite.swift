@@ -218,7 +218,9 @@ package struct ConsoleSite: Sendable {
         default: throw ConsoleProblem(.badRequest, "either aor or callid is needed")
         }
         let story = try await model.story(of: subject)
-        return ["cut": .bool(story.isCut), "events": .array(story.entries.map { $0.detailedJSON })]
+        let repairs = try await model.repairs(of: subject).map { [("repairs", JSONValue.array($0))] } ?? []
+        return .object(
+            [("cut", .bool(story.isCut)), ("events", .array(story.entries.map { $0.detailedJSON }))] + repairs)
     }
 
     // MARK: Events

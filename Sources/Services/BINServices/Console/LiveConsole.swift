@@ -35,11 +35,7 @@ package final class LiveConsole: ConsoleModel {
     private static let rebuiltTime = 2 * syncPause.components.seconds * 1_000_000_000
     /// The thread that answers questions about the past. A long history takes minutes, which would block the threads that all
     /// others share.
-    private static let reader = {
-        let pool = NIOThreadPool(numberOfThreads: 1)
-        pool.start()
-        return pool
-    }()
+    private static let reader = NIOThreadPool.oneThread()
 
     /// Begins to observe one cluster of a source that does not run yet.
     /// - Parameters:

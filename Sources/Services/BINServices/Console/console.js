@@ -373,6 +373,31 @@ function showProfiles(profiles) {
   showCounters(id("profiles"), profiles, ({ profile, value, count }) => [value ? `${profile}: ${value}` : profile, count / most, plural(count, "call")]);
 }
 
+// MARK: Repairs
+
+const repairReasons = {
+  missing: "the server lacked it", outdated: "the server had an earlier form", stale: "the server had missed its removal",
+  carried: "the link between the servers was broken", conflict: "another change may have hit it",
+  repeated: "late packets may have undone it", restored: "the server had restarted, or its sync had failed",
+  protected: "the server's own sync would have dropped it",
+};
+const repairActions = { store: "stored", remove: "removed", enable: "enabled", probe: "set to probing", disable: "disabled", complete: "completed" };
+
+// Says what the agent did, such as "stored by the agent".
+const repairAction = ({ action, written }) => `${written ? "" : "would be "}${repairActions[action] ?? action} by the agent`;
+const repairReason = ({ reason }) => repairReasons[reason] ?? reason;
+
+const refreshRepairs = latest(async () => {
+  id("healing").hidden = !cluster.view?.heals;
+  if (id("healing").hidden) return;
+  const { repairs, obstacle, stopped, mode } = await get("repairs", { limit: 100 });
+  update("healing-state", html("span", { class: stopped ? "bad" : obstacle ? "warn" : "dim" },
+    obstacle ? `Nothing is repaired at present, because ${obstacle}.`
+      : (mode === "report" ? "The agent only reports, and writes nothing. " : "") + (repairs.length ? "" : "Nothing has needed a repair.")));
+  show("repairs", ...repairs.reverse().map(repair => html("li", {}, html("time", {}, clock(repair.time)),
+    html("span", {}, `${repair.kind} `, html("b", {}, text(repair.aor ?? repair.callid ?? repair.name)), ` ${repairAction(repair)}, as ${repairReason(repair)}`))));
+});
+
 // MARK: Replication
 
 // Returns the outline of a chart with the width 100 and the height 20.
@@ -599,7 +624,11 @@ const tell = latest(async () => {
   showStory(answer);
 });
 
-function showStory({ events, cut }) {
+function showStory({ events: packets, repairs = [], cut }) {
+  const events = packets.concat(repairs.map(repair => ({
+    time: repair.time,
+    changes: [{ node: nodeName(repair.node), subject: repair.kind, action: repairAction(repair), reason: repairReason(repair) }],
+  }))).sort((a, b) => repairs.length && a.time - b.time);
   // Nodes without any packet about it are shown, too: that is why a phone is missing there.
   const others = cluster.nodes.length <= 6 && events.length ? cluster.nodes.map(node => node.name) : [];
   const names = [...new Set(events.flatMap(event => [event.source, event.destination, event.restarted, ...event.changes.map(c => c.node)]).concat(others))]
@@ -690,6 +719,7 @@ function follow() {
   setInterval(() => {
     if (document.hidden) return;
     refreshRates();
+    refreshRepairs();
     if (state.at !== null) return;
     refresh();
     refreshCounters();
@@ -712,6 +742,7 @@ async function start() {
   await Promise.all([refresh(), refreshRates()]);
   document.title = `Cluster: ${plural(cluster.nodes.length, "node")}`;
   refreshCounters();
+  refreshRepairs();
   await search();
   await tell();
   if (cluster.live) follow();

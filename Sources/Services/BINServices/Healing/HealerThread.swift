@@ -5,9 +5,15 @@ import NIOPosix
 
 /// A ``Healer`` on a thread of its own. A large comparison then delays neither the agent's member nor its leases.
 final class HealerThread: Sendable {
+    enum Event {
+        case packet([UInt8])
+        case gap
+        /// The process runs. Without this, a long comparison would look like a suspension.
+        case beat
+    }
+
     private struct Inbox {
-        /// The packets of the server with their times of arrival, and nil for each gap.
-        var items: [(packet: [UInt8]?, time: Instant)] = []
+        var items: [(event: Event, time: Instant)] = []
         var bytes = 0
     }
 
@@ -16,18 +22,15 @@ final class HealerThread: Sendable {
     private let inbox = SharedValue(Inbox())
 
     private static let byteLimit = 64 << 20
-    private static let thread = {
-        let pool = NIOThreadPool(numberOfThreads: 1)
-        pool.start()
-        return pool
-    }()
+    private static let thread = NIOThreadPool.oneThread()
 
-    /// Takes a packet of the server, or nil for a gap. Returns at once.
-    func receive(_ packet: [UInt8]?) {
+    /// Queues an event with its time, and returns at once.
+    func receive(_ event: Event) {
         inbox.act { inbox in
-            if inbox.bytes > Self.byteLimit { inbox = Inbox(items: [(nil, clock.now)]) }
-            inbox.bytes += 64 + (packet?.count ?? 0)
-            inbox.items.append((packet, clock.now))
+            if inbox.bytes > Self.byteLimit { inbox = Inbox(items: [(.gap, clock.now)]) }
+            inbox.bytes += 64
+            if case .packet(let packet) = event { inbox.bytes += packet.count }
+            inbox.items.append((event, clock.now))
         }
     }
 
@@ -42,14 +45,18 @@ final class HealerThread: Sendable {
     @discardableResult
     func act<Result: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Result) async throws -> Result? {
         try await Self.thread.runIfActive { [self] in
-            let items = inbox.act { exchange(&$0, with: Inbox()).items }
+            let (items, now) = inbox.act { (exchange(&$0, with: Inbox()).items, clock.now) }
             return healer.act { stored in
                 guard var healer = stored.take() else { return nil }
                 defer { stored = healer }
-                for (packet, time) in items {
-                    if let packet { healer.log(packet, at: time) } else { healer.noteGap() }
+                for (event, time) in items {
+                    switch event {
+                    case .packet(let packet): healer.log(packet, at: time)
+                    case .gap: healer.noteGap()
+                    case .beat: healer.advance(to: time)
+                    }
                 }
-                return body(&healer, clock.now)
+                return body(&healer, now)
             }
         }
     }

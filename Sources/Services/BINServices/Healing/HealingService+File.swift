@@ -11,13 +11,17 @@ extension HealingService {
     /// Creates the healer, with the log of an earlier process. Returns nil if the log stays in memory.
     func start(at place: Place, _ packets: RecordPackets, _ output: any EventOutput) async throws -> LedgerFile? {
         var settings = Healer.Settings(node: place.node)
-        (settings.kinds, settings.writes) = (place.kinds, self.settings.mode == .on)
+        (settings.kinds, settings.writes) = (place.kinds.map(\.healed) + [.gateway], self.settings.mode == .on)
         settings.removalShare = Int(self.settings.removalLimit)
         let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
-        try await thread.replace { [settings, folder] now in
+        try await thread.replace { [settings, folder, journal] now in
             var healer = Healer(settings, packets, run: .random(in: 1 ... .max), at: now)
             guard let path = folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else { return healer }
-            let result = Result { () throws(StoreFailure) -> LedgerFile? in try Self.open(path, for: &healer) }
+            let result = Result { () throws(StoreFailure) -> LedgerFile? in
+                let (file, repairs) = try Self.open(path, for: &healer)
+                journal.act { $0.restore(repairs) }
+                return file
+            }
             opened.act { $0 = result }
             return healer
         }
@@ -28,20 +32,22 @@ extension HealingService {
         }
     }
 
-    static func open(_ path: String, for healer: inout Healer) throws(StoreFailure) -> LedgerFile {
+    static func open(_ path: String, for healer: inout Healer) throws(StoreFailure) -> (
+        file: LedgerFile, repairs: [String]
+    ) {
         let file = try LedgerFile(path: path)
-        let (values, rows) = try file.read()
+        let (values, rows, repairs) = try file.read()
         // The packets of another release are of no use after an upgrade.
         guard !values.isEmpty, values["release"].flatMap({ Release($0) }).map(healer.packets.accepts) != false else {
             try file.write([:], rows: [], clears: true)
-            return file
+            return (file, repairs)
         }
         guard let memory = HealerMemory(values),
             healer.restore(memory, rows: rows, downtime: BootClock.since(values["boot"]))
         else {
             throw StoreFailure("\(path) is damaged: a part of the log cannot be read")
         }
-        return file
+        return (file, repairs)
     }
 
     private func note(_ failure: StoreFailure, _ output: any EventOutput) {
@@ -56,12 +62,15 @@ extension HealingService {
             try await Task.sleep(for: .milliseconds(200))
             guard
                 let ((memory, rows), moment) = try await thread.act({ healer, _ in (healer.takeUnsaved(), BootClock.now)
-                }), let open = file,
-                !rows.isEmpty || saved.map(memory.isAhead) != false
+                }), let open = file, case let repairs = journal.act({ $0.takeUnsaved() }),
+                !rows.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false
             else { continue }
             do {
                 let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
-                try await NIOThreadPool.singleton.runIfActive { try open.write(values, rows: rows) }
+                try await Self.worker.runIfActive {
+                    try open.write(values, rows: rows)
+                    if !repairs.isEmpty { try open.append(repairs: repairs, keeping: RepairJournal.limit) }
+                }
                 saved = memory
             } catch let failure as StoreFailure {
                 // The file keeps an earlier state. The next process takes the rest for a gap.

@@ -1,3 +1,4 @@
+import BINAnalysis
 import BINFormats
 import BINHealing
 import BINMember
@@ -5,6 +6,7 @@ import BINProvisioning
 import BINWeb
 import Metrics
 import NIOHTTP1
+import NIOPosix
 
 // The state of healing in the API and the metrics.
 
@@ -22,13 +24,26 @@ extension HealingService {
             return wasStopped == true ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
         }
         guard request.method == .GET else { return .onlyGET }
+        guard let limit = Int(request.value("limit") ?? "5000"), (1...RepairJournal.limit).contains(limit) else {
+            return .text(.badRequest, "'limit' is a number from 1 to \(RepairJournal.limit)")
+        }
+        let subject = request.value("aor").map(Timeline.Subject.user) ?? request.value("callid").map { .call($0) }
+        guard let repairs = try? await repairs(of: subject, limit: limit) else {
+            return .text(.serviceUnavailable, "the agent stops")
+        }
         let state = state.act { $0 }
         let object: JSONValue = [
             "mode": settings.mode == .on ? "on" : "report", "obstacle": state.obstacle.map { .string($0) } ?? .null,
             "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
-            "repairs": journal.act { $0.json },
+            "repairs": .array(repairs),
         ]
         return HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((object.text + "\n").utf8)))
+    }
+
+    func repairs(of subject: Timeline.Subject?, limit: Int) async throws -> [JSONValue] {
+        try await NIOThreadPool.searches.runIfActive { [journal] in
+            journal.act { $0 }.repairs(of: subject, limit: limit)
+        }
     }
 
     func measure() {

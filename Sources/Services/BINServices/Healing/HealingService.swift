@@ -14,6 +14,7 @@ import BINTransport
 import BINWeb
 import BINWire
 import ManagementProtocol
+import NIOPosix
 
 /// Runs the ``Healer`` of an agent: gives it the server's packets, syncs and links, and sends its repairs.
 final class HealingService: Sendable {
@@ -48,7 +49,10 @@ final class HealingService: Sendable {
     let journal: SharedValue<RepairJournal>
     private let isFederated: Bool
     /// The members of this toolkit that change no records.
-    private let idleGuests: Set<Int32>
+    let idleGuests: Set<Int32>
+
+    /// The thread that decodes syncs and writes the file.
+    static let worker = NIOThreadPool.oneThread()
 
     init(_ settings: HealSettings, folder: String?, isFederated: Bool, idleGuests: Set<Int32>) {
         (self.settings, self.folder, self.isFederated, self.idleGuests) = (settings, folder, isFederated, idleGuests)
@@ -59,7 +63,7 @@ final class HealingService: Sendable {
         LoopbackMembers.Tap { [self] packet, cluster in
             guard state.act({ $0.place?.cluster }) == cluster else { return }
             if packet == nil { state.act { $0.serverStart = (nil, $0.serverStart.gaps &+ 1) } }
-            thread.receive(packet)
+            thread.receive(packet.map { .packet($0) } ?? .gap)
         } comesUpAlone: { [self] cluster in
             settings.mode == .on && state.act { $0.knowsAllPeers && $0.place?.cluster == cluster }
         }
@@ -100,6 +104,8 @@ final class HealingService: Sendable {
                     { try await self.tick(place, own) }, { try await self.readLogs(place, own, others) },
                     { try await self.readServer(place, packets, own) }, { try await self.write(place, own) },
                     { try await self.save(to: file, place.release, output) }, { try await self.tell(output, own) },
+                    { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
+                    { try await self.beat() },
                 ]
                 try await race(tasks)
             } catch let failure as ServerFailure {
@@ -110,16 +116,15 @@ final class HealingService: Sendable {
         }
     }
 
-    private func place(of own: OwnHost) throws(ServerFailure) -> Place {
+    func place(of own: OwnHost) throws(ServerFailure) -> Place {
         guard !isFederated else { throw ServerFailure("the sites of a federation cannot be healed") }
         guard let server = own.server, let release = server.release else {
             throw ServerFailure("the server has not named its release")
         }
         let kinds = [ClusterRecord.Kind.contact, .dialog].filter { server.cluster(sharing: $0) != nil }
-        guard case let clusters = Set(kinds.compactMap(server.cluster(sharing:))), let cluster = clusters.first else {
-            throw ServerFailure("the server shares neither contacts nor dialogs")
-        }
-        guard clusters.count == 1 else {
+        let clusters = Set(kinds.compactMap(server.cluster(sharing:)))
+        let cluster = clusters.first ?? own.console.doctor.id
+        guard clusters.count < 2 else {
             throw ServerFailure("the server shares contacts and dialogs in different clusters")
         }
         guard let row = own.logs.members.rows[cluster] else {
@@ -128,56 +133,26 @@ final class HealingService: Sendable {
         return Place(cluster: cluster, node: own.node, row: row.node, release: release, kinds: kinds)
     }
 
-    /// Passes the links and the start of the server. Returns when the place has changed.
-    private func tick(_ place: Place, _ own: OwnHost) async throws {
-        let members = own.logs.members
-        async let _ = askForStart(place, own)
-        while try self.place(of: own) == place {
-            let links = own.logs.links(in: own.server?.clusters[place.cluster], except: idleGuests.union([place.row]))
-            let start = members.isLinked(in: place.cluster) ? state.act { $0.serverStart.text } : nil
-            let cause = start == nil ? members.obstacle(in: place.cluster) : nil
-            try await thread.act { [state] healer, now in
-                healer.tick(links: links, serverStart: start, at: now)
-                state.act {
-                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
-                    ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
-                }
-            }
-            try await Task.sleep(for: .milliseconds(100))
-        }
-    }
-
-    private func askForStart(_ place: Place, _ own: OwnHost) async throws {
-        while true {
-            let (known, isLinked) = (state.act { $0.serverStart }, own.logs.members.isLinked(in: place.cluster))
-            if !isLinked {
-                state.act { $0.serverStart.text = nil }
-            } else if known.text == nil, let text = try? await own.server?.client.start(within: .seconds(2)) {
-                state.act { if $0.serverStart.gaps == known.gaps { $0.serverStart.text = text } }
-            }
-            try await Task.sleep(for: .milliseconds(100))
-        }
-    }
-
-    // MARK: Logs and syncs
+    // MARK: Logs
 
     private func readLogs(_ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws {
         let asked = SharedValue<Set<Int32>>([])
         try await withThrowingDiscardingTaskGroup { tasks in
             while true {
-                for node in try await thread.act({ healer, _ in healer.sources }) ?? []
-                where asked.act({ $0.insert(node).inserted }) {
+                let (nodes, isUrgent) =
+                    try await thread.act { healer, _ in (healer.sources, healer.expectsLatePackets) } ?? ([], false)
+                for node in nodes where asked.act({ $0.insert(node).inserted }) {
                     tasks.addTask {
                         defer { asked.act { _ = $0.remove(node) } }
                         while try await self.readPage(of: node, place, own, others) {}
                     }
                 }
-                try await Task.sleep(for: .milliseconds(200))
+                try await Task.sleep(for: .milliseconds(isUrgent ? 50 : 200))
             }
         }
     }
 
-    /// Returns whether further entries wait.
+    /// Returns whether further entries or counts may wait.
     private func readPage(of node: Int32, _ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws -> Bool {
         guard let (request, askedAt) = try await thread.act({ ($0.request(to: node), $1) }) else { return false }
         let answer = await others.askForLedger(request, of: node)
@@ -187,56 +162,33 @@ final class HealingService: Sendable {
             return false
         }
         guard
-            let (announcements, next) = try await thread.act({
+            let (passed, next) = try await thread.act({
                 ($0.take(page, of: node, askedAt: askedAt, at: $1), $0.request(to: node))
             })
         else { return false }
-        for packet in announcements {
+        for packet in passed {
             await own.logs.members.member(in: place.cluster)?.node.pass(packet, to: place.node)
         }
-        return page.hasMore && (next.run, next.next) != (request.run, request.next)
-    }
-
-    private func readServer(_ place: Place, _ packets: RecordPackets, _ own: OwnHost) async throws {
-        let members = own.logs.members
-        while true {
-            try await Task.sleep(for: .milliseconds(100))
-            guard place.kinds.allSatisfy(members.canSync), try await thread.act({ $0.beginReading(at: $1) }) == true
-            else { continue }
-            let received = SharedValue<[[UInt8]]>([])
-            let isComplete: Bool? = try? await race([
-                {
-                    for kind in place.kinds {
-                        try await members.sync(kind, from: SourceNode(place.node)) { bytes, _ in
-                            let packet = bytes.array
-                            received.act { $0.append(packet) }
-                        }
-                    }
-                    return true
-                },
-                {
-                    try await Task.sleep(for: MemberSource.syncLimit)
-                    return false
-                },
-            ])
-            try await thread.act { healer, now in
-                let parts = received.act { exchange(&$0, with: []) }.map(packets.versions(inSync:))
-                let isWhole = isComplete == true && !parts.contains(nil)
-                healer.endReading(isWhole ? parts.flatMap { $0 ?? [] } : nil, at: now)
-            }
-        }
+        return page.hasMore && (next.run, next.next) != (request.run, request.next) || !page.counts.isEmpty
     }
 
     // MARK: Repairs
 
     private func write(_ place: Place, _ own: OwnHost) async throws {
         while true {
-            let repairs = try await thread.act { $0.repairs(limit: 200, at: $1) } ?? []
+            if state.act({ $0.size.waiting }) > 200 {
+                // The pause limits the packets that the server gets before the start of a sync shows (CL-92).
+                try await Task.sleep(for: .milliseconds(25))
+                try await noteSyncs(place, own)
+            }
+            let (repairs, isUrgent) =
+                try await thread.act { ($0.repairs(limit: 200, at: $1), $0.awaitsDialogs || $0.expectsLatePackets) }
+                ?? ([], false)
             guard !repairs.isEmpty else {
-                try await Task.sleep(for: .milliseconds(100))
+                try await Task.sleep(for: .milliseconds(isUrgent ? 20 : 100))
                 continue
             }
-            journal.act { $0.note(repairs, at: .now) }
+            journal.act { $0.note(repairs, on: place.node, at: .now) }
             guard settings.mode == .on, let member = own.logs.members.member(in: place.cluster)?.node else { continue }
             var packets = repairs.flatMap(\.packets)[...]
             do {

@@ -1,39 +1,71 @@
+import BINAnalysis
 import BINCapture
 import BINFormats
 import BINHealing
 import BINReplica
 import BINReports
 import BINWire
+import ManagementProtocol
 import Metrics
 
-/// The latest repairs of an agent, for its API, its metrics and its log.
+/// The latest repairs of an agent, for its API, its file, its metrics and its log.
 struct RepairJournal: Sendable {
-    private var latest: [JSONValue] = []
+    /// A repair as JSON, with the names by which it is found.
+    private struct Line {
+        let aor: String?
+        let callID: String?
+        let text: String
+
+        init(_ object: JSONValue) {
+            (aor, callID, text) = (object["aor"]?.string, object["callid"]?.string, object.text)
+        }
+    }
+
+    private var latest: [Line] = []
+    /// The number of the last lines that the file lacks.
+    private var unsaved = 0
     /// The numbers of repairs that the log has not mentioned yet.
     private var untold: [Repair.Reason: Int] = [:]
     /// Whether the repairs reach the server.
     let writes: Bool
 
-    private static let limit = 5000
+    static let limit = 100_000
 
     init(writes: Bool) { self.writes = writes }
 
-    var json: JSONValue { .array(latest.suffix(Self.limit)) }
+    /// Replaces the repairs with those of the file.
+    mutating func restore(_ lines: [String]) {
+        (latest, unsaved) = (lines.compactMap { try? JSONParser.parse(Array($0.utf8)) }.map(Line.init), 0)
+    }
 
-    mutating func note(_ repairs: [Repair], at time: CaptureTime) {
-        for repair in repairs {
-            let (action, contact) = (repair.isRemoval ? "remove" : "store", repair.contact)
-            latest.append([
-                "time": .seconds(time), "kind": .string(repair.kind.rawValue), "action": .string(action),
-                "reason": .string(repair.reason.rawValue), "origin": repair.origin.map { .of($0) } ?? .null,
-                "aor": contact.map { .string($0.aor) } ?? .null, "contact": contact.map { .string($0.uri) } ?? .null,
-                "callid": .string(repair.callID), "written": .bool(writes),
-            ])
-            untold[repair.reason, default: 0] += 1
-            let dimensions = [("kind", repair.kind.rawValue), ("action", action), ("reason", repair.reason.rawValue)]
-            Counter(label: "bin_agent_repairs_total", dimensions: dimensions + [("written", "\(writes)")]).increment()
+    mutating func takeUnsaved() -> [String] { latest.suffix(exchange(&unsaved, with: 0)).map(\.text) }
+
+    /// Returns the latest repairs of a user or call, or of all records, oldest first.
+    func repairs(of subject: Timeline.Subject?, limit: Int) -> [JSONValue] {
+        let isWanted: (Line) -> Bool
+        switch subject {
+        case .user(let name)?:
+            let user = EnteredUser(name)
+            isWanted = { $0.aor.map(user.has) == true }
+        case .call(let id)?: isWanted = { $0.callID == id }
+        case nil: isWanted = { _ in true }
         }
-        if latest.count > 2 * Self.limit { latest.removeFirst(latest.count - Self.limit) }
+        return Array(latest.reversed().lazy.filter(isWanted).prefix(limit)).reversed()
+            .compactMap { try? JSONParser.parse(Array($0.text.utf8)) }
+    }
+
+    mutating func note(_ repairs: [Repair], on node: Int32, at time: CaptureTime) {
+        for repair in repairs {
+            latest.append(Line(.object([("time", .seconds(time))] + repair.members(on: node, isWritten: writes))))
+            untold[repair.reason, default: 0] += 1
+            let dimensions = [
+                ("kind", repair.subject.kind.rawValue), ("action", repair.action.rawValue),
+                ("reason", repair.reason.rawValue), ("written", "\(writes)"),
+            ]
+            Counter(label: "bin_agent_repairs_total", dimensions: dimensions).increment()
+        }
+        unsaved = min(unsaved + repairs.count, Self.limit)
+        if latest.count > Self.limit * 5 / 4 { latest.removeFirst(latest.count - Self.limit) }
     }
 
     /// Returns one report of the repairs since the latest one; nil if there were none.

@@ -12,31 +12,52 @@ struct AgentRepairsCommand: AsyncParsableCommand {
         abstract: "List what the agent has repaired on its server, and why.",
         discussion: """
             opensips-bin agent repairs
+            opensips-bin agent repairs --aor alice
 
-            Asks the running agent for its latest 5,000 repairs. With 'heal: report', it has written none of them. With --json \
-            each line is a repair, with time, kind, action, reason, origin, aor, contact, callid and written.
+            Asks the running agent, which keeps its latest 100,000 repairs. With 'heal: report', it has written none of them. With \
+            --json each line is a repair, with time, node, action, reason, origin, written, kind, aor, contact, callid and name.
 
             Exit status: 0 the agent answers, 1 it does not or does not heal, 2 wrong usage.
             """)
 
     @OptionGroup var agent: AgentArguments
 
+    @Option(help: "List only the repairs of this user.")
+    var aor: String?
+
+    @Option(name: .customLong("call-id"), help: "List only the repairs with this Call-ID.")
+    var callID: String?
+
+    @Option(help: "The number of repairs to list.")
+    var limit = 5000
+
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
+    func validate() throws {
+        guard aor == nil || callID == nil else { throw ValidationError("give either --aor or --call-id") }
+        guard (1...100_000).contains(limit) else { throw ValidationError("--limit is a number from 1 to 100000") }
+    }
+
+    private static func escaped(_ value: String) -> String { value.utf8.map { "%" + [$0].hexadecimal }.joined() }
+
     func run() async throws {
-        let answer = try await agent.state().answer(.GET, "/v1/repairs")
+        let query = [("limit", "\(limit)"), ("aor", aor), ("callid", callID)].compactMap { name, value in
+            value.map { "\(name)=\(Self.escaped($0))" }
+        }
+        let answer = try await agent.state().answer(.GET, "/v1/repairs?" + query.joined(separator: "&"))
         guard let object = try? JSONParser.parse(answer), let repairs = object["repairs"]?.array else {
             throw CommandFailure("the answer of the agent cannot be read")
         }
         printTable(repairs, ["time", "action", "reason", "origin", "kind", "record"], json: json) { repair in
-            let record =
-                repair["aor"] == .null ? repair.plain("callid") : "\(repair.plain("aor")) at \(repair.plain("contact"))"
             let time = CaptureTime(seconds: repair.plain("time")).map { WallClock.local.text($0) } ?? ""
             let action = (repair["written"] == .bool(true) ? "" : "would ") + repair.plain("action")
-            return [time, action, repair.plain("reason"), repair.plain("origin"), repair.plain("kind"), record]
+            return [
+                time, action, repair.plain("reason"), repair.plain("origin"), repair.plain("kind"),
+                repair.repairedRecord,
+            ]
         }
-        if repairs.isEmpty { Terminal.complain("the agent has found nothing to repair since its start") }
+        if repairs.isEmpty { Terminal.complain("the agent has no such repair") }
         if let reason = object["obstacle"]?.string {
             Terminal.complain("nothing is repaired at present, because \(reason)")
         }

@@ -85,7 +85,8 @@ struct MembershipArguments: ParsableArguments {
         }
         // A file may be meant for a command that does not join.
         if isRequested { _ = try provisioning() }
-        if !neighbours.isEmpty || id != nil || listen != nil { try check() }
+        // With an id alone, a command may get the rest from the servers.
+        if !neighbours.isEmpty || listen != nil { try check() }
     }
 
     /// Throws an error unless the options describe a complete cluster member.

@@ -21,6 +21,8 @@ struct SourceChoice: Sendable {
         case records(ClusterRecord.Kind)
         /// The contacts of all named nodes.
         case comparison
+        /// The contacts and dialogs of all named nodes, and a member that writes to them.
+        case repair
         /// The nodes and their tags.
         case topology
         /// A diagnosis, for which a member can also ask servers. If it `waits`, they may all be down at the start.
@@ -51,7 +53,11 @@ struct SourceChoice: Sendable {
     ) throws {
         (self.files, self.servers, self.membership, self.purpose) = (files, servers, membership, purpose)
         self.timeout = timeout
-        let combines = if case .diagnosis = purpose { true } else { false }
+        let combines =
+            switch purpose {
+            case .diagnosis, .repair: true
+            default: false
+            }
         if !files.isEmpty || hasStore {
             guard !servers.isRequested else {
                 throw ValidationError("--mi and --local are for running servers, without a file")
@@ -156,6 +162,14 @@ struct SourceChoice: Sendable {
         return try await body(source)
     }
 
+    /// Joins the cluster, and calls `body` while the member runs.
+    func usingMember(_ body: @escaping @Sendable (MemberSource) async throws -> Void) async throws {
+        try await interruptible {
+            let source = try await memberSource()
+            try await source.run { try await body(source) }
+        }
+    }
+
     /// Answers a question with the nodes that can be asked, and then fails if the answer needs another one.
     func ask(_ body: @escaping @Sendable (any ClusterSource) async throws -> Void) async throws {
         let needsAll = if case .comparison = purpose { true } else { false }
@@ -204,7 +218,7 @@ struct SourceChoice: Sendable {
         group.dialogFlags = (try? membership.provisioning().dialogFlags) ?? []
         switch purpose {
         case .stream, .mirror: return try await ServerSource(following: group)
-        case .records, .comparison:
+        case .records, .comparison, .repair:
             if membership.cluster != nil || group.servers.isEmpty { _ = try group.clusters(only: membership.cluster) }
         case .topology: _ = try group.clusters(only: membership.cluster)
         case .diagnosis(let waits):
@@ -245,6 +259,7 @@ struct SourceChoice: Sendable {
             // Each node broadcasts its own counters.
             (options.kinds, target) = ([kind], kind.subject == nil ? nil : first)
         case .comparison: options.kinds = [.contact]
+        case .repair: options.kinds = [.contact, .dialog]
         case .topology: options.kinds = []
         }
         (options.isBrief, options.timeout) = (true, .seconds(session.timeout))

@@ -23,7 +23,7 @@ extension FuzzProperty {
             var page = healers[other].page(for: healers[own].request(to: Int32(other + 1)), at: now)
             switch command & 7 {
             case 0, 1: healers[own].log(bytes, at: now)
-            case 2: (page.entries, page.announcements) = (bytes, [bytes])
+            case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
             case 3 where healers[own].beginReading(at: now):
                 healers[own].endReading(
                     packets.versions(inSync: bytes) ?? packets.version(in: bytes).map { [$0] }, at: now)
@@ -37,10 +37,17 @@ extension FuzzProperty {
             case 5:
                 var fresh = Healer(.init(node: 3), packets, run: 1, at: now)
                 _ = fresh.restore(HealerMemory(), rows: [bytes])
+            case 7:
+                healers[own].note(tags: ["\(amount % 3)"])
+                healers[own].note(ServerSync(report: String(wire: bytes)), of: amount < 8 ? .contact : .dialog)
+                var servers = [RepairPlan.Server(packets), RepairPlan.Server(packets)]
+                servers[0].records = packets.version(in: bytes).map { [$0] } ?? []
+                (servers[0].earlier, servers[1].start) = (servers[0].records, 0)
+                _ = RepairPlan(servers, split: amount == 0 ? nil : 500, at: now)
             default: healers[own].resume(at: now)
             }
             _ = healers[own].take(page, of: Int32(other + 1), askedAt: now, at: now)
-            for repair in healers[own].repairs(limit: 50, at: now) where repair.contact != nil {
+            for repair in healers[own].repairs(limit: 50, at: now) where repair.subject.kind == .contact {
                 try require(repair.packets.allSatisfy { packets.version(in: $0) != nil }, "a repair cannot be read")
             }
         }
@@ -55,9 +62,12 @@ extension FuzzProperty {
         contact.callID = "c"
         var dialog = DialogUpdated()
         (dialog.content.callID, dialog.content.state) = (Text(0..<1), 4)
+        var gateway = GatewayStatusUpdate()
+        (gateway.gateway, gateway.statusFlags) = (Text(0..<1), 4)
         let changes = [
             try? producer.insert(contact), try? producer.delete(contact.key),
-            try? producer.packet(of: dialog, in: .l, texts: [99]),
+            dialog.packet(in: .l, texts: [99], routing: healingRouting),
+            gateway.packet(in: .b, texts: [99], routing: healingRouting),
         ].compactMap(\.self)
         let rounds: [UInt8] = [0x1E, 0, 0x9E, 0, 0x1E, 0, 0x9E, 0]
         return changes.map { packet in

@@ -72,18 +72,6 @@ public struct ReplicationProducer: ~Copyable, Sendable {
 
     public func copyPacket() -> [UInt8] { writer.copyBytes() }
 
-    /// Returns the packet with one message.
-    /// - Parameter texts: the bytes to which the text fields of `message` refer.
-    package mutating func packet<M: Message>(of message: M, in layout: M.Layout, texts: [UInt8])
-        throws(ProductionFailure) -> [UInt8]
-    {
-        var message = message
-        arena.clear()
-        _ = arena.add(texts)
-        try ReplicationProducer.write(&message, in: layout, from: arena, routing: routing, with: &writer)
-        return copyPacket()
-    }
-
     /// Begins a packet. Returns which part of the packet names the nodes.
     @inline(__always)
     static func begin<M: Message>(
@@ -111,5 +99,22 @@ public struct ReplicationProducer: ~Copyable, Sendable {
         } catch {
             throw ProductionFailure(error, maximum: writer.maximumLength)
         }
+    }
+}
+
+extension Message {
+    /// Returns the packet with this message; nil if that is too long.
+    /// - Parameter texts: the bytes to which the text fields refer.
+    package func packet(in layout: Layout, texts: [UInt8], routing: Routing) -> [UInt8]? {
+        var message = self
+        var writer = PacketWriter()
+        do throws(WireError) {
+            let kind = try ReplicationProducer.begin(Self.self, in: layout, with: &writer)
+            unsafe try message.encode(from: texts.span.bytes, in: layout, into: &writer)
+            try writer.finish(routing: kind == .trailer ? routing : nil)
+        } catch {
+            return nil
+        }
+        return writer.bytes.array
     }
 }

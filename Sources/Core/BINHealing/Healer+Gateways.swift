@@ -1,0 +1,85 @@
+// The states of gateways, which follow the node that probes (HE-21, HE-22).
+
+extension Healer {
+    /// What tells whether the own server has a say in the states of gateways.
+    struct Probing: Sendable {
+        /// The active sharing tags; nil until the server has listed them.
+        var tags: Set<String>?
+        /// The uptime at which the server last took a tag.
+        var tookTagAt: Int64?
+        /// The failures that the server saw while no other agent was in reach.
+        var withheld: Set<RecordVersion.Key> = []
+        /// The gateways that worked in the latest sync.
+        var working: Set<RecordVersion.Key> = []
+        /// The uptime since which another agent is in reach.
+        var inReachSince: Int64?
+    }
+
+    /// The time in which a server probes each gateway, with the default of 30 seconds.
+    private static let probingRound: Int64 = 40_000
+
+    /// Takes the sharing tags that are active on the server. One of them may decide which node probes.
+    package mutating func note(tags: Set<String>) {
+        guard let former = exchange(&probing.tags, with: tags), former != tags else { return }
+        if !tags.isSubset(of: former) {
+            probing.tookTagAt = uptime
+            syncs.request()
+        }
+        guard !former.isSubset(of: tags) else { return }
+        probing.withheld = []
+        for key in ledger.keys(where: { isOwnObservation($0) && $0.state == .live }) { change(key, to: .abandoned) }
+    }
+
+    private func isOwnObservation(_ entry: LedgerEntry) -> Bool {
+        entry.origin == settings.node && entry.version.gatewayState.map { $0 != .off } == true
+    }
+
+    private mutating func change(_ key: RecordVersion.Key, to state: LedgerEntry.State) {
+        guard var entry = ledger[key] else { return }
+        (entry.state, entry.time) = (state, entry.time + 1)
+        ledger.put(entry)
+    }
+
+    /// Returns whether to keep a change of a gateway from the others. A host without a network sees all gateways fail.
+    mutating func withholds(_ version: RecordVersion) -> Bool {
+        guard version.kind == .gateway else { return false }
+        probing.withheld.remove(version.key)
+        guard version.gatewayState == .failed, probing.inReachSince == nil else { return false }
+        return probing.withheld.insert(version.key).inserted
+    }
+
+    /// Passes a withheld failure on once the server has probed again, or if calls have another way.
+    mutating func releaseFailures() {
+        probing.inReachSince = peers.values.contains(where: isCurrent) ? probing.inReachSince ?? uptime : nil
+        guard let since = probing.inReachSince, !probing.withheld.isEmpty else { return }
+        let isHarmless = probing.withheld.count == 1 && !probing.working.isSubset(of: probing.withheld)
+        guard isHarmless || uptime - since > Self.probingRound else { return }
+        for key in exchange(&probing.withheld, with: []) where ledger[key].map(isOwnObservation) == true {
+            change(key, to: .live)
+        }
+    }
+
+    /// Returns the gateways whose state differs from their latest change.
+    mutating func compare(gateways: [RecordVersion], before horizon: Int64, isLearning: Bool) -> [Difference] {
+        probing.working = Set(gateways.lazy.filter { $0.gatewayState == .working }.map(\.key))
+        let probesNow = probing.tookTagAt.map { uptime - $0 < Self.lifetime } ?? false
+        var differences: [Difference] = []
+        for gateway in gateways {
+            guard let known = ledger[gateway.key] else { continue }
+            if known.state != .live {
+                guard probesNow, known.origin != settings.node else { continue }
+                ledger.put(LedgerEntry(gateway, origin: settings.node, time: max(clock, known.time + 1)))
+            } else if gateway.sequence == known.version.sequence {
+                ledger.mark(gateway.key) { $0.isMissing = false }
+            } else if known.latestTime >= horizon {
+                syncs.request()
+            } else if isLearning, !known.isMissing {
+                // A change that no log has may be the later one.
+                change(gateway.key, to: .abandoned)
+            } else {
+                differences.append((gateway.key, .init(reason: .outdated)))
+            }
+        }
+        return differences
+    }
+}

@@ -1,0 +1,152 @@
+package import BINMessages
+import BINWire
+
+/// The repairs that are safe without a log, and the differences that remain (Spec/extensions/healing.md, HE-25).
+package struct RepairPlan: Sendable {
+    /// One server, as two syncs have shown it.
+    package struct Server: Sendable {
+        package let packets: RecordPackets
+        package var earlier: [RecordVersion] = []
+        package var records: [RecordVersion] = []
+        package var activeTags: Set<String> = []
+        /// The Unix time at which it started; nil if that is unknown.
+        package var start: Int64?
+
+        /// - Parameter packets: are addressed to this server.
+        package init(_ packets: RecordPackets) { self.packets = packets }
+
+        package var node: Int32 { packets.routing.destination }
+    }
+
+    /// The reason why a difference stays.
+    package enum Doubt: String, CaseIterable, Sendable {
+        case newOrRemoved = "new-or-removed"
+        case restarted
+        case unknownStart = "unknown-start"
+        case sameTime = "same-time"
+        case severalContacts = "several-contacts"
+        case noOwner = "no-owner"
+    }
+
+    package struct Difference: Hashable, Sendable {
+        package let subject: Repair.Subject
+        package let doubt: Doubt
+        /// The nodes that have any form of the record.
+        package let holders: [Int32]
+    }
+
+    package private(set) var repairs: [(node: Int32, repair: Repair)] = []
+    package private(set) var undecided: [Difference] = []
+    /// The number of differences that are left alone, because a server has changed the record between its syncs.
+    package private(set) var changed = 0
+
+    /// The forms of one phone or call on each server, in the order of the servers.
+    private typealias Forms = [[RecordVersion]]
+    private let servers: [Server]
+
+    /// - Parameter split: the Unix time up to which the servers were equal; nil if that is unknown.
+    package init(_ servers: [Server], split: Int64?, at now: Instant) {
+        self.servers = servers
+        var all: [RecordVersion.Key: Forms] = [:]
+        var changing: Set<RecordVersion.Group> = []
+        for (index, server) in servers.enumerated() {
+            let marks = [server.earlier, server.records].map { Set($0.lazy.map(Mark.init)) }
+            changing.formUnion(marks[0].symmetricDifference(marks[1]).lazy.map(\.key.group))
+            for record in server.records where record.kind != .gateway && !record.hasExpired(at: now.unixSeconds) {
+                var key = record.key
+                if record.kind == .contact { key = .init(group: key.group, name: key.name, instance: []) }
+                all[key, default: Forms(repeating: [], count: servers.count)][index].append(record)
+            }
+        }
+        let differing = all.filter { _, forms in Set(forms.map { Set($0.map(Mark.init)) }).count > 1 }
+        let ordered = differing.map { key, forms in
+            (
+                order: [key.group.kind.rawValue] + (key.group.kind == .contact ? key.group.name : []) + key.name, key,
+                forms
+            )
+        }
+        for (_, key, forms) in ordered.sorted(by: { $0.order.lexicographicallyPrecedes($1.order) }) {
+            if changing.contains(key.group) {
+                changed += 1
+            } else if key.group.kind == .contact {
+                decide(contact: forms, split: split)
+            } else {
+                decide(call: forms, split: split)
+            }
+        }
+    }
+
+    /// The part of a record that tells its versions apart on all servers.
+    private struct Mark: Hashable {
+        let key: RecordVersion.Key
+        let sequence: Int64
+
+        init(_ record: RecordVersion) { (key, sequence) = (record.key, record.sequence) }
+    }
+
+    private mutating func decide(contact forms: Forms, split: Int64?) {
+        // With `matching_mode` 1, each of them may be right.
+        guard forms.allSatisfy({ $0.count < 2 }) else { return leave(forms, .severalContacts) }
+        let latest = Dictionary(grouping: forms.joined(), by: \.key).values
+            .compactMap { $0.max { $0.sequence < $1.sequence } }.sorted { $0.modified > $1.modified }
+        guard let winner = latest.first, latest.dropFirst().first?.modified != winner.modified else {
+            return leave(forms, .sameTime)
+        }
+        let lacking = forms.indices.filter { forms[$0].isEmpty }
+        if let split, !lacking.isEmpty, winner.modified < split {
+            return remove(forms, unlessLostBy: lacking, after: winner.modified)
+        }
+        if split == nil, !lacking.isEmpty { leave(forms, .newOrRemoved) }
+        store(winner, over: forms, adds: split != nil)
+    }
+
+    private mutating func decide(call forms: Forms, split: Int64?) {
+        guard let latest = forms.joined().max(by: { $0.sequence < $1.sequence }),
+            let (tag, start) = servers[0].packets.origin(of: latest)
+        else { return }
+        guard forms.contains(where: \.isEmpty) else { return store(latest, over: forms, adds: false) }
+        let owners = servers.indices.filter { tag.map(servers[$0].activeTags.contains) == true }
+        guard owners.count == 1 else { return leave(forms, .noOwner) }
+        // A call of the split that its owner lacks has begun on the other side.
+        if forms[owners[0]].isEmpty, start < split ?? .max {
+            remove(forms, unlessLostBy: owners, after: start)
+        } else {
+            store(latest, over: forms, adds: true)
+        }
+    }
+
+    /// - Parameter adds: whether servers without any form get the record, too.
+    private mutating func store(_ winner: RecordVersion, over forms: Forms, adds: Bool) {
+        let origin = forms.firstIndex { $0.contains(winner) }.map { servers[$0].node }
+        for (server, held) in zip(servers, forms)
+        where (adds || !held.isEmpty) && !held.map(Mark.init).contains(Mark(winner)) {
+            var repair = server.packets.repair(
+                storing: winner, overwrites: true, held.isEmpty ? .missing : .outdated, origin: origin)
+            repair.packets += held.filter { $0.key != winner.key }.compactMap {
+                server.packets.packet(removing: $0, upTo: $0.sequence)
+            }
+            repairs.append((server.node, repair))
+        }
+    }
+
+    /// Removes a record that some servers lack, unless a restart explains that.
+    private mutating func remove(_ forms: Forms, unlessLostBy lacking: [Int], after time: Int64) {
+        let starts = lacking.map { servers[$0].start }
+        guard !starts.contains(nil) else { return leave(forms, .unknownStart) }
+        guard starts.allSatisfy({ $0 ?? .max <= time }) else { return leave(forms, .restarted) }
+        for (server, held) in zip(servers, forms) {
+            repairs += held.map {
+                (
+                    server.node,
+                    server.packets.repair(removing: $0, upTo: $0.sequence, .stale, origin: servers[lacking[0]].node)
+                )
+            }
+        }
+    }
+
+    private mutating func leave(_ forms: Forms, _ doubt: Doubt) {
+        guard let record = forms.joined().first else { return }
+        let holders = zip(servers, forms).filter { !$1.isEmpty }.map(\.0.node)
+        undecided.append(Difference(subject: servers[0].packets.subject(of: record), doubt: doubt, holders: holders))
+    }
+}

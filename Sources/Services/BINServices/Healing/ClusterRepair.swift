@@ -1,0 +1,119 @@
+package import BINCapture
+package import BINHealing
+package import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+package import BINSources
+import BINWire
+import ClusterProtocol
+import ManagementProtocol
+import NIOPosix
+
+/// Reads the servers of a cluster through a member, and writes a ``RepairPlan`` to them.
+package struct ClusterRepair: Sendable {
+    /// The servers that have restarted, as far as no management interface tells; nil if that is unknown.
+    package var restarted: Set<Int32>?
+    private let split: CaptureTime?
+    private let group: ServerGroup?
+
+    private static let kinds = [ClusterRecord.Kind.contact, .dialog]
+
+    /// - Parameters:
+    ///   - split: the time up to which the servers were equal.
+    ///   - group: the servers whose management interfaces are known.
+    package init(split: CaptureTime?, group: ServerGroup?) { (self.split, self.group) = (split, group) }
+
+    package func plan(in source: MemberSource) async throws -> RepairPlan {
+        let nodes = try await servers(in: source)
+        var earlier: [Int32: [[UInt8]]] = [:]
+        for (node, capabilities) in nodes { earlier[node] = try await read(capabilities, on: node, source) }
+        // Changes that were on their way have arrived by then.
+        try await Task.sleep(for: .seconds(1))
+        var later: [Int32: [[UInt8]]] = [:]
+        for (node, capabilities) in nodes { later[node] = try await read(capabilities, on: node, source) }
+        let snapshot = await source.node.snapshot
+        var servers: [RepairPlan.Server] = []
+        for (node, _) in nodes {
+            let routing = Routing(cluster: source.clusters[0], source: source.member?.node ?? 0, destination: node)
+            let asked = group?.servers.first { $0.id == node }
+            var server = try await NIOThreadPool.singleton.runIfActive { [earlier, later] in
+                // A server without contacts does not show its layout, so those of the others stand in.
+                let own = later[node] ?? []
+                let release =
+                    asked?.release ?? RecordPackets(reading: later.values.flatMap(\.self), routing: routing)?.release
+                guard let packets = release.flatMap({ RecordPackets($0, routing: routing) }),
+                    let before = packets.versions(inSync: earlier[node] ?? []),
+                    let after = packets.versions(inSync: own)
+                else { throw ServerFailure(Self.otherReleases) }
+                var server = RepairPlan.Server(packets)
+                (server.earlier, server.records) = (before, after)
+                return server
+            }
+            guard servers.allSatisfy({ $0.packets.accepts(server.packets.release) }) else {
+                throw ServerFailure(Self.otherReleases)
+            }
+            let listed = asked?.clusters[routing.cluster]?.tags.filter(\.value).keys.map(\.self)
+            server.activeTags = Set(listed ?? snapshot.tags.filter { $0.holder == node }.map { "\($0.name)" })
+            server.start = try await start(of: node, asked)
+            servers.append(server)
+        }
+        let (now, split) = (NodeClock().now, split.map { $0.nanosecondsSinceEpoch / 1_000_000_000 })
+        return try await NIOThreadPool.singleton.runIfActive { [servers] in RepairPlan(servers, split: split, at: now) }
+    }
+
+    private static let otherReleases =
+        "the servers must run releases from 3.4 to 4.0 with the same packets; 3.4 and 3.6 differ"
+
+    private func start(of node: Int32, _ server: Server?) async throws -> Int64? {
+        if restarted?.contains(node) == true { return .max }
+        guard let age = try await server?.ask({ try await $0.age(within: .seconds(5)) }) else {
+            return restarted == nil ? nil : 0
+        }
+        return CaptureTime.now.nanosecondsSinceEpoch / 1_000_000_000 - Int64(age)
+    }
+
+    /// Waits until all named nodes are linked, and returns the servers with the capabilities that all of them share.
+    private func servers(in source: MemberSource) async throws -> [(node: Int32, capabilities: [String])] {
+        let named = source.namedNodes(for: .contact).compactMap(\.id)
+        for node in named { try await source.node.reach(node, directly: true, within: source.timeout) }
+        // Each server lists its capabilities, and then syncs its dialogs because of this member (DL-35).
+        try await Task.sleep(for: .seconds(2))
+        let servers = source.servers.filter(named.contains).sorted()
+        if let other = source.servers.first(where: { !named.contains($0) }) {
+            throw ServerFailure("node \(other) is a server, too; name it with --from")
+        }
+        guard servers.count > 1 else { throw ServerFailure("two servers are needed, or more") }
+        if let peer = source.roster.peers.first(where: {
+            $0.isServer && $0.site != source.roster.peers.first(where: \.isServer)?.site
+        }) {
+            throw ServerFailure("node \(peer.id) has another SIP address: the sites of a federation cannot be repaired")
+        }
+        let views = await source.node.snapshot.nodes.filter { servers.contains($0.node) }
+        let shared = Self.kinds.map(\.capability).filter { name in
+            views.allSatisfy { $0.capabilities.contains { "\($0.name)" == name } }
+        }
+        guard !shared.isEmpty else { throw ServerFailure("the servers share neither contacts nor dialogs") }
+        return servers.map { ($0, shared) }
+    }
+
+    private func read(_ capabilities: [String], on node: Int32, _ source: MemberSource) async throws -> [[UInt8]] {
+        do { return try await source.packets(of: capabilities, on: node) } catch  where !Task.isCancelled {
+            throw ServerFailure("cannot read the records of node \(node): \(error)")
+        }
+    }
+
+    /// Writes the repairs, and returns when each server has confirmed its own.
+    package func apply(_ plan: RepairPlan, in source: MemberSource) async throws {
+        for (node, repairs) in Dictionary(grouping: plan.repairs, by: \.node).sorted(by: { $0.key < $1.key }) {
+            var packets = repairs.flatMap(\.repair.packets)[...]
+            do {
+                try await source.node.sendPaced(&packets, to: node)
+                try await source.node.confirmAll(of: node)
+            } catch {
+                throw ServerFailure(
+                    "node \(node) may have got only a part of its repairs, so run the command again: \(error)")
+            }
+        }
+    }
+}

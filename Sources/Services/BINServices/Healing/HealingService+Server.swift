@@ -1,0 +1,103 @@
+import BINHealing
+import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import BINSources
+import BINWire
+import ClusterProtocol
+import ManagementProtocol
+import NIOPosix
+
+// The tasks that tell a healer of its own server.
+
+extension HealingService {
+    /// Passes the links, the tags and the start of the server. Returns when the place has changed.
+    func tick(_ place: Place, _ own: OwnHost) async throws {
+        let members = own.logs.members
+        var linkedSince: ContinuousClock.Instant?
+        while try self.place(of: own) == place {
+            let listing = own.server?.clusters[place.cluster]
+            let links = own.logs.links(in: listing, except: idleGuests.union([place.row]))
+            let tags = Set(listing?.tags.filter(\.value).keys.map(\.self) ?? [])
+            let start = members.isLinked(in: place.cluster) ? state.act { $0.serverStart.text } : nil
+            let cause = start == nil ? members.obstacle(in: place.cluster) : nil
+            linkedSince = start == nil ? nil : linkedSince ?? .now
+            // The server describes itself just after the first contact (GU-7).
+            let mayBeFederated =
+                linkedSince.map { .now - $0 > .seconds(3) } == true
+                ? members.source(in: place.cluster).map { $0.roster.possiblyFederated != nil } : nil
+            try await thread.act { [state] healer, now in
+                healer.tick(links: links, serverStart: start, at: now)
+                healer.note(tags: tags)
+                if mayBeFederated == false { healer.noteContactsAreShared() }
+                state.act {
+                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
+                    ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
+                    guard $0.obstacle == nil, mayBeFederated == true, !healer.hearsContacts else { return }
+                    $0.obstacle = Self.possibleFederation
+                }
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    private static let possibleFederation =
+        "the server has a SIP address, and has sent no change of contacts yet: the contacts of a federation cannot be healed"
+
+    func beat() async throws {
+        while true {
+            thread.receive(.beat)
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    func askForStart(_ place: Place, _ own: OwnHost) async throws {
+        while true {
+            let (known, isLinked) = (state.act { $0.serverStart }, own.logs.members.isLinked(in: place.cluster))
+            if !isLinked {
+                state.act { $0.serverStart.text = nil }
+            } else if known.text == nil, let text = try? await own.server?.client.start(within: .seconds(2)) {
+                state.act { if $0.serverStart.gaps == known.gaps { $0.serverStart.text = text } }
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    func watchSyncs(_ place: Place, _ own: OwnHost) async throws {
+        while true {
+            try await noteSyncs(place, own)
+            try await Task.sleep(for: .milliseconds(300))
+        }
+    }
+
+    /// Passes the state of the server's own syncs. It is asked for that only while one is incomplete.
+    func noteSyncs(_ place: Place, _ own: OwnHost) async throws {
+        for kind in place.kinds where own.logs.members.isLinked(in: place.cluster) {
+            var sync = ServerSync.complete
+            if !own.logs.members.canSync(kind), let client = own.server?.client {
+                sync = ServerSync(report: try? await client.syncReport(of: kind.capability, within: .seconds(2)))
+            }
+            try await thread.act { [sync] healer, _ in healer.note(sync, of: kind.healed) }
+        }
+    }
+
+    func readServer(_ place: Place, _ packets: RecordPackets, _ own: OwnHost) async throws {
+        let members = own.logs.members
+        while true {
+            try await Task.sleep(for: .milliseconds(100))
+            guard place.kinds.allSatisfy(members.canSync), let source = members.source(in: place.cluster),
+                try await thread.act({ $0.beginReading(at: $1) }) == true
+            else { continue }
+            let gateways = Gateway.capabilities.filter { own.server?.clusters[place.cluster]?.capabilities[$0] != nil }
+            let sync = try? await source.packets(of: place.kinds.map(\.capability) + gateways, on: place.node)
+            let records = try await Self.worker.runIfActive { sync.flatMap(packets.versions(inSync:)) }
+            try await thread.act { $0.endReading(records, at: $1) }
+        }
+    }
+}
+
+extension ClusterRecord.Kind {
+    /// The same kind in a ledger, for contacts and dialogs.
+    var healed: RecordVersion.Kind { self == .contact ? .contact : .dialog }
+}

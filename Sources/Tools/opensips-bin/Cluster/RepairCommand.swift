@@ -1,0 +1,132 @@
+import ArgumentParser
+import BINAnalysis
+import BINCapture
+import BINFormats
+import BINHealing
+import BINManagement
+import BINServices
+import BINSources
+import BINWire
+
+struct RepairCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "repair",
+        abstract: "Make servers equal again that had no agents during a split.",
+        discussion: """
+            opensips-bin repair --id 9 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
+            opensips-bin repair --id 9 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --since 12:01 --apply
+            opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 9 --listen bin:10.0.0.1:5599 --restarted none
+
+            Joins the cluster, reads each server twice, and prints what it would write. Only --apply writes that. The command \
+            needs a row of its own, at an address of this machine that all servers reach. Without --from or configured nodes, \
+            it takes the servers and that address from the server of this machine, or from --mi.
+
+            The latest form of a phone replaces the others. A call follows the server that has its sharing tag. A phone that \
+            only some servers have is left, because a new one and a removed one look alike. With --since, it is removed if it \
+            registered before that time, and copied otherwise. Nothing is removed that a server can have lost in a restart.
+
+            With --json each line is a repair, with node, action, reason, origin, written, kind, aor, contact and callid. A \
+            difference that stays has the action leave, and holders.
+
+            Exit status: 0 no difference remains, 1 a server could not be asked, 2 wrong usage, 3 differences remain.
+            """)
+
+    @OptionGroup(title: "Running servers") var servers: ServerArguments
+
+    @OptionGroup var membership: MembershipArguments
+
+    @OptionGroup var waiting: TimeoutArguments
+
+    @Option(
+        help: """
+            The start of the split, such as 12:01:56, '2026-11-22 12:01' or seconds since 1970. A time that is too late removes \
+            live phones, and one that is too early brings back some that have left.
+            """)
+    var since: Moment?
+
+    @Option(
+        help: ArgumentHelp(
+            """
+            A server that has restarted since the servers were equal, or none; may be repeated. Needed only for servers \
+            without --mi, which tells that.
+            """, valueName: "id|none"))
+    var restarted: [String] = []
+
+    @Flag(help: "Write the repairs to the servers.")
+    var apply = false
+
+    @Flag(help: "Print one JSON object per line.")
+    var json = false
+
+    private var split: CaptureTime? {
+        // A time of day means the latest such time.
+        since?.time(from: CaptureTime(nanosecondsSinceEpoch: CaptureTime.now.nanosecondsSinceEpoch - Self.almostADay))
+    }
+
+    private static let almostADay: Int64 = 86_340_000_000_000
+
+    func validate() throws {
+        guard restarted == ["none"] || restarted.allSatisfy({ Int32($0) != nil }) else {
+            throw ValidationError("--restarted takes the id of a server, or none")
+        }
+        if case .relative? = since { throw ValidationError("--since takes a time, such as 12:01:56") }
+        guard split ?? .now <= .now else { throw ValidationError("--since is in the future") }
+    }
+
+    func run() async throws {
+        let (choice, group) = try await SourceChoice.joining(
+            servers, membership, for: .repair, timeout: waiting.timeout)
+        var repair = ClusterRepair(split: split, group: group)
+        repair.restarted = restarted.isEmpty ? nil : Set(restarted.compactMap { Int32($0) })
+        try await choice.usingMember { [repair] source in
+            let plan = try await repair.plan(in: source)
+            if apply { try await repair.apply(plan, in: source) }
+            print(plan)
+            if !plan.undecided.isEmpty || !apply && !plan.repairs.isEmpty { throw ExitCode(3) }
+        }
+    }
+
+    private func print(_ plan: RepairPlan) {
+        let left = plan.undecided.map { difference -> JSONValue in
+            let members: [(name: String, value: JSONValue)] = [
+                ("action", "leave"), ("reason", .string(difference.doubt.rawValue)),
+                ("holders", .array(difference.holders.map { .of($0) })),
+            ]
+            return .object(members + difference.subject.members)
+        }
+        let repairs = plan.repairs.map { JSONValue.object($1.members(on: $0, isWritten: apply)) }
+        printTable(repairs + left, ["action", "node", "reason", "kind", "record"], json: json) { line in
+            let nodes = line["holders"]?.array?.map(\.text).joined(separator: ",") ?? line.plain("node")
+            return [line.plain("action"), nodes, line.plain("reason"), line.plain("kind"), line.repairedRecord]
+        }
+        for doubt in RepairPlan.Doubt.allCases {
+            let count = plan.undecided.count { $0.doubt == doubt }
+            if count > 0 { Terminal.complain("\(count) left as \(doubt.rawValue): \(doubt.explanation)") }
+        }
+        if plan.changed > 0 { Terminal.complain("\(plan.changed) left because they changed meanwhile") }
+        let count = plan.repairs.count.counted("repair")
+        Terminal.complain(
+            plan.repairs.isEmpty
+                ? "nothing to write" : apply ? "\(count) written" : "\(count) planned; --apply writes them")
+    }
+}
+
+extension RepairPlan.Doubt {
+    fileprivate var explanation: String {
+        switch self {
+        case .newOrRemoved: "a new phone and a removed one look alike; --since tells them apart"
+        case .restarted: "the server that lacks it has restarted since, and may have lost it"
+        case .unknownStart: "the server that lacks it may have restarted; give --mi for each server, or --restarted"
+        case .sameTime: "the phone has registered with two Call-IDs in the same second"
+        case .severalContacts: "a server has several contacts with this URI, which is right with matching_mode 1"
+        case .noOwner: "the call has no sharing tag that is active on exactly one server"
+        }
+    }
+}
+
+extension JSONValue {
+    /// The record of a repair, for a table.
+    var repairedRecord: String {
+        self["aor"]?.string == nil ? plain("callid") + plain("name") : "\(plain("aor")) at \(plain("contact"))"
+    }
+}

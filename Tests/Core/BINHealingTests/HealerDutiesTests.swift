@@ -1,0 +1,114 @@
+import BINHealing
+import BINMessages
+import BINSimulation
+import BINWire
+import Testing
+
+/// Gateways, counts, and the servers' own syncs.
+@Suite struct HealerDutiesTests {
+    private let routing = Routing(cluster: 1, source: 1, destination: 9)
+
+    private func gateway(_ name: String, flags: Int32) -> [UInt8] {
+        var update = GatewayStatusUpdate()
+        (update.gateway, update.statusFlags) = (Text(0..<name.utf8.count), flags)
+        return update.packet(in: .b, texts: Array(name.utf8), routing: routing) ?? []
+    }
+
+    /// Returns two servers in a split, in which the first one has given its two gateways these flags.
+    private func split(flags: [Int32]) -> Pair {
+        var pair = Pair()
+        pair.gateways = Array(repeating: [gateway("a", flags: 0), gateway("b", flags: 0)], count: 2)
+        pair.agents[0]?.note(tags: ["vip"])
+        pair.agents[1]?.note(tags: [])
+        pair.link(false)
+        pair.run(6)
+        pair.gateways[0] = [gateway("a", flags: flags[0]), gateway("b", flags: flags[1])]
+        for (packet, flag) in zip(pair.gateways[0], flags) where flag != 0 { pair.change(at: 0) { _ in [packet] } }
+        pair.run(5)
+        return pair
+    }
+
+    @Test(arguments: [(Int32(4), Repair.Action.probe), (12, .disable)])
+    func `the state of one gateway reaches the other server`(flags: Int32, action: Repair.Action) {
+        var pair = split(flags: [flags, 0])
+        pair.link(true)
+        pair.run(5)
+        #expect(Set(pair.repairs.map(\.action)) == [action] && pair.repairs.allSatisfy { $0.origin == 1 })
+    }
+
+    @Test func `a host that was cut off takes the gateways from no other before it has probed again`() {
+        var pair = split(flags: [4, 4])
+        pair.link(true)
+        pair.run(35)
+        #expect(pair.repairs.isEmpty)
+        pair.run(10)
+        #expect(Set(pair.repairs.map(\.subject)).count == 2 && pair.repairs.allSatisfy { $0.action == .probe })
+    }
+
+    @Test func `gateways follow the server that has taken the tag`() {
+        var pair = split(flags: [4, 4])
+        pair.agents[1]?.note(tags: ["vip"])
+        pair.link(true)
+        pair.agents[0]?.note(tags: [])
+        pair.run(60)
+        #expect(!pair.repairs.isEmpty && pair.repairs.allSatisfy { $0.action == .enable && $0.origin == 2 })
+    }
+
+    @Test func `counts are passed on in the name of their server, and only over a broken link`() throws {
+        var pair = Pair()
+        var writer = PacketWriter()
+        let name = Array("ratelimit-pipe-repl".utf8)
+        try writer.begin(capability: name.span.bytes, type: 0, version: 1, framing: .v2_3)
+        try writer.finish(routing: routing)
+        let packet = writer.bytes.array
+        for isLinked in [true, false] {
+            pair.serversAreLinked = isLinked
+            pair.run(1)
+            pair.change(at: 0) { _ in [packet] }
+            pair.run(1)
+            #expect(pair.passed == (isLinked ? [] : [packet.dropLast(4) + [1, 0, 0, 0]]))
+        }
+    }
+
+    @Test func `a call that begins while its server waits for a sync is protected`() {
+        var pair = Pair()
+        pair.agents[0]?.note(.waiting, of: .dialog)
+        pair.change(at: 0) { $0.invite("call", cseq: 1) }
+        pair.run(0.2)
+        #expect(pair.repairs.map(\.reason) == [.protected])
+    }
+
+    @Test func `a failed sync is completed after all records are written`() {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 1)
+        pair.run(2)
+        pair.agents[0]?.note(ServerSync(report: "Sync timed out, received [7] chunks"), of: .contact)
+        pair.run(2)
+        #expect(pair.repairs.map(\.action) == [.store, .complete])
+        #expect(pair.repairs.last?.packets.first?.suffix(16).first == 7)
+    }
+
+    @Test(arguments: [nil, "Sync requested from node [2]", "Sync started from node [2]"])
+    func `a server that may be getting a sync gets no bulk of repairs`(report: String?) {
+        var pair = Pair()
+        for number in 0..<600 { pair.register(Pair.contact("u\(number)"), at: 0) }
+        pair.agents[0]?.note(ServerSync(report: report), of: .contact)
+        pair.starts[0] = "b"
+        pair.run(2)
+        #expect(pair.repairs.isEmpty && pair.agents[0]?.obstacle == "the server has not ended its own sync")
+    }
+
+    @Test func `a phone comes back that a server without it has removed with its address of record`() {
+        var pair = Pair()
+        var second = Pair.contact("alice", callID: "d")
+        second.uri = "sip:alice@192.0.2.2"
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.serversAreLinked = false
+        pair.register(second, at: 1)
+        pair.serversAreLinked = true
+        pair.run(5)
+        pair.remove("alice", at: 0)
+        pair.run(5)
+        #expect(pair.phones == [["alice d 1"], ["alice d 1"]])
+    }
+}
