@@ -23,7 +23,8 @@ package struct ServerCommand: Hashable, Sendable {
         cost: "A reload restarts all links, and loses the changes of that moment.")
     package static let syncPhones = Self(
         "ul_cluster_sync", "usrloc:cluster_sync",
-        cost: "A sync of phones removes none, but is a burst of traffic: choose a quiet time.")
+        cost: "A sync of phones removes none, and brings back those whose removal its sender has missed. "
+            + "It is a burst of traffic: choose a quiet time.")
     package static let syncCalls = Self(
         "dlg_cluster_sync", "dialog:cluster_sync",
         cost: "A sync of calls deletes those that its sender lacks: choose a quiet time.")

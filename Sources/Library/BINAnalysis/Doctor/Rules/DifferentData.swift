@@ -12,8 +12,9 @@ extension DiagnosticRule {
             Every link may be up and every capability synced: nodes send each change once, and do not repeat those that were \
             lost.
 
-            Sync the contacts on this node. Do not delete what only one node has: it may be the only copy of a live phone or \
-            call. In a federation, sites normally have different phones.
+            `opensips-bin repair` shows what is safe to mend, and agents with `heal` prevent the difference. A sync only adds \
+            phones, and brings back those that have left. Do not delete what only one node has: it may be the only copy of a live \
+            phone or call. In a federation, sites normally have different phones.
             """
     ) { cluster in
         let compared = cluster.live.differences.map { difference -> Finding in
@@ -82,11 +83,12 @@ extension DiagnosticRule {
                     + (isAboutCalls ? "these calls end if their own node fails." : "these phones cannot be reached.")
                 : "Either they have ended and \(cluster.name(node)) missed that, or the other nodes lack them.",
             evidence: evidence.map { Finding.Evidence(time, nil, $0) },
-            remedy: canSync
-                ? "Sync the data on \(cluster.name(node)):"
-                : "Delete nothing: \(cluster.name(node)) may have the only copy. "
-                    + (isAboutCalls ? "Calls end or time out" : "Phones register again or expire")
-                    + ", and that ends the difference. The command below shows them:",
+            remedy: "'opensips-bin repair' prints what is safe to mend. Agents with 'heal' prevent such differences. "
+                + (canSync
+                    ? "Otherwise, sync the data on \(cluster.name(node)):"
+                    : "Delete nothing by hand: \(cluster.name(node)) may have the only copy. "
+                        + (isAboutCalls ? "Calls end or time out" : "Phones register again or expire")
+                        + ", and that ends the difference. The command below shows them:"),
             calls: [canSync ? .sync(capability) : isAboutCalls ? .listCalls : .listPhones])
     }
 }
