@@ -58,10 +58,11 @@ import Testing
         (request.now, request.run, request.next) = (4, 5, 6)
         #expect(try decode(#""type":"ask-ledger","reader":3,"now":4,"run":5,"next":6"#) == .askLedger(request))
         (page.run, page.next, page.now, page.gaps, page.isListening) = (5, 7, 8, 1, true)
-        (page.link, page.announcements, page.entries) = (ServerLink(.stalled, breaks: 2), [[97]], [98, 99])
+        (page.link, page.announcements, page.entries) = (ServerLink(.stalled, breaks: 2), [[97]], [99])
+        page.counts = [[98]]
         let text = """
             "type":"ledger","release":"3.6.8","run":5,"next":7,"now":8,"listening":true,"gaps":1,"path":"stalled",\
-            "breaks":2,"announcements":[1]
+            "breaks":2,"announcements":[1],"counts":[1]
             """
         #expect(try decode(text, then: "abc") == .ledger(page))
         #expect(throws: AgentFault.malformed) { try decode(text) }
