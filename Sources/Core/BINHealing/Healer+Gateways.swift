@@ -1,7 +1,7 @@
 // The states of gateways, which follow the node that probes (HE-21, HE-22).
 
 extension Healer {
-    /// What tells whether the own server has a say in the states of gateways.
+    /// The facts that decide whether the other servers follow this server's states of gateways.
     struct Probing: Sendable {
         /// The active sharing tags; nil until the server has listed them.
         var tags: Set<String>?

@@ -7,7 +7,7 @@ package import BINMessages
 ///     │                     │    │
 ///     └─ sync ─► compare ◄──┘    └─ the link of a change is broken ─┐
 ///                  │                                                 ▼
-///                  ├─ after a gap: learn what was missed           queue ─► repairs ─► own server
+///                  ├─ after a gap: log the missed changes          queue ─► repairs ─► own server
 ///                  └─ otherwise: differences ────────────────────────▲
 /// ```
 ///
@@ -25,7 +25,7 @@ package struct Healer: Sendable {
         package init(node: Int32) { self.node = node }
     }
 
-    /// What is known of another node.
+    /// The link to another node, and the state of its log.
     struct Peer: Sendable {
         var link = ServerLink(.none)
         /// Its latest page, without the entries.
@@ -104,7 +104,7 @@ package struct Healer: Sendable {
     var clock: Int64 { min(uptime + offset, LedgerEntry.numbers.upperBound - 1) }
     var isPaused: Bool { pause.contains(uptime) }
 
-    /// Notes that the process runs. Call this at least once a second, or it counts as suspended.
+    /// Advances the clock. After more than a second without a call, the process counts as suspended.
     package mutating func advance(to now: Instant) {
         let time = max(now.nanoseconds / 1_000_000, uptime)
         if time - uptime > 1000 {

@@ -234,7 +234,8 @@ package struct RecordPackets: Sendable {
         hasCounts(packet, of: node) ? packet.dropLast(4) + [UInt8](littleEndian: routing.destination) : nil
     }
 
-    /// Returns the packet that completes a sync of which the server has got a number of chunks (HE-23).
+    /// Returns the packet that completes a failed sync (HE-23).
+    /// - Parameter chunks: the number of chunks that the server has received.
     func packet(endingSyncOf capability: String, chunks: Int32) -> [UInt8]? {
         var end = SyncEnd()
         (end.capability, end.chunkCount) = (Text(0..<capability.utf8.count), chunks)

@@ -20,7 +20,7 @@ package struct RecordVersion: Hashable, Sendable {
 
     /// The effect of a packet on the other contacts with its URI.
     enum Matching: Sendable {
-        /// It depends on the parameter `matching_mode`. The sender had no such contact, or keeps it.
+        /// `matching_mode` decides. The sender had no contact with this URI, or keeps it.
         case inserted
         /// The same, but the sender has changed a contact that it had.
         case updated

@@ -5,9 +5,9 @@ package struct Repair: Hashable, Sendable {
     package enum Reason: String, CaseIterable, Sendable {
         /// A sync has shown that the server lacks the record.
         case missing
-        /// It has shown an earlier version.
+        /// A sync has shown an earlier version.
         case outdated
-        /// It has shown a record that was removed.
+        /// A sync has shown a record that was removed.
         case stale
         /// The link to the server that made the change is broken.
         case carried

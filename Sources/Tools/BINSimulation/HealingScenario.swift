@@ -6,7 +6,7 @@ import BINWire
 /// Two to seven servers with agents that heal, under splits, crashes and wrong clocks. A seed decides everything.
 ///
 /// No agent may remove the present form of a record. In the end, each server must have what phones and callers know.
-/// That excludes the records of which a change left no trace (Spec/extensions/healing.md, limits).
+/// The check excludes records with a change that no log has (Spec/extensions/healing.md, limits).
 package struct HealingScenario: Sendable {
     /// A part of the design to take out, which shows that the checks need it.
     package enum Omission: CaseIterable, Sendable {

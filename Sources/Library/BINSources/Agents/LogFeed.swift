@@ -83,8 +83,8 @@ package final class LogFeed: Sendable {
     /// Notes that the agent has changed records of its server, which neither the traffic nor the logs show.
     package func noteRepairs() { state.act { $0.hasRepairs = true } }
 
-    /// Takes a look at the sockets, and returns the time until the next one.
-    /// - Parameter cost: the duration of this look.
+    /// Records the state of the sockets, and returns the time until they are read again.
+    /// - Parameter cost: the time that reading them took.
     func note(_ sockets: [Int32: PeerSockets]?, after cost: Duration) -> Duration {
         state.act { state in
             for (id, former) in exchange(&state.sockets, with: sockets) ?? [:]
