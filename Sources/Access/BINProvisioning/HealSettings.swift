@@ -14,12 +14,16 @@ package struct HealSettings: Hashable, Sendable {
     /// The ids of the members that change no records, such as mirrors. They need no agent.
     package var readers: [Int32] = []
 
+    /// The `matching_mode` of the server's usrloc; nil if the agent must find it out.
+    package var matchingMode: Int32?
+
     package init() {}
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
         enum Key: String, CaseIterable {
             case mode, readers
             case removalLimit = "removal-limit"
+            case matchingMode = "matching-mode"
         }
         guard item.word == nil, !item.isNull else {
             mode = try Self.mode(item)
@@ -31,6 +35,7 @@ package struct HealSettings: Hashable, Sendable {
             case .mode: mode = try Self.mode(value)
             case .readers:
                 readers = try value.list { (item) throws(ProvisioningError) in try item.number(1...Int32.max) }
+            case .matchingMode: matchingMode = try value.number(0...1)
             case .removalLimit: removalLimit = try value.number(0...100)
             }
         }

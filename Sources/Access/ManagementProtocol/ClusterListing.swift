@@ -27,6 +27,7 @@ package struct ClusterListing: Hashable, Sendable {
     package var disabledCapabilities: Set<String> = []
     /// The sharing tags. The value is true if the tag is active on the server.
     package var tags: [String: Bool] = [:]
+    package var activeTags: Set<String> { Set(tags.filter(\.value).keys) }
     /// Whether the server has its nodes from parameters and from other nodes, and not from a database.
     package var isDynamic = false
 

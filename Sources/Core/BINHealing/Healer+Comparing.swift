@@ -37,7 +37,8 @@ extension Healer {
         let horizon = reading.start + offset - LedgerEntry.tolerance
         let isLearning = !hasLearned
         let present = Dictionary(records.lazy.map { ($0.key, 1) }, uniquingKeysWith: +)
-        judgeTwinTrials(since: reading.start) { present[$0] != nil }
+        if records.contains(where: \.isOfMidRegistrar) { hasMidRegistrar = true }
+        judgeTwinTrials(before: reading.start + offset) { present[$0] != nil }
         settleFoundCalls(among: records)
         var differences =
             compare(records, before: horizon) { present[$0] != 1 }
@@ -54,7 +55,9 @@ extension Healer {
         }
         (gap, missesOthers, memory.isRestoring, memory.hasReadServer) = (nil, false, false, true)
         // The other agents may have to learn from their own syncs first.
-        syncs.end(isClean: differences.isEmpty || !isLearning && (!settings.writes || isStopped), at: uptime)
+        syncs.end(
+            isClean: differences.isEmpty || !isLearning && (!settings.writes || isStopped || hasMidRegistrar),
+            at: uptime)
         if differences.isEmpty, syncs.isSettled, !peers.values.contains(where: mayGetLatePackets) {
             memory.disturbedSince = nil
         }
@@ -143,15 +146,17 @@ extension Healer {
         entry.isFound =
             record.kind == .contact || known?.isFound != false || record.packet.count > LedgerEntry.packetLimit
         if let gap, record.kind == .contact, record.modified >= gap.unixSeconds, memory.hearsContacts {
-            entry.time = max(gap.time, known.map { $0.time + 1 } ?? 0)
-            (entry.slack, entry.isFound) = (max(clock - entry.time, 0), false)
+            let start = min(gap.time - offset, uptime)
+            let made = wall.uptimes(of: record.modified, within: start...uptime, since: (start, gap.unixSeconds))
+            entry.time = max(made.lowerBound + offset, known.map { $0.time + 1 } ?? 0)
+            (entry.slack, entry.isFound) = (max(made.upperBound + offset - entry.time, 0), false)
         }
         if let known {
             entry.highestSequence = max(entry.highestSequence, known.highestSequence)
             entry.highestModified = max(entry.highestModified, known.highestModified)
         }
         let hasTwin = ledger.siblings(of: record.key).contains { $0.isFound && $0.key.name == record.key.name }
-        if hasTwin, syncs.isFirst, gap == nil, record.kind == .contact { memory.keepsTwins = true }
+        if hasTwin, !memory.hasReadServer, record.kind == .contact { memory.keepsTwins = true }
         ledger.put(entry)
     }
 
@@ -161,7 +166,11 @@ extension Healer {
         // Late packets of the servers undo newer changes, and hit other records of the group.
         let siblings = ledger.siblings(of: key)
         if key.group.kind == .dialog, !siblings.isEmpty { return false }
-        if let since = memory.disturbedSince {
+        // They cannot while the split lasts, and end no call with a number of its own.
+        let isApart = peers.values.contains { $0.link.path == .stalled || !$0.link.delivers && !isCurrent($0) }
+        let isOutOfReach = key.group.kind == .dialog || isApart && siblings.isEmpty && !entry.isContested
+        let hasProbablyEnded = gap != nil && entry.origin == settings.node && isOutOfReach
+        if let since = memory.disturbedSince, !hasProbablyEnded {
             let changes = siblings.filter { $0.state == .removed } + [entry]
             if changes.contains(where: { !$0.isFound && $0.latestTime >= since }) { return false }
         }

@@ -99,7 +99,7 @@ extension Healer {
         let peer = peers[entry.origin]
         let isBroken = peer.map { $0.link.path != .direct || isCurrent($0) && $0.page?.link.path != .direct } ?? false
         var entry = entry
-        entry.isMissing = isBroken || age >= Self.patience
+        (entry.isMissing, entry.isOnTrial) = (isBroken || age >= Self.patience, false)
         take(entry, carries: memory.isRestoring || isBroken && age < Self.patience)
         // The agents were apart, so the servers probably were.
         let isOpen = entry.version.kind == .gateway && entry.state == .abandoned

@@ -42,7 +42,7 @@ extension Healer {
 
     private func isYoungOwnCall(_ entry: LedgerEntry) -> Bool {
         entry.version.kind == .dialog && entry.state == .live && entry.origin == settings.node && !entry.isFound
-            && clock - entry.latestTime < 5000
+            && clock - entry.latestTime < Self.recent
     }
 
     /// Whether the end of a sync would drop the calls that begin at the server now.
@@ -64,7 +64,7 @@ extension Healer {
     mutating func queueDialogsAtRisk() {
         let keys = ledger.keys {
             $0.version.kind == .dialog
-                && (!$0.isFound && clock - $0.latestTime < 5000
+                && (!$0.isFound && clock - $0.latestTime < Self.recent
                     || $0.state == .live && !ledger.siblings(of: $0.key).isEmpty)
         }
         for key in keys { queue.add(key, .init(reason: .conflict), at: uptime) }

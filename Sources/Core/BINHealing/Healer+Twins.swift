@@ -1,53 +1,63 @@
 // Twins are contacts that differ only in their Call-ID. Packets do not tell whether a server keeps them (HE-8).
 
 extension Healer {
-    /// A contact that the server has inserted, and the twins that it probably had at that time.
-    struct TwinTrial: Sendable {
-        let key: RecordVersion.Key
-        let twins: [LedgerEntry]
-        let uptime: Int64
-    }
-
-    /// Returns whether a contact of the own server replaces its twins.
-    mutating func replacesTwins(_ version: RecordVersion, _ known: LedgerEntry?) -> Bool {
-        let twins = ledger.siblings(of: version.key).filter {
-            $0.key.name == version.key.name && $0.state == .live && !$0.version.hasExpired(at: unixSeconds)
-        }
-        let hasAllChanges = isListening && gap == nil && !missesOthers && unheardPeer == nil
-        switch version.matching {
+    /// Notes whether a contact of the own server replaces its twins, or whether a sync must show that.
+    mutating func judgeTwins(of entry: inout LedgerEntry, after known: LedgerEntry?) {
+        let hasTwins = !liveTwins(of: entry.key).isEmpty
+        switch entry.version.matching {
         case .inserted:
-            // Only an undisturbed server has what the ledger says.
-            let isCalm = hasAllChanges && !memory.isRestoring && memory.disturbedSince == nil
-            let rested = twins.filter { $0.isFound || clock - $0.latestTime > 3 * LedgerEntry.tolerance }
-            guard isCalm, !rested.isEmpty, !memory.keepsTwins, twinTrials.count < 1000 else { break }
-            twinTrials.append(TwinTrial(key: version.key, twins: rested, uptime: uptime))
-            syncs.request()
+            guard hasTwins, !keepsTwins, !mayGetSync else { break }
+            entry.isOnTrial = true
+            return syncs.request()
         case .updated:
             // A refresh says nothing about the other contacts.
-            if known?.state == .live { return false }
+            if known?.state == .live { return }
             // A server that keeps twins updates only a contact that it had.
-            if hasAllChanges, known == nil, !twins.isEmpty { memory.keepsTwins = false }
-        case .replaces: return true
-        case .keeps, .unknown: return false
+            let hasAllChanges = isListening && gap == nil && !missesOthers && unheardPeer == nil
+            if hasAllChanges, known == nil, hasTwins { memory.keepsTwins = false }
+        case .replaces: return entry.replacedTwinsAt = entry.time
+        case .keeps, .unknown: return
         }
-        return !memory.keepsTwins
+        if !keepsTwins { entry.replacedTwinsAt = entry.time }
     }
 
-    /// Takes back the removal of twins if a sync shows them beside the new contact.
-    /// - Parameter start: the uptime at which the sync began.
-    mutating func judgeTwinTrials(since start: Int64, isPresent: (RecordVersion.Key) -> Bool) {
-        // After a fault, a server's own sync or a repair can have added them.
-        let isCalm = memory.disturbedSince == nil
-        for trial in twinTrials where isPresent(trial.key) && (isCalm && trial.uptime < start || memory.keepsTwins) {
-            for var twin in trial.twins where isPresent(twin.key) {
-                guard let removal = ledger[twin.key], removal.state == .removed, !removal.version.isRemoval else {
-                    continue
-                }
-                (twin.origin, twin.time, twin.slack, twin.isFound) = (settings.node, removal.time + 1, 0, false)
-                ledger.put(twin)
-                memory.keepsTwins = true
-            }
+    private var keepsTwins: Bool { settings.keepsTwins || memory.keepsTwins }
+
+    /// Whether the server may be getting a sync of contacts, which adds twins in each matching mode.
+    var mayGetSync: Bool { !isListening || memory.isRestoring || serverSyncs[.contact] ?? .complete != .complete }
+
+    private func liveTwins(of key: RecordVersion.Key) -> [LedgerEntry] {
+        ledger.siblings(of: key).filter {
+            $0.key.name == key.name && $0.state == .live && !$0.version.hasExpired(at: unixSeconds)
         }
-        twinTrials.removeAll { $0.uptime < start }
+    }
+
+    /// Returns whether a sync must first show if the server still has a contact.
+    func awaitsTrial(_ entry: LedgerEntry) -> Bool {
+        ledger.groups[entry.key.group]?.contains {
+            $0.key.name == entry.key.name && $0.time > entry.time && $0.isOnTrial
+        } == true
+    }
+
+    /// Lets each inserted contact replace its twins, unless a sync shows that the server has kept one.
+    /// - Parameter start: the time at which the sync began.
+    mutating func judgeTwinTrials(before start: Int64, isPresent: (RecordVersion.Key) -> Bool) {
+        let open = ledger.keys(where: \.isOnTrial).compactMap { ledger[$0] }
+        if open.contains(where: { $0.latestTime >= start }) { syncs.request() }
+        let due = open.filter { $0.latestTime < start }
+        for entry in due where isPresent(entry.key) && entry.time > possibleSyncAt {
+            let isKept = liveTwins(of: entry.key).contains { twin in
+                // A repair that was on its way can have added it.
+                isPresent(twin.key) && twin.time < entry.time
+                    && twin.writtenAt.map { $0 + offset < entry.time - LedgerEntry.tolerance } != false
+            }
+            if isKept { memory.keepsTwins = true }
+        }
+        for var entry in due {
+            ledger.mark(entry.key) { $0.isOnTrial = false }
+            guard !keepsTwins else { continue }
+            (entry.isOnTrial, entry.replacedTwinsAt) = (false, entry.time)
+            take(entry, carries: false)
+        }
     }
 }

@@ -17,6 +17,13 @@ extension Healer {
         if isFull { return "the servers have more records than its log can hold" }
         if isStopped { return "it has stopped rather than remove more than \(budget.share) % of the contacts" }
         guard isListening else { return "the agent gets no changes from its server" }
+        if hasMidRegistrar {
+            return "the servers use mid_registrar, which could pass a repair on to the main registrar"
+        }
+        if mayBeFederated, !memory.hearsContacts, settings.kinds.contains(.contact) {
+            return "the server has a SIP address, and has sent no change of contacts yet: "
+                + "the contacts of a federation cannot be healed"
+        }
         if let id = unheardPeer {
             return "the changes of node \(id) are not logged: \(peers[id]?.failure ?? "")"
         }
@@ -44,7 +51,7 @@ extension Healer {
         var repairs = exchange(&queue.urgent, with: []).compactMap { key in
             ledger[key]?.state == .live && isListening ? repair(key, .init(reason: .protected)) : nil
         }
-        if isStopped { queue = RepairQueue() }
+        if isStopped || hasMidRegistrar { queue = RepairQueue() }
         guard queue.count > 0 || !unfinishedSyncs.isEmpty, obstacle == nil
         else { return repairs }
         if !queue.hasBulk { repairs += completeSyncs() }
@@ -85,7 +92,7 @@ extension Healer {
         guard entry.state != .abandoned else { return false }
         guard entry.version.kind == .contact else { return true }
         // In a federation, a member gets syncs of contacts but no changes (UL-23).
-        return memory.hearsContacts
+        return memory.hearsContacts && !awaitsTrial(entry)
             && ledger.groups[entry.key.group]?.contains { $0.version.matching == .unknown } != true
     }
 

@@ -21,6 +21,8 @@ package struct Healer: Sendable {
         package var removalShare = 20
         /// Whether repairs reach the server. Otherwise they are only reported.
         package var writes = true
+        /// Whether the operator has said that the server has `matching_mode` 1.
+        package var keepsTwins = false
 
         package init(node: Int32) { self.node = node }
     }
@@ -56,7 +58,12 @@ package struct Healer: Sendable {
     private(set) var wrongRemovals: Int32 = 0
     /// The sharing tags whose calls the ledger has shared, as of the latest comparison.
     var sharedTags: Set<String> = []
-    var twinTrials: [TwinTrial] = []
+    /// The latest time at which the server may have got a sync of contacts.
+    private(set) var possibleSyncAt: Int64 = 0
+    /// Whether the server has a SIP address in its cluster, as the servers of a federation do.
+    private(set) var mayBeFederated = false
+    /// Whether a contact of `mid_registrar` has been seen.
+    var hasMidRegistrar = false
     var serverSyncs: [RecordVersion.Kind: ServerSync] = [:]
     /// The numbers of chunks of the failed syncs that the agent completes.
     var unfinishedSyncs: [RecordVersion.Kind: Int32] = [:]
@@ -64,12 +71,15 @@ package struct Healer: Sendable {
     /// The milliseconds on the monotonic clock, and the Unix time, of the latest call.
     private(set) var uptime: Int64
     private(set) var unixSeconds: Int64
+    private(set) var wall = WallClock()
     /// The common clock minus the uptime. It only grows.
     var offset: Int64
     /// The time at which this process began, until the common clock has been compared with that of each peer.
     var provisionalSince: Int64?
     /// The uptimes between which packets may have waited for this process.
     private var pause: Range<Int64> = 0..<0
+    /// The Unix time at the start of that pause, and the uptime after which the next waiting packet was sent.
+    private var backlog = (unixSeconds: Int64(0), sentAfter: Int64(0))
     private var sweptAt: Int64
     private var blockedSince: Int64?
     /// Whether the server may have ended a sync since the latest tick.
@@ -90,6 +100,8 @@ package struct Healer: Sendable {
 
     /// How long removals are remembered, in milliseconds. An agent that is blind for longer forgets all.
     package static let lifetime: Int64 = 3_600_000
+    /// How long packets about a change may be on their way on working links, in milliseconds.
+    static let recent: Int64 = 5000
     private static let entryLimit = 3_000_000
 
     /// - Parameter run: a random number other than 0.
@@ -108,10 +120,12 @@ package struct Healer: Sendable {
     package mutating func advance(to now: Instant) {
         let time = max(now.nanoseconds / 1_000_000, uptime)
         if time - uptime > 1000 {
+            if !isPaused { backlog = (unixSeconds, uptime) }
             pause = (isPaused ? pause.lowerBound : uptime)..<time + 1000
             syncs.discardReading()
         }
         (uptime, unixSeconds) = (time, now.unixSeconds)
+        wall.note(unixSeconds, at: uptime)
     }
 
     // MARK: The own server
@@ -136,13 +150,12 @@ package struct Healer: Sendable {
                 ledger.groups[group]?.filter { $0.state == .live && $0.origin == settings.node }.map(\.version) ?? []
             }
         guard let version, !isFull else { return }
-        let (known, slack) = (ledger[version.key], isPaused ? uptime - pause.lowerBound : 0)
-        var entry = LedgerEntry(version, origin: settings.node, time: max(clock - slack, 0), slack: slack)
+        let (known, sent) = (ledger[version.key], sendingTime(of: version))
+        let slack = sent.upperBound - sent.lowerBound
+        var entry = LedgerEntry(version, origin: settings.node, time: max(sent.lowerBound + offset, 0), slack: slack)
         if let known, known.origin == settings.node { entry.time = max(entry.time, known.time + 1) }
         entry.isFound = packet.count > LedgerEntry.packetLimit || whole == nil && known?.isFound == true
-        if version.kind == .contact, !version.isRemoval, replacesTwins(version, known) {
-            entry.replacedTwinsAt = entry.time
-        }
+        if version.kind == .contact, !version.isRemoval { judgeTwins(of: &entry, after: known) }
         if withholds(version) { entry.state = .abandoned }
         take(entry, carries: false)
         if version.kind == .dialog, !version.isRemoval, known == nil, awaitsDialogs {
@@ -150,10 +163,20 @@ package struct Healer: Sendable {
         }
     }
 
+    /// Returns the uptimes between which the server has sent a packet.
+    private mutating func sendingTime(of version: RecordVersion) -> ClosedRange<Int64> {
+        guard isPaused else { return uptime...uptime }
+        let whole = backlog.sentAfter...uptime
+        let sent = wall.uptimes(of: version.modified, within: whole, since: (pause.lowerBound, backlog.unixSeconds))
+        backlog.sentAfter = sent.lowerBound
+        return sent
+    }
+
     /// Merges a change, and queues the records that the servers' own packets may not set right (HE-13).
     mutating func take(_ entry: LedgerEntry, carries: Bool) {
         guard settings.kinds.contains(entry.version.kind) else { return }
         if entry.version.kind == .contact, !entry.isFound { memory.hearsContacts = true }
+        if entry.version.isOfMidRegistrar { hasMidRegistrar = true }
         let before = ledger.groups[entry.key.group] ?? []
         let changed = ledger.merge(entry)
         guard !changed.isEmpty else { return }
@@ -168,12 +191,12 @@ package struct Healer: Sendable {
         }
         for key in changed {
             // A repair may have overtaken this change.
-            let wasWritten = ledger[key]?.writtenAt.map { uptime - $0 < 5000 } ?? false
+            let wasWritten = ledger[key]?.writtenAt.map { uptime - $0 < Self.recent } ?? false
             if carries || wasWritten { queue.add(key, .init(reason: carries ? .carried : .conflict), at: uptime) }
         }
-        guard isConflict, !entry.isFound, clock - entry.latestTime < 5000 else { return }
-        for other in ledger.groups[entry.key.group] ?? [] where other.state == .live || clock - other.latestTime < 5000
-        {
+        guard isConflict, !entry.isFound, clock - entry.latestTime < Self.recent else { return }
+        for other in ledger.groups[entry.key.group] ?? []
+        where other.state == .live || clock - other.latestTime < Self.recent {
             queue.add(other.key, .init(reason: .conflict), at: uptime)
         }
         // A server cannot create a dialog again while the ended one lingers.
@@ -183,7 +206,7 @@ package struct Healer: Sendable {
     /// Notes that the agent's member may have missed packets.
     package mutating func noteGap() {
         guard isListening else { return }
-        gap = gap ?? (max(clock - 5000, 0), unixSeconds - 5)
+        gap = gap ?? (max(clock - Self.recent, 0), unixSeconds - Self.recent / 1000)
         restartedAt = restartedAt.flatMap { uptime - $0 < 30_000 ? $0 : nil }
         if restartedAt != nil { memory.isRestoring = true }
         (isListening, gaps, announcements) = (false, gaps &+ 1, [])
@@ -191,11 +214,11 @@ package struct Healer: Sendable {
         syncs.request()
     }
 
-    /// Notes that the server belongs to no federation, so that its member gets all changes of contacts (UL-23).
-    package mutating func noteContactsAreShared() { memory.hearsContacts = true }
-
-    /// Whether contacts are repaired. In a possible federation, a change must first show that they arrive.
-    package var hearsContacts: Bool { memory.hearsContacts }
+    /// Notes whether the server may belong to a federation. Otherwise its member gets all changes of contacts (UL-23).
+    package mutating func note(mayBeFederated: Bool) {
+        self.mayBeFederated = mayBeFederated
+        if !mayBeFederated { memory.hearsContacts = true }
+    }
 
     /// Notes that something else has shown a difference between the servers.
     package mutating func noteDifference() { syncs.request() }
@@ -207,6 +230,7 @@ package struct Healer: Sendable {
     package mutating func tick(links: [Int32: ServerLink], serverStart: String?, at now: Instant) {
         advance(to: now)
         if let serverStart, !isFull { listen(to: serverStart) } else { noteGap() }
+        if mayGetSync || gap != nil { possibleSyncAt = clock }
         peers = peers.filter { links[$0.key] != nil }
         for (id, link) in links {
             var peer = peers[id] ?? Peer()

@@ -89,6 +89,7 @@ extension Healer {
         for row in rows {
             guard let entries = LedgerEntry.list(in: row, packets) else { return false }
             for entry in entries { restored.put(entry) }
+            if entries.contains(where: \.version.isOfMidRegistrar) { hasMidRegistrar = true }
         }
         restored.unsaved = []
         (ledger, memory, gap) = (restored, saved, (saved.clock, saved.unixSeconds - 1))

@@ -25,7 +25,7 @@ struct Ledger: Sendable {
         var entry = known?.merged(with: change) ?? change
         if let known {
             (entry.position, entry.writtenAt, entry.isMissing) = (known.position, known.writtenAt, known.isMissing)
-            entry.isContested = known.isContested
+            (entry.isContested, entry.isOnTrial) = (known.isContested, known.isOnTrial || change.isOnTrial)
             guard entry != known else { return [] }
             if !known.isFound, known.origin != change.origin { entry.isContested = true }
             entry.isMissing = change.isMissing

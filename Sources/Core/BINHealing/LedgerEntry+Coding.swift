@@ -9,7 +9,7 @@ extension LedgerEntry {
     static let numbers: Range<Int64> = 0..<1 << 50
 
     func append(to bytes: inout [UInt8], forOwnUse: Bool) {
-        let marks = [isFound, isMissing && forOwnUse]
+        let marks = forOwnUse ? [isFound, isMissing, isContested, isOnTrial] : [isFound]
         bytes.append(littleEndian: state.rawValue)
         bytes.append(littleEndian: marks.enumerated().reduce(Int32(0)) { $0 | ($1.element ? 1 << $1.offset : 0) })
         bytes.append(littleEndian: origin)
@@ -36,6 +36,7 @@ extension LedgerEntry {
             var entry = LedgerEntry(version, origin: words[2], time: values[0], slack: values[1])
             (entry.state, entry.highestSequence, entry.highestModified) = (state, values[2], values[3])
             (entry.replacedTwinsAt, entry.isFound, entry.isMissing) = (values[4], words[1] & 1 != 0, words[1] & 2 != 0)
+            (entry.isContested, entry.isOnTrial) = (words[1] & 4 != 0, words[1] & 8 != 0)
             entries.append(entry)
         }
         return entries

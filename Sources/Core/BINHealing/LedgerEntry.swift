@@ -28,6 +28,8 @@ struct LedgerEntry: Hashable, Sendable {
     var isMissing = false
     /// Whether different servers have changed the record.
     var isContested = false
+    /// Whether the server has inserted the contact beside twins, and no sync has shown yet whether it keeps them.
+    var isOnTrial = false
     /// The uptime at which the record was last written.
     var writtenAt: Int64?
     /// The position in the log.

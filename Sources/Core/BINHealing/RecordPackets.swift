@@ -12,6 +12,8 @@ package struct RecordPackets: Sendable {
 
     /// The layout of 3.4 to 4.0.
     private static let dialogs = DialogLayout.l
+    /// The key under which `mid_registrar` keeps the expiry at the main registrar, in each of its modes.
+    private static let midRegistrarKey = Array(#""expO":"#.utf8)
 
     /// Returns nil for a release that cannot be healed.
     /// - Parameter routing: leads from the agent's member to its server.
@@ -96,6 +98,7 @@ package struct RecordPackets: Sendable {
             version.expires = Int64(min(record.expires, 1 << 40))
             let usual: RecordVersion.Matching = kind == .contactInsert ? .inserted : .updated
             version.matching = [-1: usual, 0: .replaces, 1: .keeps][record.match.mode] ?? .unknown
+            version.isOfMidRegistrar = packet[record.keyValues.range].firstRange(of: Self.midRegistrarKey) != nil
             return version
         }
         if let gateway = gateway(in: packet) {

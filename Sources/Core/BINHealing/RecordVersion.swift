@@ -42,6 +42,8 @@ package struct RecordVersion: Hashable, Sendable {
     /// A hash of the variables of a dialog.
     var variables: UInt64 = 0
     var matching = Matching.keeps
+    /// Whether the contact has the key/values of `mid_registrar` (HE-26).
+    var isOfMidRegistrar = false
     var packet: [UInt8]
 
     init(_ key: Key, packet: [UInt8]) { (self.key, self.packet) = (key, packet) }

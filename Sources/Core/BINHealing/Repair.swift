@@ -53,6 +53,9 @@ package struct Repair: Hashable, Sendable {
     package let origin: Int32?
     package var packets: [[UInt8]] = []
 
+    /// The number of repairs after which a writer checks that the server has begun no sync (CL-92).
+    package static let batch = 200
+
     package init(_ action: Action, _ subject: Subject, _ reason: Reason, origin: Int32?) {
         (self.action, self.subject, self.reason, self.origin) = (action, subject, reason, origin)
     }

@@ -26,6 +26,7 @@ package struct RepairPlan: Sendable {
         case sameTime = "same-time"
         case severalContacts = "several-contacts"
         case noOwner = "no-owner"
+        case midRegistrar = "mid-registrar"
     }
 
     package struct Difference: Hashable, Sendable {
@@ -85,6 +86,7 @@ package struct RepairPlan: Sendable {
     }
 
     private mutating func decide(contact forms: Forms, split: Int64?) {
+        guard !forms.joined().contains(where: \.isOfMidRegistrar) else { return leave(forms, .midRegistrar) }
         // With `matching_mode` 1, each of them may be right.
         guard forms.allSatisfy({ $0.count < 2 }) else { return leave(forms, .severalContacts) }
         let latest = Dictionary(grouping: forms.joined(), by: \.key).values

@@ -13,9 +13,6 @@ struct SyncSchedule: Sendable {
     /// The number of syncs in a row that have failed, or shown differences.
     private var setbacks = 0
 
-    /// Whether no sync has been compared yet.
-    private(set) var isFirst = true
-
     /// Whether no sync is due or running.
     var isSettled: Bool { due == 0 && reading == nil }
 
@@ -33,7 +30,6 @@ struct SyncSchedule: Sendable {
     /// - Parameter isClean: whether the sync has shown that the server is right.
     mutating func end(isClean: Bool, at uptime: Int64) {
         guard let reading = reading.take() else { return }
-        if reading.result != nil { isFirst = false }
         setbacks = isClean ? 0 : setbacks + 1
         if !isClean { request() }
         // A sync may take a third of the server's time. A record that the server refuses must not cause one for ever.

@@ -160,7 +160,7 @@ extension [Answer] {
             var node = ClusterTopology.Node(url: topology.nodes[id]?.url, neighbours: Set(linked))
             node.releases = server.release.flatMap { $0.isKnown ? ReleaseSet($0) : nil }
             node.capabilities = listing.capabilities
-            node.tags = Set(listing.tags.filter(\.value).keys)
+            node.tags = listing.activeTags
             node.backupTags = Set(listing.tags.keys).subtracting(node.tags)
             topology.nodes[id] = node
         }

@@ -220,6 +220,7 @@ struct HealingWorld {
             guard hosts[index].waiting == nil, var agent = hosts[index].agent.take() else { continue }
             let time = hosts[index].instant(now)
             agent.tick(links: links[index], serverStart: hosts[index].isUp ? "\(hosts[index].starts)" : nil, at: time)
+            agent.note(hosts[index].syncAt == nil ? .complete : .waiting, of: .contact)
             readLogs(&agent, at: index)
             if agent.beginReading(at: time) {
                 agent.endReading(hosts[index].server.sync.compactMap(agent.packets.version(in:)), at: time)

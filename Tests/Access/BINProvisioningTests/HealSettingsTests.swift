@@ -15,7 +15,10 @@ import Testing
         #expect(settings.mode == mode && settings.removalLimit == 20)
     }
 
-    @Test(arguments: [("maybe", "on, off or report"), ("{removal-limit: 101}", "100"), ("{mod: on}", "'mode'")])
+    @Test(arguments: [
+        ("maybe", "on, off or report"), ("{removal-limit: 101}", "100"), ("{mod: on}", "'mode'"),
+        ("{matching-mode: 2}", "1"),
+    ])
     func `a mistake is named`(text: String, words: String) {
         let error = #expect(throws: ProvisioningError.self) { try read("heal: \(text)") }
         #expect(error?.description.contains(words) == true, "\(String(describing: error))")

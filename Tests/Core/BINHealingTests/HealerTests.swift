@@ -206,30 +206,6 @@ import Testing
             pair.phones == (matching == .uriAndCallID ? [[first, second], [first, second]] : [[first], [second]]))
     }
 
-    @Test func `contacts that a server inserts beside one with their URI survive refreshes and restarts`() throws {
-        var pair = Pair()
-        pair.register(Pair.contact("alice", callID: "c0"), at: 0)
-        pair.run(8)
-        var producer = try ReplicationProducer(
-            for: ModelServer.release, routing: Routing(cluster: 1, source: 2, destination: 1))
-        // The servers match by Call-ID, but their packets do not say so.
-        func send(_ contact: Contact, at index: Int, isUpdate: Bool) throws {
-            var exact = contact
-            exact.matching = .uriAndCallID
-            let (packet, now) = (try isUpdate ? producer.update(contact) : producer.insert(contact), pair.now)
-            pair.agents[index]?.log(packet, at: now)
-            for server in 0...1 { pair.servers[server].apply(try producer.insert(exact)) }
-            pair.run(4)
-        }
-        try send(Pair.contact("alice", callID: "c1"), at: 1, isUpdate: false)
-        try send(Pair.contact("alice", callID: "c0", cseq: 2), at: 0, isUpdate: true)
-        let isRestored = pair.restartAgent(1) { _ in }
-        try send(Pair.contact("alice", callID: "c2"), at: 1, isUpdate: false)
-        pair.agents[0]?.noteDifference()
-        pair.run(8)
-        #expect(isRestored && pair.phones == Array(repeating: ["alice c0 2", "alice c1 1", "alice c2 1"], count: 2))
-    }
-
     @Test func `a variable that is set during a split reaches the other server`() throws {
         var pair = Pair()
         pair.change(at: 0) { $0.invite("call", cseq: 1) }

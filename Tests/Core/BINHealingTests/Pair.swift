@@ -24,9 +24,10 @@ struct Pair {
     var now = Instant(nanoseconds: 0, unixSeconds: 0)
     private var milliseconds: Int64 = 0
     private let writes: Bool
+    private let keepsTwins: Bool
 
-    init(writes: Bool = true) {
-        self.writes = writes
+    init(writes: Bool = true, keepsTwins: Bool = false) {
+        (self.writes, self.keepsTwins) = (writes, keepsTwins)
         run(0.2)
         agents = [agent(0), agent(1)]
         run(8)
@@ -34,7 +35,7 @@ struct Pair {
 
     func agent(_ index: Int) -> Healer {
         var settings = Healer.Settings(node: Int32(index + 1))
-        settings.writes = writes
+        (settings.writes, settings.keepsTwins) = (writes, keepsTwins)
         return Healer(settings, Self.packets, run: Int32(milliseconds % 1_000_000 + 1), at: now)
     }
 

@@ -53,8 +53,9 @@ package struct ClusterRepair: Sendable {
             guard servers.allSatisfy({ $0.packets.accepts(server.packets.release) }) else {
                 throw ServerFailure(Self.otherReleases)
             }
-            let listed = asked?.clusters[routing.cluster]?.tags.filter(\.value).keys.map(\.self)
-            server.activeTags = Set(listed ?? snapshot.tags.filter { $0.holder == node }.map { "\($0.name)" })
+            server.activeTags =
+                asked?.clusters[routing.cluster]?.activeTags
+                ?? Set(snapshot.tags.filter { $0.holder == node }.map { "\($0.name)" })
             server.start = try await start(of: node, asked)
             servers.append(server)
         }
@@ -103,13 +104,29 @@ package struct ClusterRepair: Sendable {
         }
     }
 
+    /// Waits while a server gets a sync of its own, because it could hang after many packets (CL-92).
+    private func waitForSyncs(of kinds: [ClusterRecord.Kind], on node: Int32, _ source: MemberSource) async throws {
+        let end = ContinuousClock.now + source.timeout
+        while !kinds.allSatisfy({ source.roster.donors(of: $0.capability).contains(node) }) {
+            guard .now < end else { throw ServerFailure("it is getting a sync, or has lost its link") }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
     /// Writes the repairs, and returns when each server has confirmed its own.
     package func apply(_ plan: RepairPlan, in source: MemberSource) async throws {
         for (node, repairs) in Dictionary(grouping: plan.repairs, by: \.node).sorted(by: { $0.key < $1.key }) {
-            var packets = repairs.flatMap(\.repair.packets)[...]
+            let packets = repairs.flatMap(\.repair.packets)
+            let kinds = Self.kinds.filter { kind in
+                repairs.contains { ($0.repair.subject.kind == .contact) == (kind == .contact) }
+            }
             do {
-                try await source.node.sendPaced(&packets, to: node)
-                try await source.node.confirmAll(of: node)
+                for start in stride(from: 0, to: packets.count, by: Repair.batch) {
+                    try await waitForSyncs(of: kinds, on: node, source)
+                    var batch = packets[start...].prefix(Repair.batch)
+                    try await source.node.sendPaced(&batch, to: node)
+                    try await source.node.confirmAll(of: node)
+                }
             } catch {
                 throw ServerFailure(
                     "node \(node) may have got only a part of its repairs, so run the command again: \(error)")

@@ -19,7 +19,7 @@ extension HealingService {
         while try self.place(of: own) == place {
             let listing = own.server?.clusters[place.cluster]
             let links = own.logs.links(in: listing, except: idleGuests.union([place.row]))
-            let tags = Set(listing?.tags.filter(\.value).keys.map(\.self) ?? [])
+            let tags = listing?.activeTags ?? []
             let start = members.isLinked(in: place.cluster) ? state.act { $0.serverStart.text } : nil
             let cause = start == nil ? members.obstacle(in: place.cluster) : nil
             linkedSince = start == nil ? nil : linkedSince ?? .now
@@ -30,20 +30,15 @@ extension HealingService {
             try await thread.act { [state] healer, now in
                 healer.tick(links: links, serverStart: start, at: now)
                 healer.note(tags: tags)
-                if mayBeFederated == false { healer.noteContactsAreShared() }
+                if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
                 state.act {
                     ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
                     ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
-                    guard $0.obstacle == nil, mayBeFederated == true, !healer.hearsContacts else { return }
-                    $0.obstacle = Self.possibleFederation
                 }
             }
             try await Task.sleep(for: .milliseconds(100))
         }
     }
-
-    private static let possibleFederation =
-        "the server has a SIP address, and has sent no change of contacts yet: the contacts of a federation cannot be healed"
 
     func beat() async throws {
         while true {

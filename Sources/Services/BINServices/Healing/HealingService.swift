@@ -176,13 +176,15 @@ final class HealingService: Sendable {
 
     private func write(_ place: Place, _ own: OwnHost) async throws {
         while true {
-            if state.act({ $0.size.waiting }) > 200 {
+            if state.act({ $0.size.waiting }) > Repair.batch {
                 // The pause limits the packets that the server gets before the start of a sync shows (CL-92).
                 try await Task.sleep(for: .milliseconds(25))
                 try await noteSyncs(place, own)
             }
             let (repairs, isUrgent) =
-                try await thread.act { ($0.repairs(limit: 200, at: $1), $0.awaitsDialogs || $0.expectsLatePackets) }
+                try await thread.act {
+                    ($0.repairs(limit: Repair.batch, at: $1), $0.awaitsDialogs || $0.expectsLatePackets)
+                }
                 ?? ([], false)
             guard !repairs.isEmpty else {
                 try await Task.sleep(for: .milliseconds(isUrgent ? 20 : 100))

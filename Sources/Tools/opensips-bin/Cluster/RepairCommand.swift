@@ -119,6 +119,7 @@ extension RepairPlan.Doubt {
         case .unknownStart: "the server that lacks it may have restarted; give --mi for each server, or --restarted"
         case .sameTime: "the phone has registered with two Call-IDs in the same second"
         case .severalContacts: "a server has several contacts with this URI, which is right with matching_mode 1"
+        case .midRegistrar: "mid_registrar keeps this phone, and could pass a repair on to the main registrar"
         case .noOwner: "the call has no sharing tag that is active on exactly one server"
         }
     }
