@@ -90,6 +90,7 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 	$(SWIFT) run $(FLAGS) -c release fault-runs 2000
 	$(SWIFT) run $(FLAGS) -c release fault-runs leases 50000
 	$(SWIFT) run $(FLAGS) -c release fault-runs voters 50000
+	$(SWIFT) run $(FLAGS) -c release fault-runs healing 100000
 
 test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
 	@./Tests/LiveTests/live.py $(OPENSIPS)
@@ -102,6 +103,8 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/agents.py $(OPENSIPS)
 	@./Tests/LiveTests/members.py $(OPENSIPS)
 	@./Tests/LiveTests/healing.py $(OPENSIPS)
+	@./Tests/LiveTests/healing_effects.py $(OPENSIPS)
+	@./Tests/LiveTests/healing_setups.py $(OPENSIPS)
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 	@./Tests/LiveTests/failover.py $(OPENSIPS)
 	@./Tests/LiveTests/bindings.py $(OPENSIPS)

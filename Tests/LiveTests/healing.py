@@ -21,6 +21,7 @@ from live import address, wait
 
 CUT = "".join(f"ip saddr {address(a)} ip daddr {address(b)} tcp {port}port 5555 tcp flags & rst == 0 "
               "reject with tcp reset;" for a, b in [(1, 2), (2, 1), (2, 3), (3, 2)] for port in "sd")
+APART = CUT + "".join(f"ip {end}addr {address(2)} th {port}port 5581 drop;" for end in "sd" for port in "sd")
 
 
 def are_equal(cluster):

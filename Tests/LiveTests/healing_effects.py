@@ -24,10 +24,8 @@ import live
 import members
 import phones
 from agents import NODES, get, wait_for_health
-from healing import CUT, repairs
+from healing import APART, CUT, repairs
 from live import address, wait
-
-APART = CUT + "".join(f"ip {end}addr {address(2)} th {port}port 5581 drop;" for end in "sd" for port in "sd")
 
 
 def start(cluster, edit, heal="on"):
@@ -223,10 +221,15 @@ def a_rate_limit_holds_inside_a_cut(cluster):
         return ["Accepted" in cluster.phones.request(node, "OPTIONS", "limited") for node in nodes]
 
     def all_count(number):
-        return all([pipe["counter"] for pipe in s.ask("rl_list")["Pipes"]] == [number] for s in cluster.servers)
+        return all(count(node) == number for node in NODES)
 
-    check = 'if (rl_check("limited/b", 10, "SBT")) append_to_reply("Accepted: yes\\r\\n"); sl_send_reply'
-    window = parameters("ratelimit", window_size=600, slot_period=1000)
+    def count(node):
+        return int(cluster.phones.request(node, "OPTIONS", "counted")["Count"].replace("<null>", "0"))
+
+    check = r"""if ($fU == "limited" && rl_check("limited/b", 10, "SBT")) append_to_reply("Accepted: yes\r\n");
+        append_to_reply("Count: $rl_count(limited)\r\n"); sl_send_reply"""
+    # Each `timer_interval`, a server stops sending the count of a pipe without new requests.
+    window = parameters("ratelimit", window_size=600, slot_period=1000, timer_interval=600)
     start(cluster, lambda text, _: text.replace("route {", window + "route {", 1).replace("sl_send_reply", check))
     cluster.phones = phones.Phones()
     start_agents(cluster)
@@ -238,7 +241,7 @@ def a_rate_limit_holds_inside_a_cut(cluster):
         # Counts that are not repeated end after ten seconds.
         holds(13, "all servers count 8", lambda: all_count(8))
         assert are_accepted(2, 2, 2) == [True, True, False]
-        total = cluster.servers[1].ask("rl_list")["Pipes"][0]["counter"]
+        total = count(2)
         wait(f"all servers count {total}", lambda: all_count(total))
         assert are_accepted(1, 3) == [False, False]
         total = wait("the counts are equal", lambda: next(filter(all_count, (total + 2, total)), None))

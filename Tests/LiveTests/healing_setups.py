@@ -21,12 +21,9 @@ import library
 import live
 import members
 from agents import NODES, get
-from healing import CUT, repairs
+from healing import APART, CUT, repairs
 from live import address, wait
 from phones import Phones
-
-APART = "".join(f"ip {end}addr {address(2)} meta l4proto {{ tcp, udp }} th {port}port 5581 drop;"
-                for end in "sd" for port in "sd")
 
 
 class Truth(Phones):
@@ -129,7 +126,7 @@ def expect_truth(cluster, description, lasting=0):
 @contextlib.contextmanager
 def split(cluster, is_apart=False):
     """Cuts server 2 off, and optionally its agent."""
-    with library.filtered(CUT + APART * is_apart):
+    with library.filtered(APART if is_apart else CUT):
         yield
     cluster.settle()
 
@@ -192,7 +189,6 @@ def check_healing(cluster, weight=1, warning=None):
         phones.hang_up(call)
     expect_truth(cluster, "after all calls")
     expect_counts()
-    # A mid-registrar also sends a request for a removal that another server replicates.
     caused = sorted({(address(node), aor) for node, _, aor, *_ in written()}.intersection(phones.unprompted))
     assert not caused, f"repairs have caused requests: {caused}"
     expect("the agents find no other fault", lambda: [
@@ -257,40 +253,17 @@ def twins_heal_if_the_first_pair_arises_in_the_cut(cluster):
     check_healing(cluster)
 
 
-def check_mid_registrar(cluster, mode):
-    def edit(text, _):
-        relay = f'mid_registrar_save("location"); if ($retcode == 1) {{ $du = "sip:{address(100)}:5060"; t_relay(); }}'
-        text = text.replace('save("location");', relay).replace('"registrar.so"', '"mid_registrar.so"')
-        return adding(text, f'modparam("mid_registrar", "mode", {mode})', 'modparam("usrloc", "mi_dump_kv_store", 1)')
+def a_mid_registrar_is_refused(cluster):
+    relay = f'mid_registrar_save("location"); if ($retcode == 1) {{ $du = "sip:{address(100)}:5060"; t_relay(); }}'
+    for mode in range(3):
+        def edit(text, _, mode=mode):
+            text = text.replace('save("location");', relay).replace('"registrar.so"', '"mid_registrar.so"')
+            return adding(text, f'modparam("mid_registrar", "mode", {mode})')
 
-    def values(server):
-        """Returns the key/values of the address of record and the contact, for the phones of server 1."""
-        return {(record["AOR"], level): json.loads(item.get("KV-Store", "{}"))
-                for record in server.ask("ul_dump")["Domains"][0]["AORs"]
-                if record["AOR"].endswith("1") and record["Contacts"]
-                for level, item in enumerate([record, *record["Contacts"]])}
-
-    cluster.set_up(edit)
-    cluster.start_agents()
-    faults = []
-    try:
-        check_healing(cluster)
-    except AssertionError as error:
-        faults.append(str(error))
-    # Server 3 has got these phones from server 1, and server 2 from its agent.
-    repaired, replicated = map(values, cluster.servers[1:])
-    assert any(replicated.values()), "the phones have no key/values"
-    faults += [f"{key} has {repaired.get(key)}, not {value}" for key, value in replicated.items()
-               if repaired.get(key) != value]
-    assert not faults, faults
-
-
-def a_mid_registrar_heals_with_contact_throttling(cluster):
-    check_mid_registrar(cluster, 1)
-
-
-def a_mid_registrar_heals_with_aor_throttling(cluster):
-    check_mid_registrar(cluster, 2)
+        cluster.set_up(edit)
+        cluster.start_agents()
+        cluster.phones.register(1, "first")
+        check_refusal(cluster, "mid_registrar")
 
 
 def with_sites(cluster, text, node):
@@ -434,7 +407,7 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(Cluster, [
             calls_without_a_tag_heal, twins_heal_after_an_earlier_pair, twins_heal_if_the_first_pair_arises_in_the_cut,
-            a_mid_registrar_heals_with_contact_throttling, a_mid_registrar_heals_with_aor_throttling,
+            a_mid_registrar_is_refused,
             sites_that_share_all_heal, a_federation_with_sip_address_is_refused,
             a_federation_without_sip_address_is_refused, links_with_tls_heal, mixed_releases_heal_or_are_refused,
             a_cluster_without_a_database_heals, a_host_without_an_agent_is_refused,

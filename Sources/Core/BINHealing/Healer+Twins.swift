@@ -32,11 +32,9 @@ extension Healer {
         }
     }
 
-    /// Returns whether a sync must first show if the server still has a contact.
+    /// Returns whether a sync must first show which contacts with this URI the server has without any repair.
     func awaitsTrial(_ entry: LedgerEntry) -> Bool {
-        ledger.groups[entry.key.group]?.contains {
-            $0.key.name == entry.key.name && $0.time > entry.time && $0.isOnTrial
-        } == true
+        ledger.groups[entry.key.group]?.contains { $0.isOnTrial && $0.key.name == entry.key.name } == true
     }
 
     /// Lets each inserted contact replace its twins, unless a sync shows that the server has kept one.
