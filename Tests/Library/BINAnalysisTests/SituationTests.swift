@@ -50,6 +50,11 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(try observed(situation("healthy-\(name)")).findings().filter { $0.severity > .notice } == [])
     }
 
+    @Test func `the repairs of an agent are not taken for an old release`() throws {
+        // Three servers of 3.6.8 just after a split, recorded on the host of node 1.
+        #expect(try observed(situation("agent-repairs")).findings().filter { $0.severity > .notice } == [])
+    }
+
     @Test func `a profile of another kind is named beside the crash that it causes`() throws {
         let summaries = try observed(situation("other-profile-kind")).findings().map(\.summary)
         #expect(summaries.contains { $0.hasPrefix("The kind of the profile caller differs") }, "\(summaries)")

@@ -24,6 +24,7 @@ package struct ServerCommand: Hashable, Sendable {
     package static let syncPhones = Self(
         "ul_cluster_sync", "usrloc:cluster_sync",
         cost: "A sync of phones removes none, and brings back those whose removal its sender has missed. "
+            + "'opensips-bin repair' avoids that. "
             + "It is a burst of traffic: choose a quiet time.")
     package static let syncCalls = Self(
         "dlg_cluster_sync", "dialog:cluster_sync",

@@ -101,6 +101,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     private var watch = MisreadingWatch()
     private var watched = SmallTable<SentMessage, ReleaseSet>()
     var misreadings: [ObservedCluster.Misreading] = []
+    var hasRepairs = false
 
     /// The maximum number of entries in each collection, so that hostile traffic cannot fill the memory.
     static let limit = 4096
@@ -113,6 +114,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     public init(release: Release? = nil) { capture = CaptureNodes(release: release) }
 
     mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        guard !isRepair(bytes, header, from: origin) else { return hasRepairs = true }
         capture.receive(bytes, header, from: origin)
         noteSign(of: origin.source.address, at: origin.time)
         guard !capture.description.hasFailure, let message = capture.description.candidate,
@@ -148,6 +150,14 @@ public struct ClusterObserver: CollectingSink, Sendable {
         let context = Context(
             cluster: cluster, node: node, candidate: message, origin: origin, destination: destination)
         read(packet, message.kind, context)
+    }
+
+    /// Returns whether an agent has written a packet to its server. Its layout and its sender tell nothing of a node (HE-14).
+    private func isRepair(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) -> Bool {
+        guard origin.mayBeFromAgent,
+            let packet = try? OpenedPacket(bytes, header), !packet.belongsToCluster
+        else { return false }
+        return located[origin.source.address].flatMap { roles[$0] } != .server
     }
 
     public mutating func ended(from origin: PacketOrigin) {

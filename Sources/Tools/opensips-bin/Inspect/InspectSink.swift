@@ -64,8 +64,10 @@ struct InspectSink: PacketSink {
         interpreter.interpret(bytes, header, from: address, listsFields: needsFields, into: &description)
         if let verifier { description.verify(bytes, header, using: &verifier.writer) }
         if description.hasFailure { failures += 1 }
-        for misreading in misreadings.observe(description, capability: header.capability.string(in: bytes) ?? "") {
-            warn(misreading)
+        if !origin.mayBeFromAgent {
+            for misreading in misreadings.observe(description, capability: header.capability.string(in: bytes) ?? "") {
+                warn(misreading)
+            }
         }
         if case .text(let text) = style { text.learn(description, from: origin) }
         guard filter.isEmpty || filter.matches(bytes, header, description, at: origin.time) else { return }

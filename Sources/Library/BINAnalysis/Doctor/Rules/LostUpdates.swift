@@ -11,7 +11,8 @@ extension DiagnosticRule {
 
             All links and capabilities look healthy, but phones or calls are missing on the node, and ended ones remain.
 
-            Sync the contacts on this node. Phones that left meanwhile stay until they expire.
+            `opensips-bin repair` shows what is safe to mend, and agents with `heal` mend it by themselves. A sync only adds \
+            phones, and brings back those that have left.
             """
     ) { cluster in
         let missed = Dictionary(
@@ -47,9 +48,12 @@ extension DiagnosticRule {
                             + "\($0.capability == contacts ? "phone" : "call") not sent"
                     )
                 },
-                remedy:
-                    "Sync the contacts on \(cluster.name(node)). Phones that left meanwhile stay until they expire:",
-                calls: [.syncPhones])
+                remedy: cluster.hasRepairs
+                    ? "An agent has repaired a server. Ask it whether all are equal again:"
+                    : "'opensips-bin repair' prints what is safe to mend. Otherwise, sync the contacts on "
+                        + "\(cluster.name(node)). Phones that left meanwhile stay until they expire:",
+                commands: cluster.hasRepairs ? ["opensips-bin status"] : [],
+                calls: cluster.hasRepairs ? [] : [.syncPhones])
         }
     }
 }
