@@ -124,6 +124,20 @@ extension ClusterMember {
         floodWithoutMark(packet, path: update.path.nodes)
     }
 
+    /// Takes the capabilities of a neighbour that only an outdated update names. A change of one can overtake its list (CL-23).
+    mutating func takeUnknownCapabilities(_ update: CapabilityUpdate, _ index: Int, _ opened: OpenedPacket) {
+        let id = table[index].id
+        guard update.path.nodes.count == 1, table[index].announcesItself else { return }
+        for state in update.nodes.filter({ $0.node == id }).flatMap(\.capabilities) {
+            guard (1...WireName.maximumLength).contains(Int(state.capability.length)),
+                let bytes = try? state.capability.bytes(in: opened.bytes), case let name = WireName(bytes: bytes.array),
+                !table[index].capabilities.contains(where: { $0.name == name }),
+                table[index].announce(name, isSynced: state.state == 1) == true
+            else { continue }
+            actions.append(.event(.capabilityChanged(node: id, name, isSynced: state.state == 1)))
+        }
+    }
+
     mutating func replyIfAsked(_ update: CapabilityUpdate, _ index: Int) {
         guard update.requiresReply != 0, update.path.nodes.count == 1, table[index].replyLimit.allows(at: now) else {
             return

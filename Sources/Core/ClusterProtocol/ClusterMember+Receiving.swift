@@ -145,6 +145,7 @@ extension ClusterMember {
             let update = try decode(CapabilityUpdate.self, packet, layout)
             try checkPath(update.path.nodes, of: id)
             if let stale {
+                takeUnknownCapabilities(update, index, packet)
                 replyIfAsked(update, index)
                 throw stale
             }

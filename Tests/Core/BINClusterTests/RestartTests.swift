@@ -30,6 +30,26 @@ import Testing
         (simulation.members[9]?.snapshot.nodes ?? []).filter { $0.capabilities.contains(where: \.isSynced) }.map(\.node)
     }
 
+    @Test func `an update that another one has overtaken adds the unknown capabilities, and changes no known one`()
+        throws
+    {
+        var simulation = Simulation(seed: 4)
+        var update: [UInt8] = []
+        simulation.onSend = { from, _, bytes in
+            if from == 1, update.isEmpty, bytes.contains(Array("cap-x".utf8)) { update = bytes }
+        }
+        try simulation.add(server(1))
+        try simulation.add(Simulation.configuration(9, knows: [1]))
+        simulation.run(for: .seconds(5))
+        simulation.act(1) { $0.setSynced("cap-x", false, at: $1) }
+        simulation.run(for: .seconds(1))
+        for name in ["cap-x", "cap-y"] {
+            simulation.inject(update.replacing(Array("cap-x".utf8), with: Array(name.utf8)), from: 1, to: 9)
+        }
+        let known = try #require(simulation.members[9]?.snapshot.nodes.first { $0.node == 1 }).capabilities
+        #expect(known.map { "\($0.name) \($0.isSynced)" } == ["cap-x false", "cap-y true"])
+    }
+
     @Test func `the data of a node that is down do not count as complete`() throws {
         var simulation = try cluster()
         simulation.kill(1)
