@@ -383,6 +383,8 @@ def probes_of_a_host_without_a_network_do_not_spread(cluster):
             silent.difference_update({(102, 2), (103, 2)})
             holds(10, "the others keep their states", lambda: states(cluster.servers[2]) == failed(101))
         cluster.settle()
+        # Server 1 has the tag already, so it would announce nothing.
+        move_tag(cluster, 3, [3])
         move_tag(cluster, 1, [1])
         expect(cluster, failed(101), "server 1 probes alone")
         holds(45, "the states last", lambda: all(states(server) == failed(101) for server in cluster.servers))

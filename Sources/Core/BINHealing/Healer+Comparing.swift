@@ -41,7 +41,7 @@ extension Healer {
         judgeTwinTrials(before: reading.start + offset) { present[$0] != nil }
         settleFoundCalls(among: records)
         var differences =
-            compare(records, before: horizon) { present[$0] != 1 }
+            compare(records, before: horizon, present: present)
             + compare(gateways: records.filter { $0.kind == .gateway }, before: horizon, isLearning: isLearning)
         let absent = ledger.keys {
             ($0.state == .live || $0.isMissing) && ($0.latestTime < horizon || $0.isFound) && present[$0.key] == nil
@@ -98,8 +98,9 @@ extension Healer {
     }
 
     /// Returns the records of which the server has a wrong version, and notes those that no log has.
+    /// - Parameter present: how often the server has each record.
     private mutating func compare(
-        _ records: [RecordVersion], before horizon: Int64, isDoubled: (RecordVersion.Key) -> Bool
+        _ records: [RecordVersion], before horizon: Int64, present: [RecordVersion.Key: Int]
     ) -> [Difference] {
         var differences: [Difference] = []
         for record in records where record.kind != .gateway && !record.hasExpired(at: unixSeconds) {
@@ -111,7 +112,7 @@ extension Healer {
                 let isSuspect =
                     gap == nil && !missesOthers && known?.isFound == false || !ledger.siblings(of: record.key).isEmpty
                 if known == nil || record.kind == .contact || !isSuspect && known?.state == .live {
-                    adopt(record, after: known)
+                    adopt(record, after: known, present: present)
                 }
                 continue
             }
@@ -120,11 +121,11 @@ extension Healer {
             {
                 ledger.mark(record.key) { $0.isMissing = $0.state == .removed }
                 differences.append((record.key, .init(reason: .stale)))
-            } else if isOlder(record, than: known) || record.kind == .contact && isDoubled(record.key),
+            } else if isOlder(record, than: known) || record.kind == .contact && present[record.key] != 1,
                 !known.version.hasExpired(at: unixSeconds)
             {
                 let isHigher =
-                    record.kind == .contact && (record.sequence >= known.version.sequence || isDoubled(record.key))
+                    record.kind == .contact && (record.sequence >= known.version.sequence || present[record.key] != 1)
                 differences.append((record.key, .init(reason: .outdated, removesFirst: isHigher)))
             }
         }
@@ -140,7 +141,7 @@ extension Healer {
     }
 
     /// Takes a version that no log has. Only one that was made during a gap goes to the other agents.
-    private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?) {
+    private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?, present: [RecordVersion.Key: Int]) {
         var entry = LedgerEntry(record, origin: settings.node, time: clock)
         // A log has shown that this call exists.
         entry.isFound =
@@ -150,6 +151,8 @@ extension Healer {
             let made = wall.uptimes(of: record.modified, within: start...uptime, since: (start, gap.unixSeconds))
             entry.time = max(made.lowerBound + offset, known.map { $0.time + 1 } ?? 0)
             (entry.slack, entry.isFound) = (max(made.upperBound + offset - entry.time, 0), false)
+            let isAlone = !liveTwins(of: record.key).contains { present[$0.key] != nil }
+            if isAlone, !keepsTwins, known == nil { entry.replacedTwinsAt = entry.time }
         }
         if let known {
             entry.highestSequence = max(entry.highestSequence, known.highestSequence)

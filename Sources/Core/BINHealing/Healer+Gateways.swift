@@ -13,6 +13,9 @@ extension Healer {
         var working: Set<RecordVersion.Key> = []
         /// The uptime since which another agent is in reach.
         var inReachSince: Int64?
+        var hasGateways = false
+        /// The uptimes at which to read a server that has lost a tag.
+        var checks: [Int64] = []
     }
 
     /// The time in which a server probes each gateway, with the default of 30 seconds.
@@ -20,12 +23,18 @@ extension Healer {
 
     /// Takes the sharing tags that are active on the server. One of them may decide which node probes.
     package mutating func note(tags: Set<String>) {
+        if probing.checks.first.map({ $0 <= uptime }) == true {
+            probing.checks.removeFirst()
+            syncs.request()
+        }
         guard let former = exchange(&probing.tags, with: tags), former != tags else { return }
         if !tags.isSubset(of: former) {
             probing.tookTagAt = uptime
             syncs.request()
         }
         guard !former.isSubset(of: tags) else { return }
+        // Its last probes can still time out, and it sends no packet about that.
+        if probing.hasGateways { probing.checks = [uptime + Self.recent, uptime + Self.probingRound] }
         probing.withheld = []
         for key in ledger.keys(where: { isOwnObservation($0) && $0.state == .live }) { change(key, to: .abandoned) }
     }
@@ -61,6 +70,7 @@ extension Healer {
 
     /// Returns the gateways whose state differs from their latest change.
     mutating func compare(gateways: [RecordVersion], before horizon: Int64, isLearning: Bool) -> [Difference] {
+        probing.hasGateways = !gateways.isEmpty
         probing.working = Set(gateways.lazy.filter { $0.gatewayState == .working }.map(\.key))
         let probesNow = probing.tookTagAt.map { uptime - $0 < Self.lifetime } ?? false
         var differences: [Difference] = []

@@ -21,12 +21,12 @@ extension Healer {
         if !keepsTwins { entry.replacedTwinsAt = entry.time }
     }
 
-    private var keepsTwins: Bool { settings.keepsTwins || memory.keepsTwins }
+    var keepsTwins: Bool { settings.keepsTwins || memory.keepsTwins }
 
     /// Whether the server may be getting a sync of contacts, which adds twins in each matching mode.
     var mayGetSync: Bool { !isListening || memory.isRestoring || serverSyncs[.contact] ?? .complete != .complete }
 
-    private func liveTwins(of key: RecordVersion.Key) -> [LedgerEntry] {
+    func liveTwins(of key: RecordVersion.Key) -> [LedgerEntry] {
         ledger.siblings(of: key).filter {
             $0.key.name == key.name && $0.state == .live && !$0.version.hasExpired(at: unixSeconds)
         }

@@ -54,6 +54,23 @@ import Testing
         #expect(!pair.repairs.isEmpty && pair.repairs.allSatisfy { $0.action == .enable && $0.origin == 2 })
     }
 
+    @Test func `a probe that times out after its server has lost the tag is undone`() {
+        var pair = split(flags: [4, 0])
+        pair.link(true)
+        pair.gateways[1] = pair.gateways[0]
+        pair.run(10)
+        pair.agents[0]?.note(tags: [])
+        pair.agents[1]?.note(tags: ["vip"])
+        let working = gateway("a", flags: 0)
+        pair.gateways[1][0] = working
+        pair.change(at: 1) { _ in [working] }
+        pair.run(6)
+        pair.repairs = []
+        pair.agents[0]?.note(tags: [])
+        pair.run(2)
+        #expect(pair.repairs.first?.action == .enable && pair.repairs.first?.origin == 2)
+    }
+
     @Test func `counts are passed on in the name of their server, and only over a broken link`() throws {
         var pair = Pair()
         var writer = PacketWriter()

@@ -45,7 +45,7 @@ import Testing
             for packet in waiting { agent?.log(packet, at: pair.now) }
             pair.agents[0] = agent
         } else {
-            let isRestored = pair.restartAgent(0, meanwhile: meanwhile)
+            let isRestored = pair.restartAgent(0, boots: false, meanwhile: meanwhile)
             #expect(isRestored)
         }
         pair.run(6)

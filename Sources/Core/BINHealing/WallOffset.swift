@@ -1,5 +1,5 @@
 /// Relates the wall clock of a host to its uptime. So a `lastModified` of its server tells when a change was made (HE-5).
-struct WallClock: Sendable {
+struct WallOffset: Sendable {
     /// The Unix time in milliseconds minus the uptime. Readings have whole seconds, so the greatest one is the best.
     private var offset: Int64 = 0
 
