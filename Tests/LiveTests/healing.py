@@ -11,6 +11,7 @@ import signal
 import sqlite3
 import sys
 import time
+import urllib.request
 from pathlib import Path
 
 import library
@@ -42,6 +43,8 @@ def agents_carry_changes_and_leave_a_healthy_server_alone(cluster):
         cluster.servers[1].register("missed")
         wait("the servers are equal inside the cut", lambda: are_equal(cluster), 10)
     assert any(repair["aor"] == "missed" and repair["written"] for repair in repairs(1)), repairs(1)
+    with urllib.request.urlopen(f"http://{address(1)}:5580/metrics", timeout=5) as metrics:
+        assert b"\nbin_agent_repairs_total{" in metrics.read()
     cluster.settle()
     wait_for_health(cluster)
 

@@ -32,7 +32,7 @@ package struct HealSettings: Hashable, Sendable {
         mode = .on
         try item.forEach(Key.self, of: "heal") { (key, value) throws(ProvisioningError) in
             switch key {
-            case .mode: mode = try Self.mode(value)
+            case .mode: mode = value.isNull ? .on : try Self.mode(value)
             case .readers:
                 readers = try value.list { (item) throws(ProvisioningError) in try item.number(1...Int32.max) }
             case .matchingMode: matchingMode = try value.number(0...1)

@@ -8,7 +8,7 @@ import Testing
 
     @Test(arguments: [
         ("on", HealSettings.Mode.on), ("true", .on), ("Yes", .on), ("off", .off), ("", .off), ("Report", .report),
-        ("{mode: report}", .report), ("{removal-limit: 20}", .on),
+        ("{mode: report}", .report), ("{mode: }", .on), ("{removal-limit: 20}", .on),
     ])
     func `the mode has several spellings`(text: String, mode: HealSettings.Mode) throws {
         let settings = try read("heal: \(text)")

@@ -55,6 +55,15 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(try observed(situation("agent-repairs")).findings().filter { $0.severity > .notice } == [])
     }
 
+    @Test func `beside an agent that heals, no sync is advised`() throws {
+        var cluster = try observed(situation("tag-active-twice"))
+        #expect(cluster.findings().flatMap(\.commands).contains { $0.contains("cluster_sync") })
+        cluster.isHealed = true
+        let commands = cluster.findings().flatMap(\.commands)
+        #expect(commands.contains("opensips-bin status") && !commands.contains { $0.contains("cluster_sync") })
+        #expect(try observed(situation("agent-repairs")).isHealed)
+    }
+
     @Test func `a profile of another kind is named beside the crash that it causes`() throws {
         let summaries = try observed(situation("other-profile-kind")).findings().map(\.summary)
         #expect(summaries.contains { $0.hasPrefix("The kind of the profile caller differs") }, "\(summaries)")

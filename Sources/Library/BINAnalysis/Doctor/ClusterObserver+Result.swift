@@ -30,7 +30,7 @@ extension ClusterObserver {
         cluster.prematureRemovals = registrations?.removals ?? []
         cluster.missedChanges = broadcasts.missedChanges
         cluster.misreadings = misreadings
-        (cluster.isCaptured, cluster.hasRepairs) = (true, hasRepairs)
+        (cluster.isCaptured, cluster.isHealed) = (true, hasRepairs)
         cluster.coverage = coverage(directory)
         cluster.sharedIDs = claims.shared
         (cluster.calls, cluster.pipeLoads, cluster.gateways) = (calls, pipeLoads, gateways)

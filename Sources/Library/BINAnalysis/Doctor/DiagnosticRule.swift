@@ -64,6 +64,7 @@ extension ObservedCluster {
                     finding.addToRemedy("A restart loses the phones and calls that no other node has.")
                 }
                 finding.evidence.sort { $0.time < $1.time }
+                if isHealed { finding.preferHealing() }
                 finding.spellCalls(for: releases(at: finding.place))
                 let isConsequence = found.contains { cause in
                     let (nodes, others) = (finding.place.nodes, cause.finding.place.nodes)

@@ -113,6 +113,15 @@ public struct Finding: Hashable, Sendable {
         remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + sentence
     }
 
+    /// Replaces the syncs in the remedy, because they would bring back records that agents remove.
+    mutating func preferHealing() {
+        let syncs = [ServerCommand.syncPhones, .syncCalls]
+        guard calls.contains(where: syncs.contains) else { return }
+        calls.removeAll(where: syncs.contains)
+        addToRemedy("Here, leave that sync out: the agents heal the servers, if one runs on each host and is ready.")
+        commands.append("opensips-bin status")
+    }
+
     /// Turns ``calls`` into command lines for these releases. The remedy then states their cost.
     mutating func spellCalls(for releases: ReleaseSet) {
         for cost in calls.compactMap(\.cost) { addToRemedy(cost) }

@@ -187,8 +187,8 @@ public struct ObservedCluster: Sendable {
     public var live = LiveObservations()
     /// Whether the observations come from a capture.
     package var isCaptured = false
-    /// Whether the capture shows an agent that heals its server.
-    var hasRepairs = false
+    /// Whether an agent heals a server.
+    var isHealed = false
     var coverage = Coverage()
     var sharedIDs: [IDClaims.SharedID] = []
     var calls = CallCounts()

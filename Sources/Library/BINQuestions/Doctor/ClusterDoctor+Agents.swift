@@ -22,6 +22,8 @@ extension ClusterDoctor {
     /// Notes that a node is a member of this toolkit. Nothing else tells it from a dead server while it does not run.
     package func ignoreGuest(_ node: Int32) { evidence.state.act { _ = $0.observer.namedGuests.insert(node) } }
 
+    package func noteHealing() { evidence.state.act { $0.observer.isHealed = true } }
+
     /// Replaces the results of the agents' comparisons.
     package func note(lasting differences: [LiveObservations.DataDifference]) {
         evidence.state.act { $0.observer.lastingDifferences = differences }

@@ -109,8 +109,10 @@ package struct AgentService: Sendable {
                 return await model.pass(request)
             case HealingService.path, HealingService.resumePath:
                 if let refusal = access.refusal(of: request) { return refusal }
-                return await healing?.respond(request)
-                    ?? .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")
+                guard settings.heal.mode != .off else {
+                    return .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")
+                }
+                return await healing?.respond(request) ?? .text(.serviceUnavailable, "the agent waits for its server")
             case let path where path == "/failover" || path.hasPrefix("/tags/") || path.hasPrefix("/drained/"):
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await failover?.respond(request)
@@ -209,6 +211,7 @@ package struct AgentService: Sendable {
         if let healing {
             services.append(Job { try await healing.run(beside: own, others, output) })
             model.parts.act { $0.healing = healing }
+            if settings.heal.mode == .on { live.doctor.noteHealing() }
         }
         model.state.act { $0 = .running(own, others) }
         return services + ServicePart.source(source).services

@@ -625,6 +625,10 @@ const tell = latest(async () => {
 });
 
 function showStory({ events: packets, repairs = [], cut }) {
+  // Packets alone do not show which records a repaired server has, so its refusals would be guesses.
+  if (repairs.some(repair => repair.written)) {
+    packets = packets.map(packet => ({ ...packet, changes: packet.changes.filter(change => change.action !== "ignored") }));
+  }
   const events = packets.concat(repairs.map(repair => ({
     time: repair.time,
     changes: [{ node: nodeName(repair.node), subject: repair.kind, action: repairAction(repair), reason: repairReason(repair) }],

@@ -84,6 +84,9 @@ package struct ClusterRepair: Sendable {
         if let other = source.servers.first(where: { !named.contains($0) }) {
             throw ServerFailure("node \(other) is a server, too; name it with --from")
         }
+        if let unknown = restarted?.subtracting(servers).min() {
+            throw ServerFailure("--restarted names node \(unknown), which is none of the servers")
+        }
         guard servers.count > 1 else { throw ServerFailure("two servers are needed, or more") }
         if let peer = source.roster.peers.first(where: {
             $0.isServer && $0.site != source.roster.peers.first(where: \.isServer)?.site

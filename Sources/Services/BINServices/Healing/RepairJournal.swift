@@ -62,7 +62,7 @@ struct RepairJournal: Sendable {
                 ("kind", repair.subject.kind.rawValue), ("action", repair.action.rawValue),
                 ("reason", repair.reason.rawValue), ("written", "\(writes)"),
             ]
-            Counter(label: "bin_agent_repairs_total", dimensions: dimensions).increment()
+            Counter(label: "bin_agent_repairs", dimensions: dimensions).increment()
         }
         unsaved = min(unsaved + repairs.count, Self.limit)
         if latest.count > Self.limit * 5 / 4 { latest.removeFirst(latest.count - Self.limit) }

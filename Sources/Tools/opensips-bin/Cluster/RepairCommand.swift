@@ -70,10 +70,17 @@ struct RepairCommand: AsyncParsableCommand {
             throw ValidationError("--restarted takes the id of a server, or none")
         }
         if case .relative? = since { throw ValidationError("--since takes a time, such as 12:01:56") }
+        guard split?.nanosecondsSinceEpoch ?? .max > Self.almostADay * 365 else {
+            throw ValidationError("--since takes a time, such as 12:01:56")
+        }
         guard split ?? .now <= .now else { throw ValidationError("--since is in the future") }
     }
 
     func run() async throws {
+        if let split {
+            let minutes = Int(CaptureTime.now.seconds(since: split) / 60)
+            Terminal.complain("by --since, the split began \(minutes / 60) h \(minutes % 60) min ago")
+        }
         let (choice, group) = try await SourceChoice.joining(
             servers, membership, for: .repair, timeout: waiting.timeout)
         var repair = ClusterRepair(split: split, group: group)
@@ -120,7 +127,8 @@ extension RepairPlan.Doubt {
         case .sameTime: "the phone has registered with two Call-IDs in the same second"
         case .severalContacts: "a server has several contacts with this URI, which is right with matching_mode 1"
         case .midRegistrar: "mid_registrar keeps this phone, and could pass a repair on to the main registrar"
-        case .noOwner: "the call has no sharing tag that is active on exactly one server"
+        case .noOwner:
+            "no sharing tag of the call is known to be active on exactly one server; only --mi always tells that"
         }
     }
 }

@@ -43,6 +43,8 @@ public struct LiveClusterObserver: Sendable {
 
     /// The nodes that the configuration names as members of this toolkit.
     package var namedGuests: Set<Int32> = []
+    /// Whether an agent heals the observed server.
+    package var isHealed = false
 
     /// The age at which a successor takes over, in seconds.
     private static let generation = 600.0
@@ -302,7 +304,7 @@ public struct LiveClusterObserver: Sendable {
         cluster.calls = packets.calls
         cluster.prematureRemovals = packets.registrations?.removals ?? []
         cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
-        cluster.live = live
+        (cluster.live, cluster.isHealed) = (live, isHealed)
         cluster.live.differences += lastingDifferences ?? []
         cluster.live.hasAgents = lastingDifferences != nil
         for id in namedGuests.union(rowsOfGuests) where cluster.roles[id] != .server { cluster.roles[id] = .observer }

@@ -48,12 +48,9 @@ extension DiagnosticRule {
                             + "\($0.capability == contacts ? "phone" : "call") not sent"
                     )
                 },
-                remedy: cluster.hasRepairs
-                    ? "An agent has repaired a server. Ask it whether all are equal again:"
-                    : "'opensips-bin repair' prints what is safe to mend. Otherwise, sync the contacts on "
-                        + "\(cluster.name(node)). Phones that left meanwhile stay until they expire:",
-                commands: cluster.hasRepairs ? ["opensips-bin status"] : [],
-                calls: cluster.hasRepairs ? [] : [.syncPhones])
+                remedy:
+                    "Sync the contacts on \(cluster.name(node)). Phones that left meanwhile stay until they expire:",
+                calls: [.syncPhones])
         }
     }
 }
