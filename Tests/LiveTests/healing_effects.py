@@ -354,6 +354,8 @@ def probes_follow_the_tag_inside_a_cut(cluster):
             move_tag(cluster, 2, [2, 3])
             wait("server 2 probes, too", lambda: not any(states(cluster.servers[1])[2::3]), 30)
         cluster.settle()
+        # A server that has the tag already would announce nothing.
+        move_tag(cluster, 1, [1])
         move_tag(cluster, 3, [3])
         expect(cluster, failed(102), "server 3 probes alone")
         holds(8, "the states last", lambda: all(states(server) == failed(102) for server in cluster.servers))

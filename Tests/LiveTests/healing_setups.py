@@ -253,16 +253,25 @@ def twins_heal_if_the_first_pair_arises_in_the_cut(cluster):
     check_healing(cluster)
 
 
-def a_mid_registrar_is_refused(cluster):
-    relay = f'mid_registrar_save("location"); if ($retcode == 1) {{ $du = "sip:{address(100)}:5060"; t_relay(); }}'
-    for mode in range(3):
-        def edit(text, _, mode=mode):
-            text = text.replace('save("location");', relay).replace('"registrar.so"', '"mid_registrar.so"')
-            return adding(text, f'modparam("mid_registrar", "mode", {mode})')
+def start_mid_registrar(cluster, mode):
+    def edit(text, _):
+        relay = f'mid_registrar_save("location"); if ($retcode == 1) {{ $du = "sip:{address(100)}:5060"; t_relay(); }}'
+        text = text.replace('save("location");', relay).replace('"registrar.so"', '"mid_registrar.so"')
+        return adding(text, f'modparam("mid_registrar", "mode", {mode})')
 
-        cluster.set_up(edit)
-        cluster.start_agents()
-        cluster.phones.register(1, "first")
+    cluster.set_up(edit)
+    cluster.start_agents()
+    cluster.phones.register(1, "first")
+
+
+def a_mid_registrar_that_mirrors_heals(cluster):
+    start_mid_registrar(cluster, 0)
+    check_healing(cluster)
+
+
+def a_mid_registrar_that_throttles_is_refused(cluster):
+    for mode in (1, 2):
+        start_mid_registrar(cluster, mode)
         check_refusal(cluster, "mid_registrar")
 
 
@@ -407,7 +416,7 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(Cluster, [
             calls_without_a_tag_heal, twins_heal_after_an_earlier_pair, twins_heal_if_the_first_pair_arises_in_the_cut,
-            a_mid_registrar_is_refused,
+            a_mid_registrar_that_mirrors_heals, a_mid_registrar_that_throttles_is_refused,
             sites_that_share_all_heal, a_federation_with_sip_address_is_refused,
             a_federation_without_sip_address_is_refused, links_with_tls_heal, mixed_releases_heal_or_are_refused,
             a_cluster_without_a_database_heals, a_host_without_an_agent_is_refused,

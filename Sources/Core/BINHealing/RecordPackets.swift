@@ -12,7 +12,7 @@ package struct RecordPackets: Sendable {
 
     /// The layout of 3.4 to 4.0.
     private static let dialogs = DialogLayout.l
-    /// The key under which `mid_registrar` keeps the expiry at the main registrar, in each of its modes.
+    /// The key under which `mid_registrar` keeps the expiry at the main registrar if it throttles.
     private static let midRegistrarKey = Array(#""expO":"#.utf8)
 
     /// Returns nil for a release that cannot be healed.
