@@ -112,7 +112,7 @@ extension Healer {
                 let isSuspect =
                     gap == nil && !missesOthers && known?.isFound == false || !ledger.siblings(of: record.key).isEmpty
                 if known == nil || record.kind == .contact || !isSuspect && known?.state == .live {
-                    adopt(record, after: known, present: present)
+                    adopt(record, after: known)
                 }
                 continue
             }
@@ -141,18 +141,15 @@ extension Healer {
     }
 
     /// Takes a version that no log has. Only one that was made during a gap goes to the other agents.
-    private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?, present: [RecordVersion.Key: Int]) {
+    private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?) {
         var entry = LedgerEntry(record, origin: settings.node, time: clock)
         // A log has shown that this call exists.
         entry.isFound =
             record.kind == .contact || known?.isFound != false || record.packet.count > LedgerEntry.packetLimit
         if let gap, record.kind == .contact, record.modified >= gap.unixSeconds, memory.hearsContacts {
-            let start = min(gap.time - offset, uptime)
-            let made = wall.uptimes(of: record.modified, within: start...uptime, since: (start, gap.unixSeconds))
-            entry.time = max(made.lowerBound + offset, known.map { $0.time + 1 } ?? 0)
-            (entry.slack, entry.isFound) = (max(made.upperBound + offset - entry.time, 0), false)
-            let isAlone = !liveTwins(of: record.key).contains { present[$0.key] != nil }
-            if isAlone, !keepsTwins, known == nil { entry.replacedTwinsAt = entry.time }
+            // The contact can come from another server, so its `lastModified` must not narrow this span.
+            entry.time = max(gap.time, known.map { $0.time + 1 } ?? 0)
+            (entry.slack, entry.isFound) = (max(clock - entry.time, 0), false)
         }
         if let known {
             entry.highestSequence = max(entry.highestSequence, known.highestSequence)

@@ -21,12 +21,12 @@ extension Healer {
         if !keepsTwins { entry.replacedTwinsAt = entry.time }
     }
 
-    var keepsTwins: Bool { settings.keepsTwins || memory.keepsTwins }
+    private var keepsTwins: Bool { settings.keepsTwins || memory.keepsTwins }
 
     /// Whether the server may be getting a sync of contacts, which adds twins in each matching mode.
     var mayGetSync: Bool { !isListening || memory.isRestoring || serverSyncs[.contact] ?? .complete != .complete }
 
-    func liveTwins(of key: RecordVersion.Key) -> [LedgerEntry] {
+    private func liveTwins(of key: RecordVersion.Key) -> [LedgerEntry] {
         ledger.siblings(of: key).filter {
             $0.key.name == key.name && $0.state == .live && !$0.version.hasExpired(at: unixSeconds)
         }

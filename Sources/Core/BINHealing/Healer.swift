@@ -71,7 +71,7 @@ package struct Healer: Sendable {
     /// The milliseconds on the monotonic clock, and the Unix time, of the latest call.
     private(set) var uptime: Int64
     private(set) var unixSeconds: Int64
-    private(set) var wall = WallOffset()
+    private var wall = WallOffset()
     /// The common clock minus the uptime. It only grows.
     var offset: Int64
     /// The time at which this process began, until the common clock has been compared with that of each peer.

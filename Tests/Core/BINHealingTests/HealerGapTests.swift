@@ -23,31 +23,21 @@ import Testing
         #expect(isRestored && pair.phones == [[], []] && pair.servers.allSatisfy(\.dialogs.isEmpty))
     }
 
-    @Test(arguments: [false, true])
-    func `a change that an agent learns of late gets the time of its server`(isSuspended: Bool) {
+    @Test func `a change that waits for a suspended agent gets the time of its server`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)
         pair.run(4)
         pair.link(false)
-        var waiting: [[UInt8]] = []
-        func meanwhile(_ pair: inout Pair) {
-            pair.run(2)
-            pair.register(Pair.contact("alice", callID: "first"), at: 1)
-            pair.run(2)
-            var contact = Pair.contact("alice", callID: "second")
-            contact.lastModified = UInt64(pair.now.unixSeconds)
-            waiting = pair.servers[0].register(contact)
-            pair.run(2)
-        }
-        if isSuspended {
-            var agent = pair.agents[0].take()
-            meanwhile(&pair)
-            for packet in waiting { agent?.log(packet, at: pair.now) }
-            pair.agents[0] = agent
-        } else {
-            let isRestored = pair.restartAgent(0, boots: false, meanwhile: meanwhile)
-            #expect(isRestored)
-        }
+        var suspended = pair.agents[0].take()
+        pair.run(2)
+        pair.register(Pair.contact("alice", callID: "first"), at: 1)
+        pair.run(2)
+        var contact = Pair.contact("alice", callID: "second")
+        contact.lastModified = UInt64(pair.now.unixSeconds)
+        let waiting = pair.servers[0].register(contact)
+        pair.run(2)
+        for packet in waiting { suspended?.log(packet, at: pair.now) }
+        pair.agents[0] = suspended
         pair.run(6)
         pair.link(true)
         pair.run(10)

@@ -93,14 +93,12 @@ struct Pair {
     }
 
     /// Ends an agent, and starts it again with its log.
-    /// - Parameter boots: whether its machine boots, so that it does not know for how long it was down.
-    mutating func restartAgent(_ index: Int, boots: Bool = true, meanwhile: (inout Pair) -> Void) -> Bool {
-        let end = milliseconds
+    mutating func restartAgent(_ index: Int, meanwhile: (inout Pair) -> Void) -> Bool {
         guard let saved = agents[index]?.takeUnsaved() else { return false }
         agents[index] = nil
         meanwhile(&self)
         var next = agent(index)
         defer { agents[index] = next }
-        return next.restore(saved.memory, rows: saved.rows.map(\.entries), downtime: boots ? nil : milliseconds - end)
+        return next.restore(saved.memory, rows: saved.rows.map(\.entries))
     }
 }
