@@ -41,7 +41,7 @@ extension Healer {
         judgeTwinTrials(before: reading.start + offset) { present[$0] != nil }
         settleFoundCalls(among: records)
         var differences =
-            compare(records, before: horizon, present: present)
+            compare(records, before: horizon) { present[$0] != 1 }
             + compare(gateways: records.filter { $0.kind == .gateway }, before: horizon, isLearning: isLearning)
         let absent = ledger.keys {
             ($0.state == .live || $0.isMissing) && ($0.latestTime < horizon || $0.isFound) && present[$0.key] == nil
@@ -98,9 +98,8 @@ extension Healer {
     }
 
     /// Returns the records of which the server has a wrong version, and notes those that no log has.
-    /// - Parameter present: how often the server has each record.
     private mutating func compare(
-        _ records: [RecordVersion], before horizon: Int64, present: [RecordVersion.Key: Int]
+        _ records: [RecordVersion], before horizon: Int64, isDoubled: (RecordVersion.Key) -> Bool
     ) -> [Difference] {
         var differences: [Difference] = []
         for record in records where record.kind != .gateway && !record.hasExpired(at: unixSeconds) {
@@ -121,11 +120,11 @@ extension Healer {
             {
                 ledger.mark(record.key) { $0.isMissing = $0.state == .removed }
                 differences.append((record.key, .init(reason: .stale)))
-            } else if isOlder(record, than: known) || record.kind == .contact && present[record.key] != 1,
+            } else if isOlder(record, than: known) || record.kind == .contact && isDoubled(record.key),
                 !known.version.hasExpired(at: unixSeconds)
             {
                 let isHigher =
-                    record.kind == .contact && (record.sequence >= known.version.sequence || present[record.key] != 1)
+                    record.kind == .contact && (record.sequence >= known.version.sequence || isDoubled(record.key))
                 differences.append((record.key, .init(reason: .outdated, removesFirst: isHigher)))
             }
         }
@@ -166,7 +165,7 @@ extension Healer {
         // Late packets of the servers undo newer changes, and hit other records of the group.
         let siblings = ledger.siblings(of: key)
         if key.group.kind == .dialog, !siblings.isEmpty { return false }
-        // They cannot while the split lasts, and end no call with a number of its own.
+        // Late packets arrive only after the split. They end a call by mistake only if another one has its number.
         let isApart = peers.values.contains { $0.link.path == .stalled || !$0.link.delivers && !isCurrent($0) }
         let isOutOfReach = key.group.kind == .dialog || isApart && siblings.isEmpty && !entry.isContested
         let hasProbablyEnded = gap != nil && entry.origin == settings.node && isOutOfReach

@@ -33,7 +33,7 @@ extension Healer {
             syncs.request()
         }
         guard !former.isSubset(of: tags) else { return }
-        // Its last probes can still time out, and it sends no packet about that.
+        // The server's last probes can still time out, and it sends no packet about them.
         if probing.hasGateways { probing.checks = [uptime + Self.recent, uptime + Self.probingRound] }
         probing.withheld = []
         for key in ledger.keys(where: { isOwnObservation($0) && $0.state == .live }) { change(key, to: .abandoned) }

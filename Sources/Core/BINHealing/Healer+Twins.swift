@@ -45,7 +45,7 @@ extension Healer {
         let due = open.filter { $0.latestTime < start }
         for entry in due where isPresent(entry.key) && entry.time > possibleSyncAt {
             let isKept = liveTwins(of: entry.key).contains { twin in
-                // A repair that was on its way can have added it.
+                // A repair that was on its way can have added the twin.
                 isPresent(twin.key) && twin.time < entry.time
                     && twin.writtenAt.map { $0 + offset < entry.time - LedgerEntry.tolerance } != false
             }

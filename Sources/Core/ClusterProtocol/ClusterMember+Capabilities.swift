@@ -124,7 +124,7 @@ extension ClusterMember {
         floodWithoutMark(packet, path: update.path.nodes)
     }
 
-    /// Takes the capabilities of a neighbour that only an outdated update names. A change of one can overtake its list (CL-23).
+    /// Takes the capabilities of a neighbour that only an outdated update names. A later update can overtake the full list (CL-23).
     mutating func takeUnknownCapabilities(_ update: CapabilityUpdate, _ index: Int, _ opened: OpenedPacket) {
         let id = table[index].id
         guard update.path.nodes.count == 1, table[index].announcesItself else { return }

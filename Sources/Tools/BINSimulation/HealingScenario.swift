@@ -31,7 +31,7 @@ package struct HealingScenario: Sendable {
             if step == 225 { world.mendAll() }
             if step < 250 { users.act(in: &world) }
             world.step { server, repair in users.check(repair, on: &server) }
-            if step > 275, world.isSettled { break }
+            if step > 300, world.isSettled { break }
         }
         return users.violations + world.hosts.flatMap { users.faults(of: $0.server, node: $0.node) }
     }
@@ -116,13 +116,11 @@ private struct SimulatedUsers {
     /// Applies a repair, and notes whether it removes the present form of a record.
     mutating func check(_ repair: Repair, on server: inout ModelServer) {
         func present() -> Set<String> {
-            guard let aor = repair.subject.aor else {
-                return Set(server.dialogs.map(\.callID)).intersection(calls.filter(\.isLive).map(\.callID))
-            }
-            let contacts = server.contacts(of: aor).filter { contact in
+            let contacts = server.contacts.filter { contact in
                 phones.contains { $0.isLive && ($0.callID, $0.cseq) == (contact.callID, contact.cseq) }
             }
-            return Set(contacts.map(\.uri))
+            let live = calls.filter(\.isLive).map(\.callID)
+            return Set(contacts.map(\.uri) + server.dialogs.map(\.callID).filter(live.contains))
         }
         // A single packet that stores a record removes none.
         let before = repair.action == .store && repair.packets.count == 1 ? [] : present()

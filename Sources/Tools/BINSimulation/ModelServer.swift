@@ -25,10 +25,6 @@ package struct ModelServer {
         return all
     }
 
-    func contacts(of user: String) -> [Contact] {
-        replica.contacts.siblings(of: Contact(AddressOfRecord(user), uri: "", expires: Contact.permanent))
-    }
-
     package var dialogs: [Dialog] { replica.dialogs.handles.compactMap(replica.dialogs.dialog) }
 
     package mutating func apply(_ packet: [UInt8]) {

@@ -625,7 +625,7 @@ const tell = latest(async () => {
 });
 
 function showStory({ events: packets, repairs = [], cut }) {
-  // Packets alone do not show which records a repaired server has, so its refusals would be guesses.
+  // Packets alone do not show which records a repaired server has, so "ignored" would be a guess.
   if (repairs.some(repair => repair.written)) {
     packets = packets.map(packet => ({ ...packet, changes: packet.changes.filter(change => change.action !== "ignored") }));
   }

@@ -41,7 +41,7 @@ final class HealerThread: Sendable {
         }
     }
 
-    /// Passes the queued events to the healer, and then calls `body`. Returns nil if there is no healer.
+    /// Passes the queued events to the healer, and then calls `body`. Returns nil until a healer has started.
     @discardableResult
     func act<Result: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Result) async throws -> Result? {
         try await Self.thread.runIfActive { [self] in
