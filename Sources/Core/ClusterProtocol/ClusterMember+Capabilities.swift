@@ -86,16 +86,7 @@ extension ClusterMember {
                 return
             }
         }
-        var read: [(node: Int32, name: WireName, isSynced: Bool)] = []
-        for record in update.nodes {
-            guard record.node > 0 else { throw Refusal(.badID, node: source) }
-            for state in record.capabilities {
-                guard (1...WireName.maximumLength).contains(Int(state.capability.length)),
-                    let name = try? state.capability.bytes(in: packet)
-                else { throw Refusal(.badName, node: source) }
-                read.append((record.node, WireName(bytes: name.array), state.state == 1))
-            }
-        }
+        let read = try Self.capabilities(in: update, opened, of: source)
         if isSequenced {
             table[index].capabilityRule.store(update.sequence, update.timestamp, at: now)
             // Number 0 marks the first update after a restart (CL-21). Earlier capabilities no longer apply.
@@ -128,14 +119,28 @@ extension ClusterMember {
     mutating func takeUnknownCapabilities(_ update: CapabilityUpdate, _ index: Int, _ opened: OpenedPacket) {
         let id = table[index].id
         guard update.path.nodes.count == 1, table[index].announcesItself else { return }
-        for state in update.nodes.filter({ $0.node == id }).flatMap(\.capabilities) {
-            guard (1...WireName.maximumLength).contains(Int(state.capability.length)),
-                let bytes = try? state.capability.bytes(in: opened.bytes), case let name = WireName(bytes: bytes.array),
-                !table[index].capabilities.contains(where: { $0.name == name }),
-                table[index].announce(name, isSynced: state.state == 1) == true
+        for (node, name, isSynced) in (try? Self.capabilities(in: update, opened, of: id)) ?? [] where node == id {
+            guard !table[index].capabilities.contains(where: { $0.name == name }),
+                table[index].announce(name, isSynced: isSynced) == true
             else { continue }
-            actions.append(.event(.capabilityChanged(node: id, name, isSynced: state.state == 1)))
+            actions.append(.event(.capabilityChanged(node: id, name, isSynced: isSynced)))
         }
+    }
+
+    private static func capabilities(in update: CapabilityUpdate, _ opened: OpenedPacket, of source: Int32)
+        throws(Refusal) -> [(node: Int32, name: WireName, isSynced: Bool)]
+    {
+        var read: [(node: Int32, name: WireName, isSynced: Bool)] = []
+        for record in update.nodes {
+            guard record.node > 0 else { throw Refusal(.badID, node: source) }
+            for state in record.capabilities {
+                guard (1...WireName.maximumLength).contains(Int(state.capability.length)),
+                    let name = try? state.capability.bytes(in: opened.bytes)
+                else { throw Refusal(.badName, node: source) }
+                read.append((record.node, WireName(bytes: name.array), state.state == 1))
+            }
+        }
+        return read
     }
 
     mutating func replyIfAsked(_ update: CapabilityUpdate, _ index: Int) {
