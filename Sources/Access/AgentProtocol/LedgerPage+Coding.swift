@@ -32,6 +32,7 @@ extension LedgerPage {
             ("restarted", .bool(hasRestarted)), ("announcements", .array(announcements.map { .of($0.count) })),
             ("holds", .bool(link.holdsPackets)), ("drains", .of(link.drains)), ("nextCount", .of(nextCount)),
             ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
+            ("stopped", .bool(isStopped)),
         ]
     }
 
@@ -48,7 +49,7 @@ extension LedgerPage {
         (hasMore, isListening) = (object["more"] == .bool(true), object["listening"] == .bool(true))
         (hasLearned, link) = (object["learned"] == .bool(true), ServerLink(path, breaks: breaks))
         announcement = object["announcement"]?.int32 ?? 0
-        hasRestarted = object["restarted"] == .bool(true)
+        (hasRestarted, isStopped) = (object["restarted"] == .bool(true), object["stopped"] == .bool(true))
         (link.holdsPackets, link.drains) = (object["holds"] == .bool(true), object["drains"]?.int32 ?? 0)
         nextCount = object["nextCount"]?.integer ?? 0
         tags = (object["tags"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.string)

@@ -33,13 +33,15 @@ extension Healer {
         // The reader must not get times that this agent corrects a moment later.
         if peers[request.reader] != nil { adjustClock(to: request.now) }
         var page = LedgerPage(release: packets.release)
-        (page.run, page.now, page.gaps, page.announcement) = (run, clock, gaps, announcement)
+        (page.run, page.now, page.gaps, page.announcement) = (run, clock, gaps, announcement.number)
         (page.isListening, page.hasLearned) = (isListening, hasLearned)
-        page.hasRestarted = restartedAt != nil
+        (page.hasRestarted, page.isStopped) = (restartedAt != nil, isStopped)
         page.link = peers[request.reader]?.link ?? ServerLink(.none)
         page.link.breaks &+= wrongRemovals
         page.tags = hasLearned && !memory.isRestoring ? sharedTags.sorted() : []
-        if request.run != run || request.announcement != announcement { page.announcements = announcements }
+        if request.run != run || request.announcement != announcement.number, let packet = announcement.packet {
+            page.announcements = [packet]
+        }
         page.next = ledger.read(from: request.run == run ? request.next : 0) { entry in
             guard page.entries.isEmpty || page.entries.count + entry.version.packet.count < LedgerEntry.packetLimit
             else { return false }
@@ -88,7 +90,7 @@ extension Healer {
         guard settings.writes else { return [] }
         // Counts that have waited would replace newer ones.
         let isFresh = uptime - askedAt.nanoseconds / 1_000_000 < LedgerEntry.tolerance
-        return page.announcements.filter { packets.number(ofAnnouncement: $0, by: node) != nil }
+        return page.announcements.filter { packets.update(in: $0, by: node) != nil }
             + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
     }
 

@@ -21,7 +21,7 @@ extension Healer {
         if !keepsTwins { entry.replacedTwinsAt = entry.time }
     }
 
-    private var keepsTwins: Bool { settings.keepsTwins || memory.keepsTwins }
+    private var keepsTwins: Bool { settings.keepsTwins ?? memory.keepsTwins }
 
     /// Whether the server may be getting a sync of contacts, which adds twins in each matching mode.
     var mayGetSync: Bool { !isListening || memory.isRestoring || serverSyncs[.contact] ?? .complete != .complete }

@@ -15,7 +15,9 @@ extension Healer {
     /// Why nothing is written at present, as a phrase after "because"; nil if repairs go ahead (HE-12).
     package var obstacle: String? {
         if isFull { return "the servers have more records than its log can hold" }
-        if isStopped { return "it has stopped rather than remove more than \(budget.share) % of the contacts" }
+        if isStopped {
+            return "it has stopped rather than remove more than \(budget.share) % of the contacts; \(Self.resuming)"
+        }
         guard isListening else { return "the agent gets no changes from its server" }
         if hasMidRegistrar {
             return "the servers use mid_registrar, which could pass a repair on to the main registrar"
@@ -33,6 +35,20 @@ extension Healer {
         let learning = peers.filter { isCurrent($1) && $1.page?.hasLearned == false }.keys.min()
         return learning.map { "the agent of node \($0) must read its server after a gap in a log" }
     }
+
+    /// Why the servers may stay different although repairs go ahead, as a phrase after "because".
+    package var doubt: String? {
+        guard memory.hasReadServer else { return "the agent has not read its server yet" }
+        if let since = syncs.waitingSince, uptime - since > 60_000 {
+            return "for more than a minute, no sync has shown that the server is right"
+        }
+        let stopped = peers.filter { isCurrent($1) && $1.page?.isStopped == true }.keys.min()
+        return stopped.map {
+            "the agent of node \($0) has stopped at its limit of removals; on that host, \(Self.resuming)"
+        }
+    }
+
+    private static let resuming = "'opensips-bin agent resume' lets it go on"
 
     mutating func stop() { (memory.isStopped, queue, unfinishedSyncs) = (true, RepairQueue(), [:]) }
 

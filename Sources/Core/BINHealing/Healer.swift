@@ -21,8 +21,8 @@ package struct Healer: Sendable {
         package var removalShare = 20
         /// Whether repairs reach the server. Otherwise they are only reported.
         package var writes = true
-        /// Whether the operator has said that the server has `matching_mode` 1.
-        package var keepsTwins = false
+        /// Whether the server has `matching_mode` 1; nil unless the operator has said so.
+        package var keepsTwins: Bool?
 
         package init(node: Int32) { self.node = node }
     }
@@ -93,9 +93,7 @@ package struct Healer: Sendable {
     var gap: (time: Int64, unixSeconds: Int64)?
     /// Whether the log of a peer may lack changes.
     var missesOthers = false
-    /// The first and the latest CAP_UPDATE of a restarted server.
-    private(set) var announcements: [[UInt8]] = []
-    private(set) var announcement: Int32 = 0
+    private(set) var announcement = Announcement()
     private(set) var isFull = false
 
     /// How long removals are remembered, in milliseconds. An agent that is blind for longer forgets all.
@@ -133,13 +131,11 @@ package struct Healer: Sendable {
     /// Takes a packet that the server has sent to the agent's member.
     package mutating func log(_ packet: [UInt8], at now: Instant) {
         advance(to: now)
-        if let number = packets.number(ofAnnouncement: packet, by: settings.node) {
+        if let update = packets.update(in: packet, by: settings.node) {
             // The server sends one at the end of each sync, which adds and drops records.
             syncs.request()
             hasSynced = memory.disturbedSince != nil && memory.knewAllPeers
-            guard packet.count < 4000, number == 0 || !announcements.isEmpty else { return }
-            announcements = number == 0 ? [packet] : [announcements[0], packet]
-            return announcement &+= 1
+            return announcement.note(update, in: packet, packets)
         }
         if packets.hasCounts(packet, of: settings.node) { return counts.append(packet, at: uptime) }
         if let group = packets.group(removedBy: packet) { return removedAoRs.append((group, clock)) }
@@ -209,7 +205,8 @@ package struct Healer: Sendable {
         gap = gap ?? (max(clock - Self.recent, 0), unixSeconds - Self.recent / 1000)
         restartedAt = restartedAt.flatMap { uptime - $0 < 30_000 ? $0 : nil }
         if restartedAt != nil { memory.isRestoring = true }
-        (isListening, gaps, announcements) = (false, gaps &+ 1, [])
+        (isListening, gaps) = (false, gaps &+ 1)
+        announcement.forget()
         syncs.discardReading()
         syncs.request()
     }
@@ -248,6 +245,7 @@ package struct Healer: Sendable {
         checkRemovedAoRs()
         releaseFailures()
         compareIfReady()
+        syncs.noteWaiting(at: uptime)
         sweep()
     }
 

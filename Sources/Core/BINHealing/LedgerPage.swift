@@ -31,13 +31,15 @@ package struct LedgerPage: Hashable, Sendable {
     package var hasRestarted = false
     /// Whether it has read its server since it learned of the latest gap in any log.
     package var hasLearned = false
+    /// Whether its repairs have stopped at the limit of removals (HE-17).
+    package var isStopped = false
     /// The sharing tags of its server whose calls are all in the log (HE-4).
     package var tags: [String] = []
     /// The link of its server to that of the reader.
     package var link = ServerLink(.none)
     /// A number that changes with ``announcements``.
     package var announcement: Int32 = 0
-    /// The first and the latest CAP_UPDATE of a restarted server, unless the reader has them (HE-19).
+    /// The capabilities of a restarted server as CAP_UPDATEs, unless the reader has them (HE-19).
     package var announcements: [[UInt8]] = []
     /// The latest packets with counts while the server of the reader does not get them, and the position after them (HE-20).
     package var counts: [[UInt8]] = []

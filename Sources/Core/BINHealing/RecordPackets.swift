@@ -7,8 +7,8 @@ package struct RecordPackets: Sendable {
     package let release: Release
     private let messages: ReleaseMessages
     private let contacts: ContactLayout
-    private let sync: ClustererLayout
-    let routing: Routing
+    let sync: ClustererLayout
+    package let routing: Routing
 
     /// The layout of 3.4 to 4.0.
     private static let dialogs = DialogLayout.l
@@ -98,7 +98,8 @@ package struct RecordPackets: Sendable {
             version.expires = Int64(min(record.expires, 1 << 40))
             let usual: RecordVersion.Matching = kind == .contactInsert ? .inserted : .updated
             version.matching = [-1: usual, 0: .replaces, 1: .keeps][record.match.mode] ?? .unknown
-            version.isOfMidRegistrar = packet[record.keyValues.range].firstRange(of: Self.midRegistrarKey) != nil
+            let values = packet[record.keyValues.range]
+            version.isOfMidRegistrar = values.count > 2 && values.firstRange(of: Self.midRegistrarKey) != nil
             return version
         }
         if let gateway = gateway(in: packet) {
@@ -214,12 +215,12 @@ package struct RecordPackets: Sendable {
         return chunks.failure == nil ? versions : nil
     }
 
-    /// Returns the sequence number of a CAP_UPDATE that a node has made itself; nil for other packets.
-    func number(ofAnnouncement packet: [UInt8], by node: Int32) -> Int32? {
+    /// Returns a CAP_UPDATE that a node has made itself; nil for other packets.
+    func update(in packet: [UInt8], by node: Int32) -> CapabilityUpdate? {
         guard let (kind, body, _) = message(in: packet), kind == .capabilityUpdate,
             let update = decode(CapabilityUpdate.self, packet, body, sync), update.origin.source == node
         else { return nil }
-        return update.sequence
+        return update
     }
 
     /// Returns whether a packet has the counts of profiles or pipes of a node.

@@ -26,6 +26,7 @@ package struct RepairPlan: Sendable {
         case sameTime = "same-time"
         case severalContacts = "several-contacts"
         case noOwner = "no-owner"
+        case endedOrElsewhere = "ended-or-elsewhere"
         case midRegistrar = "mid-registrar"
     }
 
@@ -44,6 +45,8 @@ package struct RepairPlan: Sendable {
     /// The forms of one phone or call on each server, in the order of the servers.
     private typealias Forms = [[RecordVersion]]
     private let servers: [Server]
+    /// The records that the repairs copy from one server to another.
+    private var copies: [(record: RecordVersion, origin: Int32, target: RecordPackets)] = []
 
     /// - Parameter split: the Unix time up to which the servers were equal; nil if that is unknown.
     package init(_ servers: [Server], split: Int64?, at now: Instant) {
@@ -75,6 +78,26 @@ package struct RepairPlan: Sendable {
                 decide(call: forms, split: split)
             }
         }
+    }
+
+    /// The servers from which the repairs copy records.
+    package var origins: [RecordPackets] {
+        let nodes = Set(copies.lazy.map(\.origin))
+        return servers.filter { nodes.contains($0.node) }.map(\.packets)
+    }
+
+    /// Adds and returns the removals of the copies whose originals have ended. The end can have overtaken the copy.
+    /// - Parameter records: those of a server, read after the repairs were written.
+    package mutating func withdrawCopies(of origin: Int32, keeping records: [RecordVersion]) -> [(
+        node: Int32, repair: Repair
+    )] {
+        let present = Set(records.lazy.map(\.key))
+        let removals = copies.filter { $0.origin == origin && !present.contains($0.record.key) }.map {
+            record, _, target in
+            (target.routing.destination, target.repair(removing: record, upTo: record.sequence, .stale, origin: origin))
+        }
+        repairs += removals
+        return removals
     }
 
     /// The part of a record that tells its versions apart on all servers.
@@ -109,12 +132,10 @@ package struct RepairPlan: Sendable {
         guard forms.contains(where: \.isEmpty) else { return store(latest, over: forms, adds: false) }
         let owners = servers.indices.filter { tag.map(servers[$0].activeTags.contains) == true }
         guard owners.count == 1 else { return leave(forms, .noOwner) }
-        // A call of the split that its owner lacks has begun on the other side.
-        if forms[owners[0]].isEmpty, start < split ?? .max {
-            remove(forms, unlessLostBy: owners, after: start)
-        } else {
-            store(latest, over: forms, adds: true)
-        }
+        guard forms[owners[0]].isEmpty else { return store(latest, over: forms, adds: true) }
+        // A call of the split can have begun on the other side. Times are whole seconds.
+        guard start <= split ?? .max else { return leave(forms, .endedOrElsewhere) }
+        remove(forms, unlessLostBy: owners, after: start)
     }
 
     /// - Parameter adds: whether servers without any form get the record, too.
@@ -128,6 +149,7 @@ package struct RepairPlan: Sendable {
                 server.packets.packet(removing: $0, upTo: $0.sequence)
             }
             repairs.append((server.node, repair))
+            if let origin { copies.append((winner, origin, server.packets)) }
         }
     }
 

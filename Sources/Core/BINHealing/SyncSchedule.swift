@@ -12,12 +12,16 @@ struct SyncSchedule: Sendable {
     private var restUntil = Int64.min
     /// The number of syncs in a row that have failed, or shown differences.
     private var setbacks = 0
+    /// The time since which a sync has been needed, and none has shown that the server is right.
+    private(set) var waitingSince: Int64?
 
     /// Whether no sync is due or running.
     var isSettled: Bool { due == 0 && reading == nil }
 
     /// - Parameter twice: whether the records of this moment are in doubt. A sync can only judge those that have rested.
     mutating func request(twice: Bool = false) { due = max(due, twice ? 2 : 1) }
+
+    mutating func noteWaiting(at uptime: Int64) { waitingSince = isSettled ? nil : waitingSince ?? uptime }
 
     func isDue(at uptime: Int64) -> Bool { due > 0 && reading == nil && uptime >= restUntil }
 
@@ -31,7 +35,7 @@ struct SyncSchedule: Sendable {
     mutating func end(isClean: Bool, at uptime: Int64) {
         guard let reading = reading.take() else { return }
         setbacks = isClean ? 0 : setbacks + 1
-        if !isClean { request() }
+        if isClean { waitingSince = nil } else { request() }
         // A sync may take a third of the server's time. A record that the server refuses must not cause one for ever.
         let cost = 2 * ((reading.result?.end ?? uptime) - reading.start)
         restUntil = uptime + max(cost, 1000 << min(max(setbacks - 4, 0), 8))

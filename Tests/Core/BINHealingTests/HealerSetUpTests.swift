@@ -53,6 +53,14 @@ import Testing
         #expect(pair.phones == Array(repeating: ["alice c0 1", "alice c1 1"], count: 2))
     }
 
+    @Test func `no twin survives if the operator has named the other matching mode`() throws {
+        var pair = Pair(keepsTwins: false)
+        for index in 0...1 { try register("c\(index)", at: index, in: &pair) }
+        for index in 0...1 { pair.agents[index]?.noteDifference() }
+        pair.run(8)
+        #expect(pair.phones == [["alice c1 1"], ["alice c1 1"]])
+    }
+
     @Test func `a contact that is inserted where its twin was lost replaces it`() {
         var pair = Pair()
         pair.register(Pair.contact("alice", callID: "c0"), at: 0)

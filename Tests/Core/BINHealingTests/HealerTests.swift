@@ -171,11 +171,28 @@ import Testing
         let isRestored = pair.restartAgent(1) { _ in }
         pair.run(5)
         #expect(
-            isRestored && pair.agents[1]?.obstacle == "it has stopped rather than remove more than 20 % of the contacts"
+            isRestored
+                && pair.agents[1]?.obstacle == "it has stopped rather than remove more than 20 % of the contacts; "
+                    + "'opensips-bin agent resume' lets it go on"
         )
+        #expect(pair.agents[0]?.doubt?.hasPrefix("the agent of node 2 has stopped") == true)
         pair.agents[1]?.resume(at: pair.now)
         pair.run(8)
         #expect(pair.phones == [[], []])
+    }
+
+    @Test func `an agent that cannot read its server says so`() {
+        var pair = Pair()
+        #expect(pair.agents[0]?.doubt == nil)
+        pair.givesSyncs = false
+        pair.agents[0]?.noteDifference()
+        pair.agents[1] = pair.agent(1)
+        pair.run(62)
+        #expect(pair.agents[0]?.doubt?.contains("no sync has shown") == true)
+        #expect(pair.agents[1]?.doubt == "the agent has not read its server yet")
+        pair.givesSyncs = true
+        pair.run(8)
+        #expect(pair.agents.allSatisfy { $0?.doubt == nil })
     }
 
     @Test func `a report names a difference without repeating it for ever`() {

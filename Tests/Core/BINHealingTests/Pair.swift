@@ -16,6 +16,7 @@ struct Pair {
     var starts = ["a", "a"]
     var serversAreLinked = true
     var agentsAreLinked = true
+    var givesSyncs = true
     var repairs: [Repair] = []
     /// The packets of one server that an agent has passed to the other one.
     var passed: [[UInt8]] = []
@@ -24,9 +25,9 @@ struct Pair {
     var now = Instant(nanoseconds: 0, unixSeconds: 0)
     private var milliseconds: Int64 = 0
     private let writes: Bool
-    private let keepsTwins: Bool
+    private let keepsTwins: Bool?
 
-    init(writes: Bool = true, keepsTwins: Bool = false) {
+    init(writes: Bool = true, keepsTwins: Bool? = nil) {
         (self.writes, self.keepsTwins) = (writes, keepsTwins)
         run(0.2)
         agents = [agent(0), agent(1)]
@@ -79,7 +80,7 @@ struct Pair {
                 if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
-                if agent.beginReading(at: now) {
+                if givesSyncs, agent.beginReading(at: now) {
                     agent.endReading(
                         (servers[index].sync + gateways[index]).compactMap(Self.packets.version(in:)), at: now)
                 }

@@ -16,19 +16,58 @@ import Testing
         -> (phones: [[String]], doubts: [RepairPlan.Doubt])
     {
         var pair = Pair()
-        let servers = try contacts.enumerated().map { index, contacts in
+        for (index, contacts) in contacts.enumerated() {
             for contact in contacts { _ = pair.servers[index].register(contact) }
+        }
+        let plan = try plan(pair, split: split, start: start)
+        write(plan.repairs, to: &pair)
+        return (pair.phones, plan.undecided.map(\.doubt))
+    }
+
+    /// - Parameter extra: further records of the second server.
+    private func plan(_ pair: Pair, extra: [[UInt8]] = [], split: Int64?, start: Int64? = 0) throws -> RepairPlan {
+        let servers = try pair.servers.indices.map { index in
             let routing = Routing(cluster: 1, source: 9, destination: Int32(index + 1))
             var server = RepairPlan.Server(try #require(RecordPackets(ModelServer.release, routing: routing)))
-            server.records = pair.servers[index].sync.compactMap(server.packets.version(in:))
+            server.records = (pair.servers[index].sync + (index == 1 ? extra : [])).compactMap(
+                server.packets.version(in:))
             (server.earlier, server.start) = (server.records, start)
+            server.activeTags = ["tag\(index + 1)"]
             return server
         }
-        let plan = RepairPlan(servers, split: split, at: pair.now)
-        for (node, repair) in plan.repairs {
+        return RepairPlan(servers, split: split, at: pair.now)
+    }
+
+    private func write(_ repairs: [(node: Int32, repair: Repair)], to pair: inout Pair) {
+        for (node, repair) in repairs {
             for packet in repair.packets { pair.servers[Int(node) - 1].apply(packet) }
         }
-        return (pair.phones, plan.undecided.map(\.doubt))
+    }
+
+    @Test func `the copy of a record that has ended since the plan is taken back`() throws {
+        var pair = Pair()
+        for user in ["leaves", "stays"] { _ = pair.servers[0].register(contact(user, at: 15)) }
+        var plan = try plan(pair, split: 10)
+        pair.remove("leaves", at: 0)
+        write(plan.repairs, to: &pair)
+        #expect(plan.origins.map(\.routing.destination) == [1] && pair.phones[1].count == 2)
+        let records = pair.servers[0].sync.compactMap(Pair.packets.version(in:))
+        write(plan.withdrawCopies(of: 1, keeping: records), to: &pair)
+        #expect(pair.phones == [["stays c 1"], ["stays c 1"]])
+    }
+
+    @Test(arguments: [(Int64(9), 0), (10, 0), (11, 1)])
+    func `a call that its owner lacks is removed or left, and never copied`(start: Int64, left: Int) throws {
+        var (call, texts) = (DialogCreated(), TextArena())
+        (call.content.callID, call.content.fromTag, call.content.toTag) = (
+            texts.add("c"), texts.add("a"), texts.add("b")
+        )
+        (call.content.variables, call.content.state) = (texts.add("dlgX_shtag#1#tag1|"), 4)
+        (call.content.hashID, call.content.startTime) = (1, .init(start))
+        let packet = try #require(call.packet(in: .l, texts: texts.bytes, routing: Pair.packets.routing))
+        let plan = try plan(Pair(), extra: [packet], split: 10)
+        #expect(plan.repairs.map { "\($0.node) \($0.repair.action)" } == Array(repeating: "2 remove", count: 1 - left))
+        #expect(plan.undecided.map(\.doubt) == Array(repeating: .endedOrElsewhere, count: left))
     }
 
     @Test func `the higher CSeq wins, and between Call-IDs the later time`() throws {

@@ -116,13 +116,28 @@ package struct ClusterRepair: Sendable {
         }
     }
 
-    /// Writes the repairs, and returns when each server has confirmed its own.
-    package func apply(_ plan: RepairPlan, in source: MemberSource) async throws {
-        for (node, repairs) in Dictionary(grouping: plan.repairs, by: \.node).sorted(by: { $0.key < $1.key }) {
+    /// Writes the repairs, and takes back the copies of records that have ended meanwhile.
+    package func apply(_ plan: inout RepairPlan, in source: MemberSource) async throws {
+        try await write(plan.repairs, source)
+        let kinds = Self.kinds(of: plan.repairs)
+        for packets in plan.origins {
+            let node = packets.routing.destination
+            let sync = try await read(kinds.map(\.capability), on: node, source)
+            let records = try await NIOThreadPool.singleton.runIfActive { packets.versions(inSync: sync) }
+            guard let records else { throw ServerFailure(Self.otherReleases) }
+            try await write(plan.withdrawCopies(of: node, keeping: records), source)
+        }
+    }
+
+    private static func kinds(of repairs: [(node: Int32, repair: Repair)]) -> [ClusterRecord.Kind] {
+        kinds.filter { kind in repairs.contains { ($0.repair.subject.kind == .contact) == (kind == .contact) } }
+    }
+
+    /// Returns when each server has confirmed its repairs.
+    private func write(_ repairs: [(node: Int32, repair: Repair)], _ source: MemberSource) async throws {
+        for (node, repairs) in Dictionary(grouping: repairs, by: \.node).sorted(by: { $0.key < $1.key }) {
             let packets = repairs.flatMap(\.repair.packets)
-            let kinds = Self.kinds.filter { kind in
-                repairs.contains { ($0.repair.subject.kind == .contact) == (kind == .contact) }
-            }
+            let kinds = Self.kinds(of: repairs)
             do {
                 for start in stride(from: 0, to: packets.count, by: Repair.batch) {
                     try await waitForSyncs(of: kinds, on: node, source)

@@ -12,9 +12,8 @@ extension HealingService {
     func start(at place: Place, _ packets: RecordPackets, _ output: any EventOutput) async throws -> LedgerFile? {
         var settings = Healer.Settings(node: place.node)
         (settings.kinds, settings.writes) = (place.kinds.map(\.healed) + [.gateway], self.settings.mode == .on)
-        (settings.removalShare, settings.keepsTwins) = (
-            Int(self.settings.removalLimit), self.settings.matchingMode == 1
-        )
+        settings.removalShare = Int(self.settings.removalLimit)
+        settings.keepsTwins = self.settings.matchingMode.map { $0 == 1 }
         let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
         try await thread.replace { [settings, folder, journal] now in
             var healer = Healer(settings, packets, run: .random(in: 1 ... .max), at: now)

@@ -32,7 +32,7 @@ final class HealingService: Sendable {
         /// The start of the server. It is asked anew after each gap, which also changes the number.
         var serverStart: (text: String?, gaps: Int) = (nil, 0)
         var knowsAllPeers = false
-        /// Why nothing is written, as a phrase after "because".
+        /// Why the healing is not shown to work, as a phrase after "because".
         var obstacle: String? = "the agent has just started"
         var isStopped = false
         var size = (entries: 0, waiting: 0)
@@ -210,10 +210,7 @@ final class HealingService: Sendable {
             try await Task.sleep(for: .seconds(5))
             let (isStopped, obstacle) = state.act { ($0.isStopped, $0.obstacle ?? "") }
             if exchange(&wasStopped, with: isStopped) != isStopped {
-                output.complain(
-                    isStopped
-                        ? "nothing is repaired, because \(obstacle); 'opensips-bin agent resume' ends that"
-                        : "the repairs go on")
+                output.complain(isStopped ? "nothing is repaired, because \(obstacle)" : "the repairs go on")
             }
             guard let report = journal.act({ $0.summary() }) else { continue }
             output.show(report)

@@ -86,8 +86,8 @@ struct RepairCommand: AsyncParsableCommand {
         var repair = ClusterRepair(split: split, group: group)
         repair.restarted = restarted.isEmpty ? nil : Set(restarted.compactMap { Int32($0) })
         try await choice.usingMember { [repair] source in
-            let plan = try await repair.plan(in: source)
-            if apply { try await repair.apply(plan, in: source) }
+            var plan = try await repair.plan(in: source)
+            if apply { try await repair.apply(&plan, in: source) }
             print(plan)
             if !plan.undecided.isEmpty || !apply && !plan.repairs.isEmpty { throw ExitCode(3) }
         }
@@ -127,6 +127,8 @@ extension RepairPlan.Doubt {
         case .sameTime: "the phone has registered with two Call-IDs in the same second"
         case .severalContacts: "a server has several contacts with this URI, which is right with matching_mode 1"
         case .midRegistrar: "mid_registrar keeps this phone, and could pass a repair on to the main registrar"
+        case .endedOrElsewhere:
+            "the server with its sharing tag lacks the call, which began after --since: it has ended, or began on another server"
         case .noOwner:
             "no sharing tag of the call is known to be active on exactly one server; only --mi always tells that"
         }

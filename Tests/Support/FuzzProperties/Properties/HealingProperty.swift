@@ -64,7 +64,14 @@ extension FuzzProperty {
         (dialog.content.callID, dialog.content.state) = (Text(0..<1), 4)
         var gateway = GatewayStatusUpdate()
         (gateway.gateway, gateway.statusFlags) = (Text(0..<1), 4)
+        var (announcement, node, state) = (CapabilityUpdate(), NodeCapabilities(), CapabilityState())
+        state.capability = Text(0..<1)
+        (node.node, node.capabilities) = (1, [state])
+        (announcement.origin.source, announcement.nodes, announcement.path.nodes) = (1, [node], [1])
         let changes = [
+            healingPackets.flatMap { ReplicationLayouts($0.release).sync }.flatMap {
+                announcement.packet(in: $0, texts: [99], routing: healingRouting)
+            },
             try? producer.insert(contact), try? producer.delete(contact.key),
             dialog.packet(in: .l, texts: [99], routing: healingRouting),
             gateway.packet(in: .b, texts: [99], routing: healingRouting),
