@@ -6,7 +6,8 @@ import BINWire
 /// Two to seven servers with agents that heal, under splits, crashes and wrong clocks. A seed decides everything.
 ///
 /// No agent may remove the present form of a record. In the end, each server must have what phones and callers know.
-/// The check excludes records with a change that no log has (Spec/extensions/healing.md, limits).
+/// A change that no log has exempts its record (Spec/extensions/healing.md, limits). After a further registration, each server
+/// must have that one, but may keep an earlier form.
 package struct HealingScenario: Sendable {
     /// A part of the design to take out, which shows that the checks need it.
     package enum Omission: CaseIterable, Sendable {
@@ -49,6 +50,8 @@ private struct SimulatedUsers {
         var id: UInt64?
         /// Whether a change has left no trace in any log.
         var isExempt = false
+        /// Whether the latest change is in a log.
+        var isLogged = false
     }
 
     /// Two phones share each AoR.
@@ -76,13 +79,14 @@ private struct SimulatedUsers {
         guard world.now - phone.changedAt >= 1200 else { return }
         defer { phones[index] = phone }
         (phone.changedAt, phone.cseq) = (world.now, phone.cseq + 1)
-        phone.isExempt = phone.isExempt || !world.hosts[host].logsExactly(at: world.now)
+        phone.isLogged = world.hosts[host].logsExactly(at: world.now)
+        phone.isExempt = phone.isExempt || !phone.isLogged
         if phone.isLive, world.random.happens(1, of: 3) {
             phone.isLive = false
             let stored = world.hosts[host].server.contacts.first { $0.uri == Self.uri(index) }
             if stored?.callID != phone.callID { phone.isExempt = true }
             // Its AoR delete can hit the other phone.
-            if !world.hosts[host].logsExactly(at: world.now) { phones[index ^ 1].isExempt = true }
+            if !phone.isLogged { (phones[index ^ 1].isExempt, phones[index ^ 1].isLogged) = (true, false) }
             if let stored { world.perform(at: host) { $0.remove(stored) } }
             return
         }
@@ -132,10 +136,12 @@ private struct SimulatedUsers {
     func faults(of server: ModelServer, node: Int32) -> [String] {
         var faults: [String] = []
         let (contacts, dialogs) = (server.contacts, server.dialogs)
-        for (index, phone) in phones.enumerated() where !phone.isExempt {
+        for (index, phone) in phones.enumerated() where !phone.isExempt || phone.isLive && phone.isLogged {
             let held = contacts.filter { $0.uri == Self.uri(index) }.map { "\($0.callID)/\($0.cseq)" }
             let expected = phone.isLive ? ["\(phone.callID)/\(phone.cseq)"] : []
-            if held != expected { faults.append("node \(node) has \(held) of phone \(index), not \(expected)") }
+            if phone.isExempt ? !held.contains(expected) : held != expected {
+                faults.append("node \(node) has \(held) of phone \(index), not \(expected)")
+            }
         }
         // A change without a trace can also hit another call with its id.
         for call in calls where !calls.contains(where: { $0.isExempt && $0.id == call.id }) {
