@@ -9,7 +9,6 @@ import contextlib
 import os
 import random
 import re
-import shutil
 import signal
 import socket
 import sqlite3
@@ -18,7 +17,6 @@ import threading
 import time
 from pathlib import Path
 
-import busy
 import library
 import live
 import members
@@ -30,19 +28,11 @@ from live import address, wait
 
 def start(cluster, edit, heal="on"):
     """Starts servers without records or agents. `edit` gets the text and the node. Only healed servers list the row."""
-    def configure(text, node):
-        url = f"bin:127.0.0.1:{5566 if node == 1 else 5610 + node}"
-        row = f'modparam("clusterer", "neighbor_node_info", "cluster_id=1, node_id={members.ROW}, url={url}")\n'
-        return edit(text.replace("route {", row * bool(heal) + "route {", 1), node)
-
     cluster.kill()
-    busy.Server.auto_sync, cluster.scheme, cluster.settings = False, "bin", f"heal: {heal}"
     for server in cluster.servers:
-        shutil.rmtree(f"{cluster.directory}/state{server.node}", ignore_errors=True)
         server.log.truncate(0)
-        server.edit = lambda text, node=server.node: configure(text, node)
-        server.start()
-    cluster.settle()
+    cluster.start_servers(edit, has_row=bool(heal))
+    cluster.settings = f"heal: {heal}"
 
 
 def wait_for_healing(cluster):
@@ -212,6 +202,29 @@ def quick_changes_at_two_servers_have_the_same_effects(cluster):
 
 def servers_with_auto_sync_have_the_same_effects(cluster):
     compare_effects(cluster, auto_sync=1)
+
+
+def each_phone_has_one_pinger_after_a_restart_inside_a_cut(cluster):
+    start(cluster, lambda text, _: text)
+    cluster.phones = sip = Phones()
+    start_agents(cluster)
+    names = [f"nat{number}" for number in range(30)]
+    for name in names:
+        sip.register(1, name)
+    restarted = cluster.servers[1]
+    with library.filtered(CUT):
+        restarted.kill()
+        restarted.start(seed=False)
+        wait("the agent restores the phones", lambda: restarted.users() == set(names), 30)
+    cluster.settle()
+    wait_for_healing(cluster)
+    # The update at the end of this sync names only the dialogs.
+    restarted.ask("dlg_cluster_sync")
+    time.sleep(3)
+    sip.requests.clear()
+    time.sleep(7)
+    pingers = collections.Counter(re.search(r"sip:(\w+)", request)[1] for request in set(sip.requests))
+    assert pingers == collections.Counter(names), pingers
 
 
 # MARK: Pipes
@@ -429,7 +442,8 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(members.Cluster, [
             a_healthy_cluster_has_the_same_effects, quick_changes_at_two_servers_have_the_same_effects,
-            servers_with_auto_sync_have_the_same_effects, a_rate_limit_holds_inside_a_cut,
+            servers_with_auto_sync_have_the_same_effects, each_phone_has_one_pinger_after_a_restart_inside_a_cut,
+            a_rate_limit_holds_inside_a_cut,
             probes_reach_a_server_inside_a_cut, probes_follow_the_tag_inside_a_cut,
             probes_reach_a_server_after_the_agents_were_apart, probes_of_a_host_without_a_network_do_not_spread,
             a_report_lists_probes_and_writes_none, servers_that_share_only_gateways_heal]))

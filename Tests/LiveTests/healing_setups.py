@@ -9,14 +9,12 @@ import contextlib
 import json
 import os
 import re
-import shutil
 import sqlite3
 import subprocess
 import sys
 import time
 from pathlib import Path
 
-import busy
 import library
 import live
 import members
@@ -70,18 +68,8 @@ def adding(text, *lines):
 class Cluster(members.Cluster):
     def set_up(self, edit=lambda text, node: text, auto_sync=False, keeps_twins=False, second=None):
         """Starts servers that list the row. `second` is another checkout for server 2."""
-        def with_row(text, node):
-            row = f"cluster_id=1, node_id={members.ROW}, url=bin:127.0.0.1:{5566 if node == 1 else 5610 + node}"
-            return edit(adding(text, f'modparam("clusterer", "neighbor_node_info", "{row}")'), node)
-
-        self.kill()
-        busy.Server.auto_sync, self.scheme = auto_sync, "bin"
         self.servers[1].checkout = second or self.servers[0].checkout
-        for server in self.servers:
-            server.edit = lambda text, node=server.node: with_row(text, node)
-            shutil.rmtree(f"{self.directory}/state{server.node}", ignore_errors=True)
-        self.restart()
-        self.settle()
+        self.start_servers(edit, auto_sync=auto_sync)
         self.phones = Truth(keeps_twins)
 
     def start_agents(self, settings="heal: on", nodes=NODES):

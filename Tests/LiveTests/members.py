@@ -63,20 +63,24 @@ class Cluster(agents.Cluster):
         wrapper.chmod(0o755)
         Tool.path = str(wrapper)
 
-    def begin(self, edit=lambda text: text, scheme="bin", settings=""):
-        """Starts servers that list the row, and returns their agents."""
-        def with_rows(text, node):
+    def start_servers(self, edit, has_row=True, auto_sync=False):
+        """Starts servers without records or agents. `edit` gets the text of a configuration, and the node."""
+        def configure(text, node):
             url = f"bin:127.0.0.1:{5566 if node == 1 else 5610 + node}"
             row = f'modparam("clusterer", "neighbor_node_info", "cluster_id=1, node_id={ROW}, url={url}")\n'
-            return edit(text.replace("route {", row + "route {", 1))
+            return edit(text.replace("route {", row * has_row + "route {", 1), node)
 
-        busy.Server.auto_sync = False
+        self.kill()
+        busy.Server.auto_sync, self.scheme = auto_sync, "bin"
         for server in self.servers:
-            server.edit = lambda text, node=server.node: with_rows(text, node)
-        for node in NODES:
-            shutil.rmtree(f"{self.directory}/state{node}", ignore_errors=True)
+            shutil.rmtree(f"{self.directory}/state{server.node}", ignore_errors=True)
+            server.edit = lambda text, node=server.node: configure(text, node)
         self.restart()
         self.settle()
+
+    def begin(self, edit=lambda text: text, scheme="bin", settings=""):
+        """Starts servers that list the row, and returns their agents."""
+        self.start_servers(lambda text, _: edit(text))
         self.phones, self.scheme, self.settings = Phones(), scheme, settings
         library.traffic(self.phones, random.Random(1), 2, NODES)
         started = [self.agent(node) for node in NODES]
