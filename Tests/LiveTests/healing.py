@@ -9,8 +9,10 @@ import random
 import re
 import signal
 import sqlite3
+import subprocess
 import sys
 import time
+import unittest.mock
 import urllib.request
 from pathlib import Path
 
@@ -76,6 +78,20 @@ def all_hosts_restart_and_lose_nothing(cluster):
     wait("all records are back",
          lambda: all((server.users(), server.calls()) == before for server in cluster.servers), 30)
     wait_for_health(cluster)
+
+
+def a_restarted_server_is_logged_before_it_can_be_asked(cluster):
+    cluster.begin(settings="heal: on")
+    wait("the agents heal", lambda: not any(get(node, "/v1/repairs")["obstacle"] for node in NODES), 60)
+    first, restarted, _ = cluster.servers
+    with library.filtered(CUT + f"ip daddr {address(2)} tcp dport 8888 drop;"):
+        restarted.kill()
+        with unittest.mock.patch.object(restarted, "answers", return_value=True):
+            restarted.start(seed=False)
+        time.sleep(8)
+        restarted.register("early")
+        subprocess.run(["nft", f"flush chain ip live in; table ip live {{ chain in {{ {CUT} }}; }}"], check=True)
+        wait("the phone reaches another server inside the cut", lambda: "early" in first.users(), 30)
 
 
 def a_newer_log_is_kept(cluster):
@@ -192,6 +208,7 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(members.Cluster, [
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
-            all_hosts_restart_and_lose_nothing, a_newer_log_is_kept, counts_hold_inside_a_cut,
+            all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
+            a_newer_log_is_kept, counts_hold_inside_a_cut,
             gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
             repair_serves_a_cluster_without_agents]))

@@ -23,6 +23,8 @@ package final class LogFeed: Sendable {
         var links = PeerLinks()
         var merge = ChangeMerge()
         var sockets: [Int32: PeerSockets]?
+        /// The least time that reading them has taken lately. The other times include waiting for a processor.
+        var cost = LogFeed.socketPause
         /// For each peer, a number that grows whenever a connection with late packets has drained or ended.
         var drains: [Int32: Int32] = [:]
         /// The time since which the traffic has a gap, and the latest one at which it could not be read at all.
@@ -86,11 +88,13 @@ package final class LogFeed: Sendable {
     /// Records the state of the sockets, and returns the time until they are read again.
     /// - Parameter cost: the time that reading them took.
     func note(_ sockets: [Int32: PeerSockets]?, after cost: Duration) -> Duration {
-        state.act { state in
+        let cost = state.act { state in
             for (id, former) in exchange(&state.sockets, with: sockets) ?? [:]
             where !former.latePorts.isSubset(of: sockets?[id]?.latePorts ?? []) {
                 state.drains[id, default: 0] &+= 1
             }
+            state.cost = min(cost, state.cost * 1.05)
+            return state.cost
         }
         guard members.tap != nil else { return Self.socketPause }
         // Late packets undo repairs, so their arrival must show at once.

@@ -164,12 +164,13 @@ package final class LoopbackMembers: SourceObserver {
                     guard let source = seat.member?.source else {
                         guard let source = await join(cluster, as: seat.row, beside: server) else { continue }
                         tasks.addTask { await self.run(source, in: cluster) }
+                        tasks.addTask { await self.comeUpAlone(source, in: cluster) }
                         continue
                     }
                     let listing = server.clusters[cluster] ?? ClusterListing()
                     if choice.row(in: listing) != seat.row {
                         await source.node.setComesUp(false)
-                    } else if listing.hasLink(besides: seat.row) || tap?.comesUpAlone(cluster) == true {
+                    } else if listing.hasLink(besides: seat.row) {
                         await source.node.setComesUp(true)
                     }
                 }
@@ -179,6 +180,18 @@ package final class LoopbackMembers: SourceObserver {
 
     private func run(_ source: MemberSource, in cluster: Int32) async {
         do { try await source.run() } catch { state.act { $0.seats[cluster]?.failure = "the agent \(error)" } }
+    }
+
+    /// Ends the wait of GU-9 without an answer of the server. A request that its restart has hit fails only after seconds,
+    /// and the changes of that time would reach no log.
+    private func comeUpAlone(_ source: MemberSource, in cluster: Int32) async {
+        while let tap, (try? await Task.sleep(for: .milliseconds(250))) != nil {
+            guard let (server, seat) = state.act({ state in state.seats[cluster].map { (state.server, $0) } }),
+                seat.failure == nil, seat.member?.source === source
+            else { return }
+            let isListed = server?.clusters[cluster].flatMap(choice.row(in:)) == seat.row
+            if isListed, tap.comesUpAlone(cluster) { await source.node.setComesUp(true) }
+        }
     }
 
     /// Returns a member that stays down at first (GU-9); nil if the address of the server is unknown.
