@@ -32,7 +32,7 @@ extension LedgerPage {
             ("restarted", .bool(hasRestarted)), ("announcements", .array(announcements.map { .of($0.count) })),
             ("holds", .bool(link.holdsPackets)), ("drains", .of(link.drains)), ("nextCount", .of(nextCount)),
             ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
-            ("stopped", .bool(isStopped)),
+            ("stopped", .bool(isStopped)), ("listenedFor", .of(listenedFor)),
         ]
     }
 
@@ -52,6 +52,7 @@ extension LedgerPage {
         (hasRestarted, isStopped) = (object["restarted"] == .bool(true), object["stopped"] == .bool(true))
         (link.holdsPackets, link.drains) = (object["holds"] == .bool(true), object["drains"]?.int32 ?? 0)
         nextCount = object["nextCount"]?.integer ?? 0
+        listenedFor = object["listenedFor"]?.integer.flatMap { Self.numbers.contains($0) ? $0 : nil } ?? 0
         tags = (object["tags"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.string)
         var rest = bytes
         announcements = try Self.packets(object["announcements"], atMost: 2, from: &rest)

@@ -33,6 +33,8 @@ extension Healer {
         guard uptime - end >= 500, unheardPeer == nil, current.allSatisfy({ $0.readUntil ?? 0 >= end + 300 }),
             !hasLearned || current.allSatisfy({ $0.page?.hasLearned == true })
         else { return }
+        // The server can get a sync before the link to its donor shows, and so before the log of the donor is missed.
+        if current.count < peers.count, let syncingAt, uptime - syncingAt < Self.recent { return }
         // Later changes may have been on their way during the sync.
         let horizon = reading.start + offset - LedgerEntry.tolerance
         let isLearning = !hasLearned
@@ -49,11 +51,12 @@ extension Healer {
         }
         for key in absent {
             let isLive = ledger[key]?.state == .live
-            if isLive, isLearning, explainAbsence(of: key) { continue }
+            if isLive, isLearning, explainAbsence(of: key, { present[$0] != nil }) { continue }
             ledger.mark(key) { $0.isMissing = isLive }
             if isLive { differences.append((key, .init(reason: .missing))) }
         }
         (gap, missesOthers, memory.isRestoring, memory.hasReadServer) = (nil, false, false, true)
+        syncs.comparedAt = reading.start
         // The other agents may have to learn from their own syncs first.
         syncs.end(
             isClean: differences.isEmpty || !isLearning && (!settings.writes || isStopped || hasMidRegistrar),
@@ -105,7 +108,11 @@ extension Healer {
         for record in records where record.kind != .gateway && !record.hasExpired(at: unixSeconds) {
             let known = ledger[record.key]
             if let known, known.isMissing, known.state != .removed { ledger.mark(record.key) { $0.isMissing = false } }
-            if let known, known.latestTime >= horizon, !known.isFound { continue }
+            if let known, known.latestTime >= horizon, !known.isFound {
+                // No later change ends this fault.
+                if record.kind == .contact, isDoubled(record.key) { syncs.request() }
+                continue
+            }
             guard let known, known.covers(record) else {
                 // An update of another dialog with the same id can have given it a higher CSeq.
                 let isSuspect =
@@ -141,6 +148,12 @@ extension Healer {
 
     /// Takes a version that no log has. Only one that was made during a gap goes to the other agents.
     private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?) {
+        // The version can come from a server whose log is unread, and whose agent has not read this entry.
+        if let known, !known.isFound, gap == nil || known.time > listeningSince + offset,
+            !peers.values.allSatisfy(isCurrent)
+        {
+            return
+        }
         var entry = LedgerEntry(record, origin: settings.node, time: clock)
         // A log has shown that this call exists.
         entry.isFound =
@@ -160,11 +173,17 @@ extension Healer {
     }
 
     /// Decides whether a change that no log has can have removed a record. Returns false if the server must get it back.
-    private mutating func explainAbsence(of key: RecordVersion.Key) -> Bool {
+    private mutating func explainAbsence(of key: RecordVersion.Key, _ isPresent: (RecordVersion.Key) -> Bool) -> Bool {
         guard var entry = ledger[key], !entry.isMissing else { return false }
+        let gapsEnd = max(gap == nil ? 0 : listeningSince, missesOthers ? gapsOfPeersEnd : 0) + offset
+        // The server has had the record since then.
+        if !entry.isFound, max(entry.time, syncs.comparedAt + offset) > gapsEnd + LedgerEntry.tolerance { return false }
         // Late packets of the servers undo newer changes, and hit other records of the group.
         let siblings = ledger.siblings(of: key)
         if key.group.kind == .dialog, !siblings.isEmpty { return false }
+        if siblings.contains(where: { $0.key.name == key.name && $0.state == .removed && isPresent($0.key) }) {
+            return false
+        }
         // Late packets arrive only after the split. They end a call by mistake only if another one has its number.
         let isApart = peers.values.contains { $0.link.path == .stalled || !$0.link.delivers && !isCurrent($0) }
         let isOutOfReach = key.group.kind == .dialog || isApart && siblings.isEmpty && !entry.isContested

@@ -36,6 +36,7 @@ extension Healer {
         (page.run, page.now, page.gaps, page.announcement) = (run, clock, gaps, announcement.number)
         (page.isListening, page.hasLearned) = (isListening, hasLearned)
         (page.hasRestarted, page.isStopped) = (restartedAt != nil, isStopped)
+        page.listenedFor = isListening ? uptime - listeningSince : 0
         page.link = peers[request.reader]?.link ?? ServerLink(.none)
         page.link.breaks &+= wrongRemovals
         page.tags = hasLearned && !memory.isRestoring ? sharedTags.sorted() : []
@@ -78,7 +79,9 @@ extension Healer {
         peer.failure = page.isListening ? "its agent answers late" : "its agent gets no changes from it"
         if page.isListening {
             let hasGap = former.map { !$0.isListening || ($0.run, $0.gaps) != (page.run, page.gaps) }
-            if hasGap ?? true, peer.wasUnheard || !page.hasRestarted { noteGapOfPeer() }
+            if hasGap ?? true, peer.wasUnheard || !page.hasRestarted {
+                noteGapOfPeer(until: uptime - page.listenedFor)
+            }
             peer.wasUnheard = false
         }
         peers[node] = peer

@@ -65,6 +65,8 @@ package struct Healer: Sendable {
     /// Whether a contact of `mid_registrar` has been seen.
     var hasMidRegistrar = false
     var serverSyncs: [RecordVersion.Kind: ServerSync] = [:]
+    /// The latest uptime at which one of them was incomplete.
+    private(set) var syncingAt: Int64?
     /// The numbers of chunks of the failed syncs that the agent completes.
     var unfinishedSyncs: [RecordVersion.Kind: Int32] = [:]
 
@@ -86,6 +88,8 @@ package struct Healer: Sendable {
     private var hasSynced = false
 
     private(set) var isListening = false
+    /// The uptime since which the member has missed no packet.
+    private(set) var listeningSince: Int64 = 0
     private(set) var gaps: Int32 = 0
     /// The uptime of the server's restart, if the latest gap belongs to that. A server without records removes none.
     private(set) var restartedAt: Int64?
@@ -93,6 +97,8 @@ package struct Healer: Sendable {
     var gap: (time: Int64, unixSeconds: Int64)?
     /// Whether the log of a peer may lack changes.
     var missesOthers = false
+    /// The uptime at which the latest gap in such a log ended.
+    private(set) var gapsOfPeersEnd: Int64 = 0
     private(set) var announcement = Announcement()
     private(set) var isFull = false
 
@@ -185,10 +191,18 @@ package struct Healer: Sendable {
             return isClose && other.origin != entry.origin && !entry.isFound
                 && (other.key.name == entry.key.name || other.state == .removed || entry.state == .removed)
         }
+        // Servers with a higher CSeq ignore this removal.
+        let isIgnored =
+            entry.version.kind == .contact && entry.state == .removed
+            && before.contains {
+                $0.key == entry.key && $0.state == .live && $0.version.sequence > entry.version.sequence
+            }
         for key in changed {
             // A repair may have overtaken this change.
             let wasWritten = ledger[key]?.writtenAt.map { uptime - $0 < Self.recent } ?? false
-            if carries || wasWritten { queue.add(key, .init(reason: carries ? .carried : .conflict), at: uptime) }
+            if carries || wasWritten || isIgnored {
+                queue.add(key, .init(reason: carries ? .carried : .conflict), at: uptime)
+            }
         }
         guard isConflict, !entry.isFound, clock - entry.latestTime < Self.recent else { return }
         for other in ledger.groups[entry.key.group] ?? []
@@ -228,6 +242,7 @@ package struct Healer: Sendable {
         advance(to: now)
         if let serverStart, !isFull { listen(to: serverStart) } else { noteGap() }
         if mayGetSync || gap != nil { possibleSyncAt = clock }
+        if serverSyncs.values.contains(where: { $0 != .complete }) { syncingAt = uptime }
         peers = peers.filter { links[$0.key] != nil }
         for (id, link) in links {
             var peer = peers[id] ?? Peer()
@@ -237,7 +252,7 @@ package struct Healer: Sendable {
                 peer.unheardSince = since
                 if uptime - since > 8000 { peer.wasUnheard = true }
             } else if peer.unheardSince.take() != nil, !isCurrent(peer), peer.wasUnheard {
-                noteGapOfPeer()
+                noteGapOfPeer(until: uptime)
             }
             peers[id] = peer
         }
@@ -250,7 +265,7 @@ package struct Healer: Sendable {
     }
 
     private mutating func listen(to serverStart: String) {
-        isListening = true
+        if !isListening { (isListening, listeningSince) = (true, uptime) }
         guard let former = exchange(&memory.serverStart, with: serverStart), former != serverStart else { return }
         (memory.isRestoring, restartedAt) = (true, uptime)
         syncs.discardReading()
@@ -298,8 +313,8 @@ package struct Healer: Sendable {
         syncs.request(twice: true)
     }
 
-    mutating func noteGapOfPeer() {
-        missesOthers = true
+    mutating func noteGapOfPeer(until end: Int64) {
+        (missesOthers, gapsOfPeersEnd) = (true, max(gapsOfPeersEnd, end))
         syncs.discardReading()
         syncs.request()
     }

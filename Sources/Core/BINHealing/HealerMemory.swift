@@ -10,6 +10,8 @@ package struct HealerMemory: Hashable, Sendable {
     package var serverStart: String?
     /// The time from which packets of the servers may have been lost or late; nil once a sync has shown no difference.
     package var disturbedSince: Int64?
+    /// The time from which the clock may be behind, because no peer has shown the common one; nil after one has.
+    package var aloneSince: Int64?
     /// Whether the server has restarted, and has not been read since.
     package var isRestoring = false
     package var isStopped = false
@@ -28,6 +30,7 @@ package struct HealerMemory: Hashable, Sendable {
         var values = Self.numbers.mapValues { "\(self[keyPath: $0])" }
         for (name, flag) in Self.flags { values[name] = "\(self[keyPath: flag])" }
         (values["server-start"], values["disturbed-since"]) = (serverStart, disturbedSince.map { "\($0)" })
+        values["alone-since"] = aloneSince.map { "\($0)" }
         return values
     }
 
@@ -42,6 +45,7 @@ package struct HealerMemory: Hashable, Sendable {
             self[keyPath: flag] = value
         }
         (serverStart, disturbedSince) = (values["server-start"], values["disturbed-since"].flatMap { Int64($0) })
+        aloneSince = values["alone-since"].flatMap { Int64($0) }
     }
 
     private static var numbers: [String: WritableKeyPath<Self, Int64>] {
@@ -72,6 +76,7 @@ extension Healer {
         var saved = memory
         (saved.clock, saved.unixSeconds) = gap ?? (clock, unixSeconds)
         saved.latestClock = clock
+        saved.aloneSince = peers.values.contains { $0.page != nil } ? nil : provisionalSince
         let rows: [Row] = exchange(&ledger.unsaved, with: []).map { group in
             var bytes: [UInt8] = []
             for entry in ledger.groups[group] ?? [] { entry.append(to: &bytes, forOwnUse: true) }
@@ -84,7 +89,7 @@ extension Healer {
     /// - Parameter downtime: the milliseconds since it was saved, on a clock that is never set; nil after a boot.
     package mutating func restore(_ saved: HealerMemory, rows: [[UInt8]], downtime: Int64? = nil) -> Bool {
         let times = [downtime ?? 0, saved.clock, saved.latestClock, saved.unixSeconds, saved.disturbedSince ?? 0]
-        guard times.allSatisfy(LedgerEntry.numbers.contains) else { return false }
+        guard (times + [saved.aloneSince ?? 0]).allSatisfy(LedgerEntry.numbers.contains) else { return false }
         var restored = Ledger()
         for row in rows {
             guard let entries = LedgerEntry.list(in: row, packets) else { return false }
@@ -94,7 +99,7 @@ extension Healer {
         restored.unsaved = []
         (ledger, memory, gap) = (restored, saved, (saved.clock, saved.unixSeconds - 1))
         let start = saved.latestClock + (downtime ?? 0) + 1
-        (offset, provisionalSince) = (start - uptime, start)
+        (offset, provisionalSince) = (start - uptime, downtime == nil ? start : saved.aloneSince ?? start)
         // The removals of that time may be forgotten. The wall clock decides no conflict here.
         if downtime.map({ _ in start - saved.clock }) ?? (unixSeconds - saved.unixSeconds) * 1000 > Self.lifetime {
             forgetAll()

@@ -47,6 +47,11 @@ struct LedgerEntry: Hashable, Sendable {
     var key: RecordVersion.Key { version.key }
     var latestTime: Int64 { time + slack }
 
+    /// Whether a sync has shown this contact after a gap, so that its origin and its time are a guess (HE-16).
+    private var isAdopted: Bool {
+        version.kind == .contact && state == .live && version.matching == .keeps && slack > 0
+    }
+
     /// Returns whether a version is this one, or one that it has replaced.
     func covers(_ other: RecordVersion) -> Bool {
         if version.kind == .dialog, state == .removed { return true }
@@ -70,6 +75,9 @@ struct LedgerEntry: Hashable, Sendable {
             if version.kind == .dialog, result.state == .live, result.version.packet.count <= Self.packetLimit {
                 result.isFound = false
             }
+        } else if winner.isAdopted, !loser.isAdopted, loser.state != .abandoned, loser.covers(winner.version) {
+            // The server had got this version from another one.
+            result = loser
         } else if loser.disproves(winner) {
             result = loser
             (result.origin, result.time) = (0, winner.time + 1)

@@ -27,6 +27,8 @@ package struct LedgerPage: Hashable, Sendable {
     package var isListening = false
     /// A number that changes whenever it has missed some.
     package var gaps: Int32 = 0
+    /// The milliseconds since the end of the latest gap.
+    package var listenedFor: Int64 = 0
     /// Whether the latest gap belongs to a restart of the server.
     package var hasRestarted = false
     /// Whether it has read its server since it learned of the latest gap in any log.

@@ -9,6 +9,8 @@ struct SyncSchedule: Sendable {
     private(set) var reading: Reading?
     /// The number of syncs that must still begin.
     private var due = 1
+    /// The start of the latest sync that was compared.
+    var comparedAt: Int64 = 0
     private var restUntil = Int64.min
     /// The number of syncs in a row that have failed, or shown differences.
     private var setbacks = 0

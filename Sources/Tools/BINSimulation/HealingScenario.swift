@@ -7,7 +7,8 @@ import BINWire
 ///
 /// No agent may remove the present form of a record. In the end, each server must have what phones and callers know.
 /// A change that no log has exempts its record (Spec/extensions/healing.md, limits). After a further registration, each server
-/// must have that one, but may keep an earlier form.
+/// must have that one, but may keep an earlier form. A record is also exempt if the packet of a server has wrongly removed it, and an
+/// agent has been away since its latest change: that looks like an end without a log.
 package struct HealingScenario: Sendable {
     /// A part of the design to take out, which shows that the checks need it.
     package enum Omission: CaseIterable, Sendable {
@@ -34,7 +35,7 @@ package struct HealingScenario: Sendable {
             world.step { server, repair in users.check(repair, on: &server) }
             if step > 300, world.isSettled { break }
         }
-        return users.violations + world.hosts.flatMap { users.faults(of: $0.server, node: $0.node) }
+        return users.violations + world.hosts.flatMap { users.faults(of: $0.server, node: $0.node, in: world) }
     }
 }
 
@@ -133,12 +134,16 @@ private struct SimulatedUsers {
         violations += before.subtracting(present()).map { "an agent has removed \($0) as \(repair.reason)" }
     }
 
-    func faults(of server: ModelServer, node: Int32) -> [String] {
+    func faults(of server: ModelServer, node: Int32, in world: HealingWorld) -> [String] {
+        func looksEnded(_ record: Record, _ name: String) -> Bool {
+            record.isLive && min(world.losses[name] ?? -1, world.blindAt) > record.changedAt
+        }
         var faults: [String] = []
         let (contacts, dialogs) = (server.contacts, server.dialogs)
         for (index, phone) in phones.enumerated() where !phone.isExempt || phone.isLive && phone.isLogged {
             let held = contacts.filter { $0.uri == Self.uri(index) }.map { "\($0.callID)/\($0.cseq)" }
             let expected = phone.isLive ? ["\(phone.callID)/\(phone.cseq)"] : []
+            guard !looksEnded(phone, Self.uri(index)) else { continue }
             if phone.isExempt ? !held.contains(expected) : held != expected {
                 faults.append("node \(node) has \(held) of phone \(index), not \(expected)")
             }
@@ -146,7 +151,9 @@ private struct SimulatedUsers {
         // A change without a trace can also hit another call with its id.
         for call in calls where !calls.contains(where: { $0.isExempt && $0.id == call.id }) {
             let count = dialogs.count { $0.callID == call.callID }
-            if count != (call.isLive ? 1 : 0) { faults.append("node \(node) has \(call.callID) \(count) times") }
+            if count != (call.isLive ? 1 : 0), !looksEnded(call, call.callID) {
+                faults.append("node \(node) has \(call.callID) \(count) times")
+            }
         }
         return faults
     }

@@ -44,7 +44,13 @@ struct HealingWorld {
     var random: SeededRandom
     private(set) var now: Int64 = 0
     private(set) var hosts: [Host] = []
+    /// The latest time at which an agent missed changes, or their times.
+    private(set) var blindAt: Int64 = -1
+    /// The latest time at which a packet of another server removed a record, by URI or Call-ID.
+    private(set) var losses: [String: Int64] = [:]
     private var split: Split?
+    /// The latest split that has ended, with the time at which the agents connect again.
+    private var formerSplit: Split?
     private var inFlight = EventQueue<(packet: [UInt8], host: Int)>()
     /// The links as each agent sees them, up to two seconds late.
     private var links: [[Int32: ServerLink]] = []
@@ -114,7 +120,8 @@ struct HealingWorld {
     private mutating func endFaults() {
         if let ended = split, ended.end <= now {
             breakLinks { ended.sides[$0] != ended.sides[$1] }
-            split = nil
+            (split, formerSplit) = (nil, ended)
+            formerSplit?.end = now + Int64(random.below(2500))
             // TCP tries again only after a while.
             for sender in hosts.indices {
                 for receiver in hosts.indices { late[sender][receiver].due = now + Int64(random.below(8000)) }
@@ -179,7 +186,10 @@ struct HealingWorld {
 
     private mutating func runServers() {
         while inFlight.nextTime.map({ $0 <= now }) == true, let (packet, index) = inFlight.removeFirst()?.event {
-            if hosts[index].isUp { hosts[index].server.apply(packet) }
+            guard hosts[index].isUp else { continue }
+            let before = hosts[index].server.names
+            hosts[index].server.apply(packet)
+            for name in before.subtracting(hosts[index].server.names) { losses[name] = now }
         }
         for index in hosts.indices where hosts[index].isUp && hosts[index].syncAt.map({ $0 <= now }) == true {
             guard let donor = hosts.indices.first(where: { $0 != index && hosts[$0].isUp && !areApart($0, index) })
@@ -213,6 +223,7 @@ struct HealingWorld {
     /// - Parameter apply: gives a repair to a server.
     mutating func step(_ apply: (inout ModelServer, Repair) -> Void) {
         now += Self.stride
+        if !hosts.allSatisfy(\.isRunning) { blindAt = now }
         endFaults()
         runServers()
         for index in hosts.indices {
@@ -222,7 +233,8 @@ struct HealingWorld {
             agent.tick(links: links[index], serverStart: hosts[index].isUp ? "\(hosts[index].starts)" : nil, at: time)
             agent.note(hosts[index].syncAt == nil ? .complete : .waiting, of: .contact)
             readLogs(&agent, at: index)
-            if agent.beginReading(at: time) {
+            // A server gives no sync while it waits for one.
+            if hosts[index].syncAt == nil, agent.beginReading(at: time) {
                 agent.endReading(hosts[index].server.sync.compactMap(agent.packets.version(in:)), at: time)
             }
             for repair in agent.repairs(limit: 20, at: time) { apply(&hosts[index].server, repair) }
@@ -236,7 +248,10 @@ struct HealingWorld {
     private mutating func readLogs(_ agent: inout Healer, at index: Int) {
         let time = hosts[index].instant(now)
         for other in hosts.indices where other != index && hosts[other].waiting == nil {
-            guard !areApart(index, other) || split?.partsAgents == false, !random.happens(1, of: 10) else { continue }
+            let isParted = [split, formerSplit].contains {
+                $0.map { $0.partsAgents && $0.sides[index] != $0.sides[other] && now < $0.end } == true
+            }
+            guard !isParted, !random.happens(1, of: 10) else { continue }
             let (request, theirs) = (agent.request(to: hosts[other].node), hosts[other].instant(now))
             guard let page = hosts[other].agent?.page(for: request, at: theirs) else { continue }
             _ = agent.take(page, of: hosts[other].node, askedAt: time, at: time)

@@ -27,6 +27,9 @@ package struct ModelServer {
 
     package var dialogs: [Dialog] { replica.dialogs.handles.compactMap(replica.dialogs.dialog) }
 
+    /// The URIs of the contacts, and the Call-IDs of the dialogs.
+    var names: Set<String> { Set(contacts.map(\.uri) + dialogs.map(\.callID)) }
+
     package mutating func apply(_ packet: [UInt8]) {
         let count = replica.dialogs.count
         store(packet)

@@ -5,6 +5,33 @@ import BINWire
 import Testing
 
 @Suite struct HealerGapTests {
+    @Test(arguments: [true, false])
+    func `a sync that overtakes the log of its donor revives no phone`(leavesBeforeGap: Bool) {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 1)
+        pair.run(4)
+        pair.link(false)
+        pair.run(4)
+        var refreshed = Pair.contact("alice", cseq: 2)
+        refreshed.lastModified = UInt64(pair.now.unixSeconds + 3)
+        pair.register(refreshed, at: 0)
+        pair.run(2)
+        if leavesBeforeGap { pair.remove("alice", at: 1) }
+        pair.givesSyncs = false
+        let isRestored = pair.restartAgent(1) { $0.run(1) }
+        pair.agents[1]?.note(.waiting, of: .contact)
+        pair.run(2)
+        if !leavesBeforeGap { pair.remove("alice", at: 1) }
+        pair.run(2)
+        for packet in pair.servers[0].sync { pair.servers[1].apply(packet) }
+        pair.agents[1]?.note(.complete, of: .contact)
+        pair.givesSyncs = true
+        pair.run(2)
+        pair.link(true)
+        pair.run(10)
+        #expect(isRestored && pair.phones == [[], []])
+    }
+
     @Test func `a call and a phone that end during a split while their agent is down do not return`() {
         var pair = Pair()
         pair.link(false)
