@@ -149,11 +149,7 @@ extension Healer {
     /// Takes a version that no log has. Only one that was made during a gap goes to the other agents.
     private mutating func adopt(_ record: RecordVersion, after known: LedgerEntry?) {
         // The version can come from a server whose log is unread, and whose agent has not read this entry.
-        if let known, !known.isFound, gap == nil || known.time > listeningSince + offset,
-            !peers.values.allSatisfy(isCurrent)
-        {
-            return
-        }
+        if let known, !known.isFound, !peers.values.allSatisfy(isCurrent), !wasOvertakenInGap(known) { return }
         var entry = LedgerEntry(record, origin: settings.node, time: clock)
         // A log has shown that this call exists.
         entry.isFound =
@@ -170,6 +166,12 @@ extension Healer {
         let hasTwin = ledger.siblings(of: record.key).contains { $0.isFound && $0.key.name == record.key.name }
         if hasTwin, !memory.hasReadServer, record.kind == .contact { memory.keepsTwins = true }
         ledger.put(entry)
+    }
+
+    /// Returns whether the own server, during its gap, is the probable source of a later version than that of an entry.
+    private func wasOvertakenInGap(_ entry: LedgerEntry) -> Bool {
+        guard let gap, syncingAt.map({ $0 + offset < gap.time }) != false else { return false }
+        return entry.time <= (entry.state == .removed ? gap.time : listeningSince + offset)
     }
 
     /// Decides whether a change that no log has can have removed a record. Returns false if the server must get it back.

@@ -12,7 +12,7 @@ import Testing
     func `histories with misleading signs heal`(seed: UInt64) { #expect(HealingScenario(seed: seed).run() == []) }
 
     /// In these, late packets arrive before the logs, or a gap in a log seems to explain what they have done.
-    @Test(arguments: [103, 2429, 3194] as [UInt64])
+    @Test(arguments: [103, 2429, 3194, 21976] as [UInt64])
     func `histories with late packets beside a gap heal`(seed: UInt64) {
         #expect(HealingScenario(seed: seed).run() == [])
     }
