@@ -110,7 +110,7 @@ extension Healer {
             if let known, known.isMissing, known.state != .removed { ledger.mark(record.key) { $0.isMissing = false } }
             if let known, known.latestTime >= horizon, !known.isFound {
                 // No later change ends this fault.
-                if record.kind == .contact, isDoubled(record.key) { syncs.request() }
+                if record.kind == .contact, isDoubled(record.key) { syncs.request(twice: true) }
                 continue
             }
             guard let known, known.covers(record) else {

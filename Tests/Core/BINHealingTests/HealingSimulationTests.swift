@@ -27,8 +27,9 @@ import Testing
         #expect(HealingScenario(seed: seed).run() == [])
     }
 
-    @Test func `a doubled contact is found although it keeps changing`() {
-        #expect(HealingScenario(seed: 16355).run() == [])
+    @Test(arguments: [16355, 26125] as [UInt64])
+    func `a doubled contact is found although it keeps changing`(seed: UInt64) {
+        #expect(HealingScenario(seed: seed).run() == [])
     }
 
     @Test func `an agent that restarts after a boot still corrects the times of its changes`() {
