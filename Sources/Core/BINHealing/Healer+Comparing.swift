@@ -168,7 +168,7 @@ extension Healer {
         ledger.put(entry)
     }
 
-    /// Returns whether the own server, during its gap, is the probable source of a later version than that of an entry.
+    /// Returns whether the own server can have changed a record during its gap, and no sync can have brought that change.
     private func wasOvertakenInGap(_ entry: LedgerEntry) -> Bool {
         guard let gap, syncingAt.map({ $0 + offset < gap.time }) != false else { return false }
         return entry.time <= (entry.state == .removed ? gap.time : listeningSince + offset)
@@ -180,6 +180,10 @@ extension Healer {
         let gapsEnd = max(gap == nil ? 0 : listeningSince, missesOthers ? gapsOfPeersEnd : 0) + offset
         // The server has had the record since then.
         if !entry.isFound, max(entry.time, syncs.comparedAt + offset) > gapsEnd + LedgerEntry.tolerance { return false }
+        // A broken link shows late, so the server may never have got a change from just before the gap.
+        if let gap, !entry.isFound, entry.origin != settings.node, entry.latestTime >= gap.time - Self.recent {
+            return false
+        }
         // Late packets of the servers undo newer changes, and hit other records of the group.
         let siblings = ledger.siblings(of: key)
         if key.group.kind == .dialog, !siblings.isEmpty { return false }

@@ -184,10 +184,9 @@ package struct Healer: Sendable {
         guard !changed.isEmpty else { return }
         if carries, entry.version.kind == .contact, entry.state == .live, before.isEmpty { budget.credit() }
         let isConflict = before.contains { other in
+            // The server may still have an ended dialog with this id, and take the packet for that one.
+            guard entry.version.kind == .contact else { return other.key != entry.key }
             let isClose = !other.isFound && abs(other.time - entry.time) < 2 * LedgerEntry.tolerance
-            guard entry.version.kind == .contact else {
-                return other.key != entry.key && (isClose || other.state == .live)
-            }
             return isClose && other.origin != entry.origin && !entry.isFound
                 && (other.key.name == entry.key.name || other.state == .removed || entry.state == .removed)
         }

@@ -47,7 +47,7 @@ struct LedgerEntry: Hashable, Sendable {
     var key: RecordVersion.Key { version.key }
     var latestTime: Int64 { time + slack }
 
-    /// Whether a sync has shown this contact after a gap, so that its origin and its time are a guess (HE-16).
+    /// Whether the time of this contact is a guess, as when a sync has shown it after a gap (HE-16).
     private var isAdopted: Bool {
         version.kind == .contact && state == .live && version.matching == .keeps && slack > 0
     }

@@ -7,7 +7,7 @@ import BINWire
 ///
 /// No agent may remove the present form of a record. In the end, each server must have what phones and callers know.
 /// A change that no log has exempts its record (Spec/extensions/healing.md, limits). After a further registration, each server
-/// must have that one, but may keep an earlier form. A record is also exempt if the packet of a server has wrongly removed it, and an
+/// must have that one, but may keep an earlier form. A record may be absent if the packet of a server has wrongly removed it, and an
 /// agent has been away since its latest change: that looks like an end without a log.
 package struct HealingScenario: Sendable {
     /// A part of the design to take out, which shows that the checks need it.
@@ -143,7 +143,7 @@ private struct SimulatedUsers {
         for (index, phone) in phones.enumerated() where !phone.isExempt || phone.isLive && phone.isLogged {
             let held = contacts.filter { $0.uri == Self.uri(index) }.map { "\($0.callID)/\($0.cseq)" }
             let expected = phone.isLive ? ["\(phone.callID)/\(phone.cseq)"] : []
-            guard !looksEnded(phone, Self.uri(index)) else { continue }
+            if held.isEmpty || phone.isExempt, looksEnded(phone, Self.uri(index)) { continue }
             if phone.isExempt ? !held.contains(expected) : held != expected {
                 faults.append("node \(node) has \(held) of phone \(index), not \(expected)")
             }
@@ -151,7 +151,7 @@ private struct SimulatedUsers {
         // A change without a trace can also hit another call with its id.
         for call in calls where !calls.contains(where: { $0.isExempt && $0.id == call.id }) {
             let count = dialogs.count { $0.callID == call.callID }
-            if count != (call.isLive ? 1 : 0), !looksEnded(call, call.callID) {
+            if count != (call.isLive ? 1 : 0), count > 0 || !looksEnded(call, call.callID) {
                 faults.append("node \(node) has \(call.callID) \(count) times")
             }
         }

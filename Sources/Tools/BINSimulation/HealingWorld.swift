@@ -187,8 +187,9 @@ struct HealingWorld {
     private mutating func runServers() {
         while inFlight.nextTime.map({ $0 <= now }) == true, let (packet, index) = inFlight.removeFirst()?.event {
             guard hosts[index].isUp else { continue }
-            let before = hosts[index].server.names
+            let before = packets?.version(in: packet)?.isRemoval == false ? [] : hosts[index].server.names
             hosts[index].server.apply(packet)
+            guard !before.isEmpty else { continue }
             for name in before.subtracting(hosts[index].server.names) { losses[name] = now }
         }
         for index in hosts.indices where hosts[index].isUp && hosts[index].syncAt.map({ $0 <= now }) == true {

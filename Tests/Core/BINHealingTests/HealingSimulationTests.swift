@@ -11,7 +11,7 @@ import Testing
     @Test(arguments: [567, 1165, 1964, 2711, 4188, 4363] as [UInt64])
     func `histories with misleading signs heal`(seed: UInt64) { #expect(HealingScenario(seed: seed).run() == []) }
 
-    /// In these, late packets arrive before the logs, or a gap in a log seems to explain what they have done.
+    /// In these, late packets remove a record before the logs show why, or while an agent is away.
     @Test(arguments: [103, 2429, 3194, 21976] as [UInt64])
     func `histories with late packets beside a gap heal`(seed: UInt64) {
         #expect(HealingScenario(seed: seed).run() == [])
@@ -30,6 +30,14 @@ import Testing
     @Test(arguments: [16355, 26125] as [UInt64])
     func `a doubled contact is found although it keeps changing`(seed: UInt64) {
         #expect(HealingScenario(seed: seed).run() == [])
+    }
+
+    @Test func `a call that was lost just before a gap does not look ended`() {
+        #expect(HealingScenario(seed: 37840).run() == [])
+    }
+
+    @Test func `a call ends although its end has hit a stale one with its id`() {
+        #expect(HealingScenario(seed: 83564).run() == [])
     }
 
     @Test func `an agent that restarts after a boot still corrects the times of its changes`() {
