@@ -116,16 +116,21 @@ package struct ClusterRepair: Sendable {
         }
     }
 
-    /// Writes the repairs, and takes back the copies of records that have ended meanwhile.
-    package func apply(_ plan: inout RepairPlan, in source: MemberSource) async throws {
-        try await write(plan.repairs, source)
+    /// Takes back the written copies of records that have ended meanwhile, and adds these removals to the plan.
+    package func withdrawCopies(of plan: inout RepairPlan, in source: MemberSource) async throws {
         let kinds = Self.kinds(of: plan.repairs)
         for packets in plan.origins {
             let node = packets.routing.destination
-            let sync = try await read(kinds.map(\.capability), on: node, source)
-            let records = try await NIOThreadPool.singleton.runIfActive { packets.versions(inSync: sync) }
-            guard let records else { throw ServerFailure(Self.otherReleases) }
-            try await write(plan.withdrawCopies(of: node, keeping: records), source)
+            do {
+                let sync = try await read(kinds.map(\.capability), on: node, source)
+                let records = try await NIOThreadPool.singleton.runIfActive { packets.versions(inSync: sync) }
+                guard let records else { throw ServerFailure(Self.otherReleases) }
+                var extended = plan
+                try await write(extended.withdrawCopies(of: node, keeping: records), in: source)
+                plan = extended
+            } catch let failure as ServerFailure {
+                throw ServerFailure("the listed repairs are written, but their check has failed: \(failure)")
+            }
         }
     }
 
@@ -134,7 +139,7 @@ package struct ClusterRepair: Sendable {
     }
 
     /// Returns when each server has confirmed its repairs.
-    private func write(_ repairs: [(node: Int32, repair: Repair)], _ source: MemberSource) async throws {
+    package func write(_ repairs: [(node: Int32, repair: Repair)], in source: MemberSource) async throws {
         for (node, repairs) in Dictionary(grouping: repairs, by: \.node).sorted(by: { $0.key < $1.key }) {
             let packets = repairs.flatMap(\.repair.packets)
             let kinds = Self.kinds(of: repairs)

@@ -78,7 +78,7 @@ struct RepairCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let split {
-            let minutes = Int(CaptureTime.now.seconds(since: split) / 60)
+            let minutes = Int((CaptureTime.now.seconds(since: split) / 60).rounded())
             Terminal.complain("by --since, the split began \(minutes / 60) h \(minutes % 60) min ago")
         }
         let (choice, group) = try await SourceChoice.joining(
@@ -87,8 +87,9 @@ struct RepairCommand: AsyncParsableCommand {
         repair.restarted = restarted.isEmpty ? nil : Set(restarted.compactMap { Int32($0) })
         try await choice.usingMember { [repair] source in
             var plan = try await repair.plan(in: source)
-            if apply { try await repair.apply(&plan, in: source) }
-            print(plan)
+            if apply { try await repair.write(plan.repairs, in: source) }
+            defer { print(plan) }
+            if apply { try await repair.withdrawCopies(of: &plan, in: source) }
             if !plan.undecided.isEmpty || !apply && !plan.repairs.isEmpty { throw ExitCode(3) }
         }
     }
@@ -128,7 +129,8 @@ extension RepairPlan.Doubt {
         case .severalContacts: "a server has several contacts with this URI, which is right with matching_mode 1"
         case .midRegistrar: "mid_registrar keeps this phone, and could pass a repair on to the main registrar"
         case .endedOrElsewhere:
-            "the server with its sharing tag lacks the call, which began after --since: it has ended, or began on another server"
+            "the server with its sharing tag lacks the call, which began after --since: it has ended, or began on another server; "
+                + "an ended one stays until its timeout, unless you run this without --since, which is safe if no call begins on a backup"
         case .noOwner:
             "no sharing tag of the call is known to be active on exactly one server; only --mi always tells that"
         }
