@@ -73,8 +73,13 @@ extension DiagnosticRule {
         hasSurplus: Bool, _ evidence: [String], in cluster: ObservedCluster
     ) -> Finding {
         let isAboutCalls = capability == CapabilityName.dialogs
-        // A sync of calls would delete those that only this node has.
-        let canSync = hasMissing && !(isAboutCalls && hasSurplus)
+        // A sync of calls would delete those that only this node has. Any sync brings back what agents remove.
+        let canSync = hasMissing && !(isAboutCalls && hasSurplus) && !cluster.isHealed
+        let mending =
+            cluster.isHealed
+            ? "The agents heal what their logs have; 'opensips-bin agent check' on each host says if one has stopped. "
+                + "For an older difference, 'opensips-bin repair' prints what is safe to mend. "
+            : "'opensips-bin repair' prints what is safe to mend. Agents with 'heal' prevent such differences. "
         return Finding(
             "different-data", .warning, Finding.Place(node: node, capability: capability), since: nil,
             summary: "\(cluster.name(node).capitalizedFirst) \(difference).",
@@ -83,7 +88,7 @@ extension DiagnosticRule {
                     + (isAboutCalls ? "these calls end if their own node fails." : "these phones cannot be reached.")
                 : "Either they have ended and \(cluster.name(node)) missed that, or the other nodes lack them.",
             evidence: evidence.map { Finding.Evidence(time, nil, $0) },
-            remedy: "'opensips-bin repair' prints what is safe to mend. Agents with 'heal' prevent such differences. "
+            remedy: mending
                 + (canSync
                     ? "Otherwise, sync the data on \(cluster.name(node)):"
                     : "Delete nothing by hand: \(cluster.name(node)) may have the only copy. "
