@@ -27,6 +27,11 @@ CUT = "".join(f"ip saddr {address(a)} ip daddr {address(b)} tcp {port}port 5555 
 APART = CUT + "".join(f"ip {end}addr {address(2)} th {port}port 5581 drop;" for end in "sd" for port in "sd")
 
 
+def healing_problem(node):
+    state = get(node, "/v1/repairs?limit=1")
+    return state["obstacle"] or state["doubt"]
+
+
 def are_equal(cluster):
     first, *others = cluster.servers
     return all((server.users(), server.calls()) == (first.users(), first.calls()) for server in others)
@@ -82,7 +87,7 @@ def all_hosts_restart_and_lose_nothing(cluster):
 
 def a_restarted_server_is_logged_before_it_can_be_asked(cluster):
     cluster.begin(settings="heal: on")
-    wait("the agents heal", lambda: not any(get(node, "/v1/repairs")["obstacle"] for node in NODES), 60)
+    wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
     first, restarted, _ = cluster.servers
     with library.filtered(CUT + f"ip daddr {address(2)} tcp dport 8888 drop;"):
         restarted.kill()

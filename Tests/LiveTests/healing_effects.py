@@ -22,7 +22,7 @@ import live
 import members
 import phones
 from agents import NODES, get, wait_for_health
-from healing import APART, CUT, repairs
+from healing import APART, CUT, healing_problem, repairs
 from live import address, wait
 
 
@@ -37,7 +37,7 @@ def start(cluster, edit, heal="on"):
 
 def wait_for_healing(cluster):
     wait_for_health(cluster)
-    wait("the agents heal", lambda: not any(get(node, "/v1/repairs")["obstacle"] for node in NODES), 60)
+    wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
 
 
 def start_agents(cluster):

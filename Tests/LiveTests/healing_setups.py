@@ -19,7 +19,7 @@ import library
 import live
 import members
 from agents import NODES, get
-from healing import APART, CUT, repairs
+from healing import APART, CUT, healing_problem, repairs
 from live import address, wait
 from phones import Phones
 
@@ -80,7 +80,7 @@ class Cluster(members.Cluster):
 
 def obstacle(node):
     try:
-        return get(node, "/v1/repairs?limit=1")["obstacle"]
+        return healing_problem(node)
     except OSError:
         return "the agent does not answer"
 

@@ -36,12 +36,15 @@ extension Healer {
         return learning.map { "the agent of node \($0) must read its server after a gap in a log" }
     }
 
-    /// Why the servers may stay different although repairs go ahead, as a phrase after "because".
+    /// Why the own server may stay wrong although repairs go ahead, as a phrase after "because".
     package var doubt: String? {
         guard memory.hasReadServer else { return "the agent has not read its server yet" }
-        if let since = syncs.waitingSince, uptime - since > 60_000 {
-            return "for more than a minute, no sync has shown that the server is right"
-        }
+        guard let since = syncs.waitingSince, uptime - since > 60_000 else { return nil }
+        return "for more than a minute, no sync has shown that the server is right"
+    }
+
+    /// Why another server stays different, as a phrase after "because".
+    package var stopOfPeer: String? {
         let stopped = peers.filter { isCurrent($1) && $1.page?.isStopped == true }.keys.min()
         return stopped.map {
             "the agent of node \($0) has stopped at its limit of removals; on that host, \(Self.resuming)"

@@ -175,7 +175,7 @@ import Testing
                 && pair.agents[1]?.obstacle == "it has stopped rather than remove more than 20 % of the contacts; "
                     + "'opensips-bin agent resume' lets it go on"
         )
-        #expect(pair.agents[0]?.doubt?.hasPrefix("the agent of node 2 has stopped") == true)
+        #expect(pair.agents[0]?.stopOfPeer?.hasPrefix("the agent of node 2 has stopped") == true)
         pair.agents[1]?.resume(at: pair.now)
         pair.run(8)
         #expect(pair.phones == [[], []])
@@ -183,7 +183,7 @@ import Testing
 
     @Test func `an agent that cannot read its server says so`() {
         var pair = Pair()
-        #expect(pair.agents[0]?.doubt == nil)
+        #expect(pair.agents[0]?.doubt == nil && pair.agents[0]?.stopOfPeer == nil)
         pair.givesSyncs = false
         pair.agents[0]?.noteDifference()
         pair.agents[1] = pair.agent(1)

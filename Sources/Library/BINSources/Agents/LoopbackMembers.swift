@@ -182,7 +182,7 @@ package final class LoopbackMembers: SourceObserver {
         do { try await source.run() } catch { state.act { $0.seats[cluster]?.failure = "the agent \(error)" } }
     }
 
-    /// Ends the wait of GU-9 without an answer of the server. A request that its restart has hit fails only after seconds,
+    /// Lets the member come up before the server answers (GU-9). After a restart, the management interface can take seconds,
     /// and the changes of that time would reach no log.
     private func comeUpAlone(_ source: MemberSource, in cluster: Int32) async {
         while let tap, (try? await Task.sleep(for: .milliseconds(250))) != nil {

@@ -35,7 +35,7 @@ final class AgentConsole: ConsoleModel {
 
         /// The parts that are not shown to work, as phrases after "not checked".
         var blindSpots: [String] {
-            let healing = healing?.state.act { $0.obstacle }
+            let healing = healing?.state.act { $0.problem ?? $0.stopOfPeer }
             return [("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()), ("healing", healing)]
                 .compactMap { part, reason in
                     reason.map { "the \(part), because \($0)" }

@@ -57,7 +57,10 @@ struct AgentSteps: Sendable {
         }
         return Step(
             name: "key", isActive: false, state: "node \(first.node) is unknown, because \(first.reason)",
-            next: ["Run an agent with the same key beside node \(unknown.map { "\($0.node)" }.listed)."], cost: cost)
+            next: [
+                "Run an agent with the same key beside node \(unknown.map { "\($0.node)" }.listed).",
+                "If it runs already, check the network between the hosts.",
+            ], cost: cost)
     }
 
     /// - Parameter obstacle: returns why the member in a cluster misses changes.
@@ -161,9 +164,10 @@ struct AgentSteps: Sendable {
                 cost: "memory and disk for a second copy of the records, and syncs to the agent after each fault")
         }
         let state = healing.state.act { $0 }
-        guard let obstacle = state.obstacle else {
+        guard let obstacle = state.problem else {
             let work = healing.settings.mode == .on ? "the agent repairs its server" : "the agent only reports repairs"
-            return Step(name: "heal", isActive: true, state: work + (state.fileFailure.map { ", but \($0)" } ?? ""))
+            let limit = (state.stopOfPeer ?? state.fileFailure).map { ", but \($0)" }
+            return Step(name: "heal", isActive: true, state: work + (limit ?? ""))
         }
         guard state.isStopped else {
             let next = [

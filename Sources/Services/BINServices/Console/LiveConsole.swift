@@ -238,7 +238,7 @@ extension EventLog {
             case .contactUpdate: ("aor", "registers again")
             case .contactDelete: ("aor", "leaves")
             case .dialogCreated: ("callid", "begins")
-            case .dialogUpdated: ("callid", "goes on")
+            case .dialogUpdated: ("callid", "continues")
             case .dialogDeleted: ("callid", "ends")
             default: nil
             }

@@ -390,9 +390,10 @@ const repairReason = ({ reason }) => repairReasons[reason] ?? reason;
 const refreshRepairs = latest(async () => {
   id("healing").hidden = !cluster.view?.heals;
   if (id("healing").hidden) return;
-  const { repairs, obstacle, stopped, mode } = await get("repairs", { limit: 100 });
-  update("healing-state", html("span", { class: stopped ? "bad" : obstacle ? "warn" : "dim" },
+  const { repairs, obstacle, doubt, stopped, mode } = await get("repairs", { limit: 100 });
+  update("healing-state", html("span", { class: stopped ? "bad" : obstacle || doubt ? "warn" : "dim" },
     obstacle ? `Nothing is repaired at present, because ${obstacle}.`
+      : doubt ? `The servers may stay different, because ${doubt}.`
       : (mode === "report" ? "The agent only reports, and writes nothing. " : "") + (repairs.length ? "" : "Nothing has needed a repair.")));
   show("repairs", ...repairs.reverse().map(repair => html("li", {}, html("time", {}, clock(repair.time)),
     html("span", {}, `${repair.kind} `, html("b", {}, text(repair.aor ?? repair.callid ?? repair.name)), ` ${repairAction(repair)}, as ${repairReason(repair)}`))));

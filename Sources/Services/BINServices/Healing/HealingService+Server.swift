@@ -32,7 +32,8 @@ extension HealingService {
                 healer.note(tags: tags)
                 if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
                 state.act {
-                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle ?? healer.doubt, healer.isStopped)
+                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
+                    ($0.doubt, $0.stopOfPeer) = (healer.doubt, healer.stopOfPeer)
                     ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
                 }
             }

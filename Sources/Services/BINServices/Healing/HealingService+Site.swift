@@ -35,7 +35,7 @@ extension HealingService {
         let object: JSONValue = [
             "mode": settings.mode == .on ? "on" : "report", "obstacle": state.obstacle.map { .string($0) } ?? .null,
             "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
-            "repairs": .array(repairs),
+            "doubt": (state.doubt ?? state.stopOfPeer).map { .string($0) } ?? .null, "repairs": .array(repairs),
         ]
         return HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((object.text + "\n").utf8)))
     }
@@ -48,7 +48,7 @@ extension HealingService {
 
     func measure() {
         let state = state.act { $0 }
-        Gauge(label: "bin_agent_heal_ready").record(state.obstacle == nil ? 1 : 0)
+        Gauge(label: "bin_agent_heal_ready").record(state.problem == nil ? 1 : 0)
         Gauge(label: "bin_agent_heal_stopped").record(state.isStopped ? 1 : 0)
         Gauge(label: "bin_agent_heal_log_entries").record(state.size.entries)
     }

@@ -32,14 +32,20 @@ final class HealingService: Sendable {
         /// The start of the server. It is asked anew after each gap, which also changes the number.
         var serverStart: (text: String?, gaps: Int) = (nil, 0)
         var knowsAllPeers = false
-        /// Why the healing is not shown to work, as a phrase after "because".
+        /// Why nothing is repaired, as a phrase after "because".
         var obstacle: String? = "the agent has just started"
+        /// Why the own server may stay wrong although repairs go ahead, and why another one may, in the same form.
+        var doubt: String?
+        var stopOfPeer: String?
         var isStopped = false
         var size = (entries: 0, waiting: 0)
         /// Why the log is only in memory, as a sentence.
         var fileFailure: String?
         /// The latest time at which a lasting difference caused a sync.
         var differedAt: ContinuousClock.Instant?
+
+        /// Why the healing of the own server is not shown to work.
+        var problem: String? { obstacle ?? doubt }
     }
 
     let settings: HealSettings

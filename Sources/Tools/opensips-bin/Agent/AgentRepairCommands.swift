@@ -57,9 +57,13 @@ struct AgentRepairsCommand: AsyncParsableCommand {
                 repair.repairedRecord,
             ]
         }
-        if repairs.isEmpty { Terminal.complain("the agent has no such repair") }
+        if repairs.isEmpty {
+            Terminal.complain(aor ?? callID == nil ? "the agent has made no repair" : "the agent has no such repair")
+        }
         if let reason = object["obstacle"]?.string {
             Terminal.complain("nothing is repaired at present, because \(reason)")
+        } else if let reason = object["doubt"]?.string {
+            Terminal.complain("the servers may stay different, because \(reason)")
         }
     }
 }
@@ -80,6 +84,7 @@ struct AgentResumeCommand: AsyncParsableCommand {
 
     func run() async throws {
         _ = try await agent.state().answer(.POST, "/v1/repairs/resume")
+        Terminal.complain("the repairs go on, with any number of removals for ten minutes")
     }
 }
 
