@@ -53,6 +53,16 @@ extension Healer {
 
     private static let resuming = "'opensips-bin agent resume' lets it go on"
 
+    /// The removals that wait for ``resume(at:)``, as far as a sync has shown them.
+    package var heldRemovals: [Repair] {
+        guard isStopped else { return [] }
+        return ledger.groups.values.joined().filter { $0.isMissing && takesPhoneAway($0) }.map { entry in
+            packets.repair(
+                removing: entry.version, upTo: entry.highestSequence, .stale,
+                origin: entry.origin == 0 ? nil : entry.origin)
+        }
+    }
+
     mutating func stop() { (memory.isStopped, queue, unfinishedSyncs) = (true, RepairQueue(), [:]) }
 
     /// Lets repairs go on after they have stopped, with any number of removals for ten minutes.

@@ -71,6 +71,9 @@ extension Healer {
     /// The entries of one group, as the file has them; none if the group has ended.
     package typealias Row = (name: [UInt8], entries: [UInt8])
 
+    /// Lets the next ``takeUnsaved()`` return all rows, because the file has missed some.
+    package mutating func markAllUnsaved() { ledger.unsaved = Set(ledger.groups.keys) }
+
     /// Returns the changes since the latest call.
     package mutating func takeUnsaved() -> (memory: HealerMemory, rows: [Row]) {
         var saved = memory

@@ -35,11 +35,15 @@ final class AgentConsole: ConsoleModel {
 
         /// The parts that are not shown to work, as phrases after "not checked".
         var blindSpots: [String] {
-            let healing = healing?.state.act { $0.problem ?? $0.stopOfPeer }
-            return [("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()), ("healing", healing)]
-                .compactMap { part, reason in
-                    reason.map { "the \(part), because \($0)" }
-                }
+            let state = healing?.state.act { $0 }
+            return [
+                ("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()), ("healing", state?.problem),
+                ("healing", state?.stopOfPeer),
+                ("healing after a restart", state?.fileFailure.map { "its log is not saved: \($0)" }),
+            ]
+            .compactMap { part, reason in
+                reason.map { "the \(part), because \($0)" }
+            }
         }
     }
 

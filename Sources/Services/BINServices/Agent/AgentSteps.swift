@@ -165,9 +165,17 @@ struct AgentSteps: Sendable {
         }
         let state = healing.state.act { $0 }
         guard let obstacle = state.problem else {
-            let work = healing.settings.mode == .on ? "the agent repairs its server" : "the agent only reports repairs"
-            let limit = (state.stopOfPeer ?? state.fileFailure).map { ", but \($0)" }
-            return Step(name: "heal", isActive: true, state: work + (limit ?? ""))
+            let work =
+                healing.settings.mode == .on
+                ? "the agent repairs its server" : "the agent only reports repairs; 'heal: on' makes them"
+            guard let failure = state.fileFailure else {
+                return Step(name: "heal", isActive: true, state: work + (state.stopOfPeer.map { ", but \($0)" } ?? ""))
+            }
+            let next = [
+                "If the disk is full, make room: the agent tries again by itself.",
+                "Otherwise move that file away, and restart the agent.",
+            ]
+            return Step(name: "heal", isActive: false, state: "\(work), but \(failure)", next: next, cost: "none")
         }
         guard state.isStopped else {
             let next = [
@@ -178,7 +186,10 @@ struct AgentSteps: Sendable {
         }
         return Step(
             name: "heal", isActive: false, state: obstacle,
-            next: ["If these phones have really left, let it go on:", "opensips-bin agent resume"],
+            next: [
+                "Look at the phones that it would remove. If they have really left, let it go on:",
+                "opensips-bin agent repairs --held", "opensips-bin agent resume",
+            ],
             cost: "the server loses these contacts")
     }
 

@@ -51,32 +51,39 @@ extension HealingService {
         return (file, repairs)
     }
 
-    private func note(_ failure: StoreFailure, _ output: any EventOutput) {
-        state.act { $0.fileFailure = failure.description }
-        output.complain("the log of changes stays in memory: \(failure)")
+    /// - Parameter failure: nil if the file is written again.
+    private func note(_ failure: StoreFailure?, _ output: any EventOutput) {
+        let former = state.act { exchange(&$0.fileFailure, with: failure?.description) }
+        guard former != failure?.description else { return }
+        output.complain(
+            failure.map { "the log of changes stays in memory: \($0)" } ?? "the log of changes is saved again")
     }
 
-    /// Writes the changes five times a second, until the task is cancelled.
+    /// Writes the changes five times a second, until the task is cancelled. After a failure, it writes the whole log.
     func save(to file: LedgerFile?, _ release: Release, _ output: any EventOutput) async throws {
-        var (file, saved) = (file, HealerMemory?.none)
+        var (saved, retry, repairs) = (HealerMemory?.none, ContinuousClock.Instant?.none, [String]())
         while true {
             try await Task.sleep(for: .milliseconds(200))
-            guard
-                let ((memory, rows), moment) = try await thread.act({ healer, _ in (healer.takeUnsaved(), BootClock.now)
-                }), let open = file, case let repairs = journal.act({ $0.takeUnsaved() }),
-                !rows.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false
-            else { continue }
+            let (start, isWhole) = (ContinuousClock.now, retry.map { .now > $0 } == true)
+            let taken = try await thread.act { healer, _ in
+                if isWhole { healer.markAllUnsaved() }
+                return (healer.takeUnsaved(), BootClock.now)
+            }
+            guard let ((memory, rows), moment) = taken, let file, retry == nil || isWhole else { continue }
+            repairs = (repairs + journal.act { $0.takeUnsaved() }).suffix(RepairJournal.limit)
+            guard isWhole || !rows.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { continue }
             do {
                 let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
-                try await Self.worker.runIfActive {
-                    try open.write(values, rows: rows)
-                    if !repairs.isEmpty { try open.append(repairs: repairs, keeping: RepairJournal.limit) }
+                try await Self.worker.runIfActive { [repairs] in
+                    try file.write(values, rows: rows, clears: isWhole)
+                    if !repairs.isEmpty { try file.append(repairs: repairs, keeping: RepairJournal.limit) }
                 }
-                saved = memory
+                (saved, retry, repairs) = (memory, nil, [])
+                note(nil, output)
             } catch let failure as StoreFailure {
                 // The file keeps an earlier state. The next process takes the rest for a gap.
                 note(failure, output)
-                file = nil
+                retry = .now + max(.seconds(2), (.now - start) * 10)
             }
         }
     }

@@ -32,10 +32,15 @@ extension HealingService {
             return .text(.serviceUnavailable, "the agent stops")
         }
         let state = state.act { $0 }
+        let held = state.isStopped ? (try? await thread.act { healer, _ in healer.heldRemovals }) ?? [] : []
+        let listed = held.prefix(limit).map {
+            JSONValue.object($0.members(on: state.place?.node ?? 0, isWritten: false))
+        }
         let object: JSONValue = [
             "mode": settings.mode == .on ? "on" : "report", "obstacle": state.obstacle.map { .string($0) } ?? .null,
             "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
             "doubt": (state.doubt ?? state.stopOfPeer).map { .string($0) } ?? .null, "repairs": .array(repairs),
+            "held": .array(listed),
         ]
         return HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((object.text + "\n").utf8)))
     }
@@ -48,7 +53,7 @@ extension HealingService {
 
     func measure() {
         let state = state.act { $0 }
-        Gauge(label: "bin_agent_heal_ready").record(state.problem == nil ? 1 : 0)
+        Gauge(label: "bin_agent_heal_ready").record(state.problem ?? state.fileFailure == nil ? 1 : 0)
         Gauge(label: "bin_agent_heal_stopped").record(state.isStopped ? 1 : 0)
         Gauge(label: "bin_agent_heal_log_entries").record(state.size.entries)
     }

@@ -28,6 +28,9 @@ struct AgentRepairsCommand: AsyncParsableCommand {
     @Option(name: .customLong("call-id"), help: "List only the repairs with this Call-ID.")
     var callID: String?
 
+    @Flag(help: "List the removals that an agent holds back at its limit instead.")
+    var held = false
+
     @Option(help: "The number of repairs to list.")
     var limit = 5000
 
@@ -36,6 +39,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard aor == nil || callID == nil else { throw ValidationError("give either --aor or --call-id") }
+        guard !held || aor ?? callID == nil else { throw ValidationError("--held lists all users and calls") }
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit is a number from 1 to 100000") }
     }
 
@@ -46,7 +50,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
             value.map { "\(name)=\(Self.escaped($0))" }
         }
         let answer = try await agent.state().answer(.GET, "/v1/repairs?" + query.joined(separator: "&"))
-        guard let object = try? JSONParser.parse(answer), let repairs = object["repairs"]?.array else {
+        guard let object = try? JSONParser.parse(answer), let repairs = object[held ? "held" : "repairs"]?.array else {
             throw CommandFailure("the answer of the agent cannot be read")
         }
         printTable(repairs, ["time", "action", "reason", "origin", "kind", "record"], json: json) { repair in
@@ -58,8 +62,10 @@ struct AgentRepairsCommand: AsyncParsableCommand {
             ]
         }
         if repairs.isEmpty {
-            Terminal.complain(aor ?? callID == nil ? "the agent has made no repair" : "the agent has no such repair")
+            let all = held ? "the agent holds no removal back" : "the agent has made no repair"
+            Terminal.complain(aor ?? callID == nil ? all : "the agent has no such repair")
         }
+        if !held, object["stopped"] == .bool(true) { Terminal.complain("--held lists the removals that wait") }
         if let reason = object["obstacle"]?.string {
             Terminal.complain("nothing is repaired at present, because \(reason)")
         } else if let reason = object["doubt"]?.string {
