@@ -57,6 +57,7 @@ let core = [
     module("Core/BINCluster", ["ClusterProtocol", "BINGossip"], settings: wireSettings),
     module("Core/BINReplica", ["BINMessages"], settings: wireSettings),
     module("Core/BINRelay", ["BINReplica"], settings: wireSettings),
+    module("Core/ServerFacts", ["BINMessages"]),
     module("Core/BINHealing", ["BINReplica"]),
     module(
         "Core/BINGossip", ["BINMessages", .target(name: "CSodium", condition: .when(traits: ["Sodium"]))],
@@ -76,7 +77,7 @@ let access = [
             .logging, .metrics, .lifecycle,
         ]),
     module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
-    module("Access/ManagementProtocol", ["BINReplica", "BINFormats"]),
+    module("Access/ManagementProtocol", ["BINReplica", "BINFormats", "ServerFacts"]),
     module("Access/AgentProtocol", ["ManagementProtocol", "BINHealing"]),
     module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
     module(
@@ -94,7 +95,7 @@ let library = [
     module("Library/OpenSIPSBIN", ["BINSources"]),
     module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
-    module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture"]),
+    module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"]),
     module("Library/BINQuestions", ["BINSources", "BINAnalysis"]),
     .target(
         name: "Bindings", dependencies: ["OpenSIPSBIN", "BINStore"], path: "Bindings/Sources",
@@ -149,6 +150,7 @@ let checks = [
     tests("Core/BINRelayTests", ["BINRelay", "FuzzProperties"]),
     tests("Core/BINGossipTests", ["BINCluster", "BINSimulation"]),
     tests("Core/BINHealingTests", ["BINHealing", "BINSimulation"]),
+    tests("Core/ServerFactsTests", ["ServerFacts"]),
     tests("Core/BINFailoverTests", ["BINFailover"]),
     tests("Core/CorpusTests", ["FuzzProperties"]),
     tests("Core/FuzzReplayTests", ["FuzzProperties"]),
@@ -176,7 +178,7 @@ let checks = [
         swiftSettings: commonSettings),
     .target(
         name: "FuzzProperties",
-        dependencies: ["AgentProtocol", "BINFailover", "BINProvisioning", "BINRelay", "TestSupport"],
+        dependencies: ["AgentProtocol", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "TestSupport"],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
     executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINSimulation", "LibC"]),
