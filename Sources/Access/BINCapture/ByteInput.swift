@@ -10,12 +10,18 @@ public struct ByteInput: ~Copyable, Sendable {
 
     private var descriptor: CInt = -1
     private var closesDescriptor = false
+    /// All bytes or, with a descriptor, those that were read from it before.
     private var memory: [UInt8] = []
     private var largestRead = Int.max
     private var stored: StoredFile?
 
     /// - Parameter path: a file; `-` is standard input.
     public init(path: String) throws(CaptureError) {
+        if let (descriptor, first) = InputPreview.take(path) {
+            self.init(descriptor: descriptor, name: ByteInput.name(of: path), closing: path != "-")
+            memory = first
+            return
+        }
         if path == "-" {
             self.init(descriptor: 0, name: ByteInput.name(of: path))
             return
@@ -52,7 +58,7 @@ public struct ByteInput: ~Copyable, Sendable {
     }
 
     /// Returns the name of a path in messages.
-    static func name(of path: String) -> String { path == "-" ? "standard input" : path }
+    package static func name(of path: String) -> String { path == "-" ? "standard input" : path }
 
     deinit {
         if closesDescriptor { close(descriptor) }
@@ -67,7 +73,7 @@ public struct ByteInput: ~Copyable, Sendable {
             bytesRead += UInt64(count)
             return count
         }
-        if descriptor < 0 {
+        if descriptor < 0 || bytesRead < memory.count {
             let position = Int(bytesRead)
             let count = Swift.min(room, memory.count - position)
             buffer.replaceSubrange(offset..<(offset + count), with: memory[position..<(position + count)])

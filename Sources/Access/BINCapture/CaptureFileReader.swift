@@ -84,12 +84,20 @@ public struct CaptureFileReader: ~Copyable, Sendable {
         self.window = window
     }
 
-    /// Also accepts an input that is compressed with gzip, xz, zstd or bzip2.
+    /// Also accepts an input that is compressed with gzip, xz, zstd or bzip2, and a ``HexDump``.
     package init(decompressing input: consuming ByteInput) throws(CaptureError) {
         var window = ByteWindow(input)
         guard try window.fill(4) else { throw .empty }
         let compression = Compression(magic: window.bytes.uint32(uncheckedAt: 0))
         if let compression { try window.decompress(compression) }
+        if compression == nil, InputPreview.isText(window.bytes.extracting(first: 64).array[...]) {
+            let format = PCAPReader.foreignFormat(window.bytes.uint32(uncheckedAt: 0))
+            _ = try? window.fill(HexDump.sizeLimit)
+            guard window.count < HexDump.sizeLimit, let capture = HexDump.capture(from: window.bytes.array) else {
+                throw .notACapture(format)
+            }
+            window = ByteWindow(ByteInput(bytes: capture))
+        }
         let reader = try CaptureFileReader.begin(&window)
         self.compression = compression
         self.reader = reader

@@ -87,23 +87,27 @@ struct FileRelations {
         return file
     }
 
-    /// Takes the median difference between the times of common frames as the difference of two clocks.
+    /// Finds the differences of clocks from the times of common frames. As in NTP, the delays of two directions cancel out.
     private mutating func compareClocks(_ files: [Int], _ surveys: [FileSurvey]) {
         var firstSeen: [Fingerprint: (file: Int, time: CaptureTime)] = [:]
         var neighbours = [[(file: Int, offset: Int64)]](repeating: [], count: surveys.count)
         for file in files {
-            var differences: [Int: [Int64]] = [:]
-            for (frame, time) in surveys[file].samples {
+            var differences: [Int: [IPAddress: [Int64]]] = [:]
+            for (frame, (time, source)) in surveys[file].samples {
                 if let first = firstSeen[frame] {
-                    differences[first.file, default: []].append(time.nanoseconds(since: first.time))
+                    differences[first.file, default: [:]][source, default: []].append(
+                        time.nanoseconds(since: first.time))
                 } else {
                     firstSeen[frame] = (file, time)
                 }
             }
             for (other, values) in differences.sorted(by: { $0.key < $1.key }) {
-                let median = Swift.max(values.sorted()[values.count / 2], -.max)
-                neighbours[other].append((file, median))
-                neighbours[file].append((other, -median))
+                // A single frame may be a retransmission, so it counts only if no sender has more.
+                let enough = Swift.min(3, values.values.map(\.count).max() ?? 0)
+                let medians = values.values.filter { $0.count >= enough }.map { $0.sorted()[$0.count / 2] }
+                let offset = Swift.max(Int64((Int128(medians.min() ?? 0) + Int128(medians.max() ?? 0)) / 2), -.max)
+                neighbours[other].append((file, offset))
+                neighbours[file].append((other, -offset))
             }
         }
         var visited: Set<Int> = []

@@ -5,7 +5,7 @@ package struct FileSurvey {
     /// The times of the first and the last frame; nil without frames.
     private(set) var times: (first: CaptureTime, last: CaptureTime)?
     /// The times of the BIN frames with the lowest fingerprints. All files choose alike, so common frames meet.
-    private(set) var samples: [Fingerprint: CaptureTime] = [:]
+    private(set) var samples: [Fingerprint: (time: CaptureTime, source: IPAddress)] = [:]
     /// The connections, with one fingerprint for both directions.
     private(set) var connections: Set<Fingerprint> = []
     /// The addresses of ``connections``.
@@ -42,7 +42,7 @@ package struct FileSurvey {
             guard packet.identification != 0 else { return }
             sample(
                 Fingerprint(datagram: datagram, identification: packet.identification, from: source, to: destination),
-                at: time)
+                from: source, at: time)
         } else if packet.transport == 6, let segment = TCPSegment(packet, in: frame) {
             add(segment, frame.extracting(segment.payload), from: source, to: destination, at: time)
         }
@@ -61,7 +61,7 @@ package struct FileSurvey {
         guard isBIN, segment.transmission != nil else { return }
         var fingerprint = Fingerprint(segment, from: source, to: destination)
         fingerprint.add(payload.extracting(first: 16))
-        sample(fingerprint, at: time)
+        sample(fingerprint, from: source, at: time)
     }
 
     private mutating func noteConnection(_ source: IPEndpoint, _ destination: IPEndpoint, isBIN: Bool) {
@@ -73,9 +73,9 @@ package struct FileSurvey {
         hosts.formUnion([source.address, destination.address])
     }
 
-    private mutating func sample(_ frame: Fingerprint, at time: CaptureTime) {
+    private mutating func sample(_ frame: Fingerprint, from source: IPEndpoint, at time: CaptureTime) {
         guard frame.value <= highestSample, samples[frame] == nil else { return }
-        samples[frame] = time
+        samples[frame] = (time, source.address)
         while samples.count > limit {
             highestSample /= 2
             samples = samples.filter { $0.key.value <= highestSample }

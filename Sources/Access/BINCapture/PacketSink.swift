@@ -46,6 +46,9 @@ public struct PacketOrigin: Hashable, Sendable, BitwiseCopyable {
     public var destination: IPEndpoint
     /// False until the capture has a frame in the opposite direction of the TCP connection. `==` ignores this value.
     @usableFromInline package var isAcknowledged = true
+    /// With ``ConnectionEvent/repeated``: the size of a large segment that is lost again and again, although a later one has
+    /// arrived; otherwise 0. `==` ignores this value.
+    @usableFromInline package var lostSegmentSize: UInt16 = 0
 
     public static func == (left: Self, right: Self) -> Bool {
         (left.time, left.transport, left.source, left.destination)

@@ -119,7 +119,7 @@ private struct ClusterServices {
             ports.insert(key.destination.port)
             link(key.source.address, key.destination, period)
         }
-        let attempts = survey.attempts.filter { hosts.contains($0.key.client) }
+        let attempts = survey.attempts.filter { survey.hosts.isEmpty || survey.hosts.contains($0.key.client) }
         for (service, attempt) in attempts where ports.contains(service.server.port) {
             link(service.client, service.server, attempt.period)
         }
@@ -136,8 +136,10 @@ private struct ClusterServices {
     }
 
     /// Returns whether `client` may take `server` for a node, although no BIN packet goes to its port.
+    /// In a capture without any BIN packet, each host may be a node.
     func mayBeNode(_ server: IPEndpoint, of client: IPAddress) -> Bool {
-        hosts.contains(client) && !foreignPorts.contains(server.port) && !foreignServers.contains(server)
+        (hosts.isEmpty || hosts.contains(client)) && !foreignPorts.contains(server.port)
+            && !foreignServers.contains(server)
             && (hosts.contains(server.address) || strangers[client, default: 0] <= ClusterServices.mostStrangers)
     }
 }

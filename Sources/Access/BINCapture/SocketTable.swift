@@ -11,6 +11,8 @@ package struct SocketTable: Sendable {
         /// The number of bytes that wait after several timeouts, or for a peer that does not read; otherwise 0. TCP also
         /// delivers those of a socket that was closed.
         package let blockedBytes: Int
+        /// Whether TCP tries again within a second.
+        package let isDue: Bool
     }
 
     package let sockets: [Socket]
@@ -24,7 +26,7 @@ package struct SocketTable: Sendable {
     /// Parses the lines of `/proc/net/tcp` and `/proc/net/tcp6`.
     package init(_ text: [UInt8]) {
         sockets = text.split(separator: UInt8(ascii: "\n")).compactMap { line in
-            // Number, address, port, address, port, state, two queues, timer, its expiry, and timeouts.
+            // Number, address, port, address, port, state, two queues, timer, its expiry in hundredths of a second, and timeouts.
             let words = line.split(maxSplits: 11) { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: ":") }
             guard words.count > 10, let local = Self.endpoint(words[1], words[2]),
                 let remote = Self.endpoint(words[3], words[4])
@@ -37,7 +39,7 @@ package struct SocketTable: Sendable {
                 state != listening && (Self.number(words[10]) ?? 0 >= 3 || Self.number(words[8]) == windowProbe)
             return Socket(
                 local: local, remote: remote, isListening: state == listening, isEstablished: state == established,
-                blockedBytes: isBlocked ? waiting : 0)
+                blockedBytes: isBlocked ? waiting : 0, isDue: Self.number(words[9]) ?? 0 < 100)
         }
     }
 

@@ -24,6 +24,7 @@ struct TCPReassembly {
         var isSuspect = false
         /// Whether a frame of the opposite direction was seen.
         var isAcknowledged = false
+        var loss = SegmentLoss()
     }
 
     /// A stream whose receiver has acknowledged bytes that the capture does not have yet.
@@ -74,7 +75,10 @@ struct TCPReassembly {
         context.origin.isAcknowledged = opposite != TCPReassembly.none || own.map { slots[$0].isAcknowledged } == true
         if opposite != TCPReassembly.none {
             slots[opposite].isAcknowledged = true
-            if segment.isACK, !segment.isSYN { acknowledge(segment.acknowledgement, at: opposite, &context, &sink) }
+            if segment.isACK, !segment.isSYN {
+                slots[opposite].loss.note(answer: segment, sent: slots[opposite].stream.nextSequence)
+                acknowledge(segment.acknowledgement, at: opposite, &context, &sink)
+            }
             carriesBIN = slots[opposite].carriesBIN
         }
         var isReset = segment.isRST
@@ -82,7 +86,9 @@ struct TCPReassembly {
         if let own {
             carriesBIN = carriesBIN || slots[own].carriesBIN
             if slots[own].stream.isRepeated(segment, at: time) {
+                context.origin.lostSegmentSize = slots[own].loss.note(repetition: segment)
                 report(.repeated, carriesBIN: carriesBIN, context, &sink)
+                context.origin.lostSegmentSize = 0
             }
             let (before, streams) = (slots[own].stream.bufferedBytes, context.counters.streams)
             slots[own].stream.receive(segment, in: frame, &context, &sink)

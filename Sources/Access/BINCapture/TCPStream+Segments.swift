@@ -11,6 +11,8 @@ struct TCPSegment {
     var isACK: Bool
     var isFIN: Bool
     var isRST: Bool
+    /// Whether the header has the option SACK, which names bytes that have arrived after a hole (RFC 2018).
+    var hasSelectiveAcknowledgement: Bool
     var payload: Range<Int>
     /// The number of payload bytes that were not captured.
     var missingBytes: Int
@@ -28,6 +30,10 @@ struct TCPSegment {
         isSYN = flags & 0x02 != 0
         isRST = flags & 0x04 != 0
         isACK = flags & 0x10 != 0
+        // Senders put this option first, or after the time stamps, each after two bytes of padding.
+        hasSelectiveAcknowledgement =
+            headerLength >= 32 && bytes.uint8(uncheckedAt: start + 22) == 5
+            || headerLength >= 44 && bytes.uint8(uncheckedAt: start + 34) == 5
         self.payload = (start + headerLength)..<payload.upperBound
         missingBytes = packet.missingBytes
         acknowledgement = bytes.uint32(bigEndianAt: start + 8)

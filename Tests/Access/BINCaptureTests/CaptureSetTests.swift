@@ -51,6 +51,17 @@ import Testing
         #expect(warnings.withLock { $0 } == (offset == 0 ? 0 : 2))
     }
 
+    @Test func `the delay of the network is no difference of clocks`() throws {
+        let (forth, back) = (
+            stream(5, at: 10_000),
+            stream(5, from: IPEndpoint(Sample.bob.address, port: 40_002), to: Self.carol, at: 10_003)
+        )
+        let files = [forth.frames + back.shifted(by: 120).frames, forth.shifted(by: 120).frames + back.frames]
+        let warnings = Mutex<[String]>([])
+        _ = try journal(files.map { Traffic(frames: $0).file }) { text in warnings.withLock { $0.append(text) } }
+        #expect(warnings.withLock { $0 } == [])
+    }
+
     @Test func `written files with the same addresses and other packets stay apart`() throws {
         let files = try (1...2).map { type in
             var writer = CaptureFileWriter()
