@@ -11,7 +11,7 @@ extension AgentMessage {
     private static let magic = Array("AGNT".utf8)
     private static let version: Int32 = 1
 
-    /// Returns the bytes of the message. A report loses its last findings if it is too long.
+    /// Returns the bytes of the message. A report that is too long loses its last findings, and then its examination.
     package func encoded() throws(AgentFault) -> [UInt8] {
         let (type, members) = fields
         let head: Members = [
@@ -23,7 +23,10 @@ extension AgentMessage {
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
         if case .ledger(let page) = content { bytes += page.bytes }
         guard bytes.count > Self.sizeLimit else { return bytes }
-        guard case .report(var report) = content, !report.findings.isEmpty else { throw .tooLong }
+        guard case .report(var report) = content, !report.findings.isEmpty || report.examination != nil else {
+            throw .tooLong
+        }
+        if report.findings.isEmpty { report.examination = nil }
         report.findings.removeLast((report.findings.count + 1) / 2)
         return try AgentMessage(.report(report), number: number, node: node).encoded()
     }

@@ -24,6 +24,9 @@ package struct HostReport: Equatable, Sendable {
     package var readingAge: Duration?
     /// The findings of the agent, as `doctor --json` prints them.
     package var findings: [JSONValue] = []
+    package var examination: ServerExamination?
+    /// The peers to which the packets of the server are shown to get through.
+    package var reached: Set<Int32> = []
 
     /// The largest number of nodes, capabilities, tags and findings that are read.
     private static let limit = 256
@@ -51,7 +54,8 @@ package struct HostReport: Equatable, Sendable {
             ("contacts", contacts.map { .of($0) } ?? .null), ("dialogs", dialogs.map { .of($0) } ?? .null),
             ("readingAge", readingAge.map { .of($0.milliseconds) } ?? .null),
             ("otherClusters", .object(otherListings.sorted { $0.key < $1.key }.map { ("\($0)", Self.json($1)) })),
-            ("findings", .array(findings)),
+            ("findings", .array(findings)), ("examination", examination?.json ?? .null),
+            ("reached", .array(reached.sorted().map { .of($0) })),
         ]
     }
 
@@ -67,6 +71,8 @@ package struct HostReport: Equatable, Sendable {
         (contacts, dialogs) = (object["contacts"]?.int32.map(Int.init), object["dialogs"]?.int32.map(Int.init))
         readingAge = object["readingAge"]?.int32.map { .milliseconds($0) }
         findings = Self.list("findings", in: object)
+        if let item = object["examination"], case .object = item { examination = ServerExamination(item) }
+        reached = Set(Self.list("reached", in: object).compactMap(\.int32))
     }
 
     private static func list(_ name: String, in object: JSONValue) -> [JSONValue] {
@@ -88,7 +94,7 @@ package struct HostReport: Equatable, Sendable {
         }
         return [
             "peers": .array(peers), "links": .array(links), "capabilities": flags(listing.capabilities),
-            "tags": flags(listing.tags),
+            "tags": flags(listing.tags), "disabled": .array(listing.disabledCapabilities.sorted().map { .string($0) }),
         ]
     }
 
@@ -109,6 +115,7 @@ package struct HostReport: Equatable, Sendable {
             listing.neighbours[id] = Set(list("neighbours", in: item).compactMap(\.int32))
         }
         (listing.capabilities, listing.tags) = (flags("capabilities"), flags("tags"))
+        listing.disabledCapabilities = Set(list("disabled", in: object).compactMap(\.string))
         return listing
     }
 }

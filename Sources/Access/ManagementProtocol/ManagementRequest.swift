@@ -1,4 +1,5 @@
 import BINFormats
+package import ServerFacts
 
 /// A command of the management interface, with its names in all releases from 3.0 on (MI-1).
 package struct ManagementRequest: Sendable {
@@ -17,6 +18,26 @@ package struct ManagementRequest: Sendable {
         self.list = list
     }
 
+    /// Creates the command of a list. Its answer has the limit of a short one.
+    /// - Parameter scope: a partition, collection or profile.
+    package init(_ list: SharedList, in scope: String? = nil) {
+        let parameters: JSONValue? =
+            switch (list.scope, scope) {
+            case (.collections, nil): ["glob": "*"]
+            case (.collections, let name?): ["glob": "*", "collection": .string(name)]
+            case (.partitions, let name?): ["partition_name": .string(name)]
+            case (.profiles, let name?): ["profile": .string(name + "/b")]
+            default: nil
+            }
+        self.init(list.command.former, list.command.qualified, parameters)
+    }
+
+    /// Returns whether a server has the command, by the result of `which`.
+    package func isAmong(_ commands: Set<String>) -> Bool {
+        let names = [name, qualifiedName, String(qualifiedName.trimmingPrefix("core:"))]
+        return !commands.isDisjoint(with: names)
+    }
+
     /// The module that provides the command.
     package var module: Substring { qualifiedName.prefix { $0 != ":" } }
 
@@ -32,6 +53,11 @@ package struct ManagementRequest: Sendable {
     package static let version = Self("version", "core:version")
     package static let uptime = Self("uptime", "core:uptime")
     package static let commands = Self("which", "core:which")
+    package static let arguments = Self("arg", "core:arg")
+    package static let processes = Self("ps", "core:ps")
+    package static let memory = Self("get_statistics", "statistics:get", ["statistics": ["total_size", "free_size"]])
+    package static let syncReports = Self("sr_list_reports", "status_report:reports", ["group": "clusterer"])
+    package static let partitions = Self("dr_reload_status", "drouting:reload_status")
     package static let connections = Self("list_tcp_conns", "tcp:list", list: "Connections")
     package static let nodes = Self("clusterer_list", "clusterer:list")
     package static let topology = Self("clusterer_list_topology", "clusterer:list_topology")

@@ -6,6 +6,8 @@ package struct PeerSockets: Hashable, Sendable {
     package var blockedBytes = 0
     /// The ports of the connections that may still deliver old packets, including closed ones.
     package var latePorts: Set<UInt16> = []
+    /// Whether one of these is about to try again.
+    package var isDue = false
 
     package init() {}
 }
@@ -35,7 +37,7 @@ package struct PeerLinks: Sendable {
         for (id, peer) in peers where peer.isEnabled && peer.isReachable {
             var link = Link(
                 isDirect: peer.link == "Up" && current[id]?.isDirect != false, sockets: sockets[id] ?? .init())
-            link.sockets.blockedBytes = min(link.sockets.blockedBytes, 1)
+            (link.sockets.blockedBytes, link.sockets.isDue) = (min(link.sockets.blockedBytes, 1), false)
             current[id] = link
         }
         let changed = Set(links.keys).union(current.keys).filter { links[$0] != current[$0] }.sorted()

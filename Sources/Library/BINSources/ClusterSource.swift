@@ -49,6 +49,9 @@ package protocol ClusterSource: Sendable {
     /// Returns the number of records that a node would have to list; nil if reading them does not hold it up.
     func listLength(of kind: ClusterRecord.Kind, on node: SourceNode) async throws -> Int?
 
+    /// Returns the URIs of a node's destinations in `load_balancer`, by row id; none if the source cannot tell them.
+    func balancerDestinations(of node: SourceNode) async -> [Int: String]
+
     /// Passes the contacts or dialogs of a donor as the packets of a sync. Throws an error unless they are complete.
     func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws
 
@@ -66,6 +69,7 @@ extension ClusterSource {
 
     package func advance(until isEnough: @escaping @Sendable () -> Bool) -> Bool { false }
     package func listLength(of kind: ClusterRecord.Kind, on node: SourceNode) -> Int? { nil }
+    package func balancerDestinations(of node: SourceNode) async -> [Int: String] { [:] }
 
     package func run<Result: Sendable>(
         while body: @escaping @Sendable () async throws -> Result

@@ -72,6 +72,8 @@ package enum SourceEvent: Sendable {
     case member(ClusterSnapshot)
     /// A server has answered. The number of its contacts is known only with ``Interests/health``.
     case server(Server, contacts: Int?)
+    /// A server has told about its memory, lists and settings. This needs ``Interests/health``.
+    case examined(Int32, ServerExamination)
     /// An agent has reported its server's listing of one cluster.
     case reported(ClusterListing, Release?, of: Int32, cluster: Int32)
     case silent(ServerGroup.Interface, ManagementError)
@@ -87,8 +89,12 @@ package enum SourceEvent: Sendable {
     case framesLost
     /// The logs of the agents stand in for the traffic of a cluster. This is repeated before each ``tick``.
     case logged(Int32)
-    /// The number of bytes that TCP cannot deliver, by peer of the local server.
-    case blocked([Int32: Int])
+    /// The connections of the local server, by peer.
+    case sockets([Int32: PeerSockets])
+    /// The nodes at the addresses that the local server lists.
+    case addresses([IPAddress: Int32])
+    /// A PING in a cluster that the local server does not know.
+    case foreignPing([UInt8], PacketHeader, PacketOrigin)
     /// A test of a node that gives no sign of life: nil if it accepts connections, otherwise whether it refuses.
     case probed(Int32, BINEndpoint, isRefused: Bool?)
     case notice(CaptureNotice, PacketOrigin)

@@ -42,6 +42,23 @@ package struct WholeFile: Sendable {
         return bytes
     }
 
+    /// Whether the path names something else than a regular file, such as a pipe.
+    package var isSpecial: Bool { status.map { $0.st_mode & S_IFMT != S_IFREG } ?? false }
+
+    /// The time of the latest change, in seconds since 1970.
+    package var modificationTime: Int? {
+        #if canImport(Darwin)
+            status?.st_mtimespec.tv_sec
+        #else
+            status?.st_mtim.tv_sec
+        #endif
+    }
+
+    private var status: stat? {
+        var status = stat()
+        return stat(path, &status) == 0 ? status : nil
+    }
+
     /// Creates the missing folders of the path, for this user alone. A failure shows when the file is written.
     package func createFolders() {
         for slash in path.indices.dropFirst() where path[slash] == "/" { mkdir(String(path[..<slash]), 0o700) }

@@ -24,6 +24,14 @@ package struct LocalTraffic: Sendable {
         case repeatedByPeer
     }
 
+    /// Something in the traffic that is not a packet of the server's clusters.
+    package enum Event: Sendable {
+        case connection(ConnectionEvent)
+        case ended
+        case notice(CaptureNotice)
+        case foreignPing([UInt8], PacketHeader)
+    }
+
     package var frames: Frames = LocalTraffic.capture
     package let server: Server
     /// The addresses at which the server has accepted connections of other nodes.
@@ -119,6 +127,15 @@ package struct LocalTraffic: Sendable {
         return [BINEndpoint(like.transport, host: "\(own.address)", port: like.port)]
     }
 
+    /// The node at each address that has only one, including the server itself.
+    package var nodes: [IPAddress: Int32] {
+        let own = listening.compactMap { IPAddress($0.host) }.compactMap { address in server.id.map { (address, $0) } }
+        let all = Dictionary(grouping: own + peers.map { ($0.endpoint.address, $0.id) }, by: \.0).mapValues {
+            Set($0.map(\.1))
+        }
+        return all.compactMapValues { $0.count == 1 ? $0.first : nil }
+    }
+
     /// The BIN ports of the server and of the other nodes.
     package var ports: [UInt16] { Set((urls + listening).map { UInt16(clamping: $0.port) }).sorted() }
 
@@ -157,6 +174,7 @@ package struct LocalTraffic: Sendable {
         for socket in all where socket.blockedBytes > 0 {
             guard let peer = peers.first(where: { $0.endpoint == socket.remote }) else { continue }
             found[peer.id, default: PeerSockets()].latePorts.insert(socket.local.port)
+            if socket.isDue { found[peer.id]?.isDue = true }
         }
         return found
     }
@@ -175,11 +193,14 @@ package struct LocalTraffic: Sendable {
     /// - Throws: the reason why the traffic cannot be read.
     package func watch(
         cluster: Int32?, gap: @escaping @Sendable () -> Void, broke: @escaping @Sendable (Int32, Fault) -> Void,
+        other: @escaping @Sendable (Event, PacketOrigin) -> Void,
         receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
     ) async throws(ServerFailure) {
         let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
         try await read(in: cluster) { filter, work throws(CaptureError) in
-            var sink = Sink(clusters: clusters, peers: peers, broke: broke, body: receive)
+            var sink = Sink(
+                clusters: clusters, known: Set(server.clusters.keys), peers: peers, broke: broke, other: other,
+                body: receive)
             while true {
                 // After lost frames, an assembler would wait for the missing bytes, which no one sends again.
                 var assembler = PacketAssembler()
@@ -224,15 +245,25 @@ package struct LocalTraffic: Sendable {
 
     private struct Sink: PacketSink {
         let clusters: Set<Int32>
+        /// All clusters of the server.
+        let known: Set<Int32>
         let peers: [(id: Int32, endpoint: IPEndpoint)]
         let broke: (Int32, Fault) -> Void
+        let other: (Event, PacketOrigin) -> Void
         let body: (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
 
-        func ended(from origin: PacketOrigin) { note(.ended, origin) }
+        func ended(from origin: PacketOrigin) {
+            note(.ended, origin)
+            other(.ended, origin)
+        }
 
-        func notice(_ notice: CaptureNotice, from origin: PacketOrigin) { note(.incomplete, origin) }
+        func notice(_ notice: CaptureNotice, from origin: PacketOrigin) {
+            note(.incomplete, origin)
+            other(.notice(notice), origin)
+        }
 
         func connection(_ event: ConnectionEvent, from origin: PacketOrigin) {
+            other(.connection(event), origin)
             if event == .refused, let peer = peers.first(where: { $0.endpoint == origin.source }) {
                 broke(peer.id, .refused)
             }
@@ -253,8 +284,12 @@ package struct LocalTraffic: Sendable {
         }
 
         func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
-            guard let cluster = (try? OpenedPacket(bytes, header))?.cluster, clusters.contains(cluster) else { return }
-            body(bytes, header, origin, addressee(origin))
+            guard let packet = try? OpenedPacket(bytes, header), let cluster = packet.cluster else { return }
+            if clusters.contains(cluster) { return body(bytes, header, origin, addressee(origin)) }
+            // Type 0 of the cluster's own packets is PING.
+            if !known.contains(cluster), packet.belongsToCluster, header.type == 0 {
+                other(.foreignPing(bytes.array, header), origin)
+            }
         }
     }
 

@@ -97,9 +97,9 @@ package final class LogFeed: Sendable {
             return state.cost
         }
         guard members.tap != nil else { return Self.socketPause }
-        // Late packets undo repairs, so their arrival must show at once.
-        let isUrgent = sockets?.values.contains { !$0.latePorts.isEmpty } == true
-        return min(max(.milliseconds(isUrgent ? 50 : 500), cost * 4), Self.socketPause)
+        // Late packets undo repairs, so their arrival must show at once. They come only when TCP tries again.
+        let isUrgent = sockets?.values.contains(where: \.isDue) == true
+        return min(isUrgent ? max(.milliseconds(25), cost / 2) : max(.milliseconds(500), cost * 4), Self.socketPause)
     }
 
     // MARK: Reading

@@ -48,7 +48,7 @@ final class LocalFeed: Sendable {
             let began = ContinuousClock.now
             let sockets = await traffic.act { $0 }.connections()
             next = pause(sockets, .now - began)
-            if let sockets { observers.note(.blocked(sockets.mapValues(\.blockedBytes).filter { $1 > 0 })) }
+            if let sockets { observers.note(.sockets(sockets)) }
         } while (try? await Task.sleep(for: next)) != nil
     }
 
@@ -56,6 +56,7 @@ final class LocalFeed: Sendable {
     func capture(cluster: Int32?, within timeout: Duration) async {
         while !Task.isCancelled {
             let traffic = traffic.act { $0 }
+            observers.note(.addresses(traffic.nodes))
             let renewed: LocalTraffic? = try? await race([
                 { try await self.read(traffic, cluster: cluster) },
                 { try await self.renewal(of: traffic, within: timeout) },
@@ -82,6 +83,13 @@ final class LocalFeed: Sendable {
                         case .repeatedToPeer: $0.segmentRepeated(to: peer)
                         case .repeatedByPeer: $0.segmentRepeated(by: peer)
                         }
+                    }
+                } other: { [observers] event, origin in
+                    switch event {
+                    case .connection(let event): observers.note(.connection(event, origin))
+                    case .ended: observers.note(.ended(origin))
+                    case .notice(let notice): observers.note(.notice(notice, origin))
+                    case .foreignPing(let bytes, let header): observers.note(.foreignPing(bytes, header, origin))
                     }
                 } receive: { [observers] bytes, header, origin, addressee in
                     observers.receive(bytes, header, from: origin)

@@ -12,6 +12,8 @@ package final class ServerPoll: Sendable {
         var servers: [Int32: Server] = [:]
         /// The outcome of the latest request to each server; nil after an answer.
         var errors: [Int32: ManagementError?] = [:]
+        /// The peers with which the sockets of this machine show a connection.
+        var connected: Set<Int32> = []
     }
 
     private let group: ServerGroup
@@ -51,6 +53,10 @@ package final class ServerPoll: Sendable {
         }
     }
 
+    func note(_ sockets: [Int32: PeerSockets]?) {
+        state.act { $0.connected = Set((sockets ?? [:]).filter { !$1.ports.isEmpty }.keys) }
+    }
+
     /// Tells a new observer what the servers said at the start.
     func introduce(to observer: any SourceObserver) {
         for server in group.servers { observer.note(.server(server, contacts: nil)) }
@@ -71,6 +77,9 @@ package final class ServerPoll: Sendable {
     /// - Parameter followed: the server whose links decide about gaps. It is asked every second.
     func run(for observers: SourceObservers, following followed: Int32? = nil) async {
         await withDiscardingTaskGroup { tasks in
+            for id in clients.keys where observers.interests.contains(.health) {
+                tasks.addTask { await self.examine(id, observers) }
+            }
             for (id, client) in clients where id == followed || observers.interests.contains(.health) {
                 tasks.addTask {
                     repeat {
@@ -78,6 +87,27 @@ package final class ServerPoll: Sendable {
                     } while (try? await Task.sleep(for: .seconds(id == followed ? 1 : 2))) != nil
                 }
             }
+        }
+    }
+
+    /// Examines a server whenever it answers. The first results come quickly, because a difference must show three times.
+    private func examine(_ id: Int32, _ observers: SourceObservers) async {
+        var (count, pause) = (0, Duration.zero)
+        while (try? await Task.sleep(for: pause)) != nil {
+            let (server, errors, connected) = state.act { ($0.servers[id], $0.errors, $0.connected) }
+            pause = .milliseconds(100)
+            guard let server, errors[id] == .some(nil) else { continue }
+            // The connections matter only for a peer of which nothing else shows that it runs.
+            let hasSilentPeer = server.clusters.values.contains {
+                $0.peers.contains { $1.link == "Up" && errors[$0] != .some(nil) && !connected.contains($0) }
+            }
+            let start = ContinuousClock.now
+            if let result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
+                observers.note(.examined(id, result))
+                count += 1
+            }
+            pause = max(.seconds(count < 3 ? 2 : 10), (.now - start) * (count < 3 ? 1 : 50))
+            pause = min(pause, .seconds(60))
         }
     }
 

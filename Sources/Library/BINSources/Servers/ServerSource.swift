@@ -96,7 +96,12 @@ package final class ServerSource: ClusterSource {
                 tasks.addTask { await feed.countRegistrations(within: group.timeout) }
             }
             if observers.interests.contains(.health) {
-                tasks.addTask { await feed.watchSockets { logs?.note($0, after: $1) ?? LogFeed.socketPause } }
+                tasks.addTask {
+                    await feed.watchSockets { sockets, cost in
+                        poll.note(sockets)
+                        return logs?.note(sockets, after: cost) ?? LogFeed.socketPause
+                    }
+                }
             }
             tasks.addTask { await logs?.run() }
             await tick(observers) {
@@ -146,6 +151,10 @@ package final class ServerSource: ClusterSource {
         guard node.isListed else { return nil }
         let statistics = try await server(node).ask { try await $0.statistics(within: group.timeout) }
         return kind == .contact ? statistics.contacts : statistics.dialogs
+    }
+
+    package func balancerDestinations(of node: SourceNode) async -> [Int: String] {
+        (try? await server(node).balancerDestinations(within: group.timeout)) ?? [:]
     }
 
     private func lister(of node: SourceNode) throws -> RecordLister { RecordLister(of: try server(node), in: group) }

@@ -37,7 +37,7 @@ extension HealingService {
                     ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
                 }
             }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.sleep(for: .milliseconds(links.values.contains(where: \.holdsPackets) ? 25 : 100))
         }
     }
 

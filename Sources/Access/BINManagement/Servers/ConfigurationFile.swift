@@ -1,0 +1,77 @@
+import BINCapture
+import BINMessages
+package import LibC
+import ManagementProtocol
+package import ServerFacts
+
+/// The configuration file of a server that runs on this machine, also in a container (MI-18).
+struct ConfigurationFile: Sendable {
+    private let server: Server
+    private let arguments: ServerArgumentList
+    private let process: Int32?
+
+    init(of server: Server, _ arguments: ServerArgumentList, process: Int32?) {
+        (self.server, self.arguments, self.process) = (server, arguments, process)
+    }
+
+    /// - Parameter age: the seconds since the start of the server.
+    /// - Returns: a failure is a phrase after "because".
+    func read(age: Int32?) async -> Result<ServerSettings, ServerFailure> {
+        guard !arguments.words.isEmpty else { return .failure(ServerFailure("the server does not name its file")) }
+        // A server elsewhere must not choose the files that are read here.
+        var isLocal = true
+        if let host = server.client.address.host {
+            isLocal = await BlockingWork.run { _ in LocalTraffic.resolve(host)?.isLoopback == true }
+            if !isLocal { isLocal = await LocalTraffic.isOwn(host) }
+        }
+        guard isLocal else { return .failure(ServerFailure("its file is on another machine")) }
+        return await BlockingWork.run { _ in read(started: age.map { Int(CaptureTime.now.secondsSinceEpoch) - Int($0) })
+        }
+    }
+
+    private func read(started: Int?) -> Result<ServerSettings, ServerFailure> {
+        let folder = processFolder
+        let path = arguments.path
+        var failure = ServerFailure("")
+        for root in [folder, nil].prefix(folder == nil ? 1 : 2) {
+            var latest = 0
+            func load(_ path: String, _ limit: Int) throws(ScriptReader.Unreadable) -> [UInt8] {
+                let file = WholeFile(root.map { $0 + (path.hasPrefix("/") ? "/root" : "/cwd/") + path } ?? path)
+                let bytes = try file.regularContents(upTo: limit)
+                latest = max(latest, file.modificationTime ?? 0)
+                return bytes
+            }
+            do {
+                let bytes = try load(path, ScriptReader.sizeLimit + 1)
+                var settings = ScriptReader.settings(
+                    in: bytes, at: path, isPreprocessed: arguments.isPreprocessed, files: load)
+                guard settings.node == server.id || settings.node == nil && (root != nil || !settings.gaps.isEmpty)
+                else {
+                    return .failure(ServerFailure("\(path) belongs to another node"))
+                }
+                (settings.release, settings.isNewer) = (server.release, started.map { latest > $0 + 1 } ?? false)
+                return .success(settings)
+            } catch {
+                failure = ServerFailure("\(path) cannot be read: \(error.reason)")
+            }
+        }
+        return .failure(failure)
+    }
+
+    /// The folder of the server in `/proc`; nil unless the process with its id has its arguments.
+    private var processFolder: String? {
+        guard let process, let line = try? WholeFile("/proc/\(process)/cmdline").contents(upTo: 1 << 16) else {
+            return nil
+        }
+        return line.split(separator: 0).map { String(decoding: $0, as: UTF8.self) } == arguments.words
+            ? "/proc/\(process)" : nil
+    }
+}
+
+extension WholeFile {
+    /// Returns the first bytes of a part of a configuration. A pipe or device is refused, because it could block for ever.
+    package func regularContents(upTo limit: Int) throws(ScriptReader.Unreadable) -> [UInt8] {
+        guard !isSpecial else { throw ScriptReader.Unreadable("it is not a regular file") }
+        do { return try contents(upTo: limit) } catch { throw ScriptReader.Unreadable("\(error)") }
+    }
+}

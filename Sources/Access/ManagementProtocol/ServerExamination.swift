@@ -1,0 +1,47 @@
+package import BINFormats
+package import ServerFacts
+
+/// What a server tells about the causes of trouble, and about its data other than phones and calls.
+package struct ServerExamination: Equatable, Sendable {
+    /// The shared memory, in bytes.
+    package struct Memory: Equatable, Sendable {
+        package let total: Int64
+        package let free: Int64
+
+        package init?(total: Int64?, free: Int64?) {
+            guard let total, let free, (1..<1 << 50).contains(total), (0...total).contains(free) else { return nil }
+            (self.total, self.free) = (total, free)
+        }
+
+        package init?(statistics result: JSONValue?) {
+            self.init(total: result?["shmem:total_size"]?.integer, free: result?["shmem:free_size"]?.integer)
+        }
+    }
+
+    /// A number that differs from that of the previous examination.
+    package var number: Int32 = 0
+    package var memory: Memory?
+    /// The seconds since the start of the server.
+    package var age: Int32?
+    /// The latest report about the sync of each capability; empty if the server has never asked for one (MI-17).
+    package var syncReports: [String: String] = [:]
+    /// The remote ends of the BIN connections, as `ADDRESS:PORT`; nil if the server was not asked.
+    package var connections: Set<String>?
+    /// The modules of ``SharedData`` that are known not to be loaded.
+    package var absentModules: Set<String> = []
+    /// The lists, by name.
+    package var lists: [String: ListReading] = [:]
+    package var settings: ServerSettings?
+    /// Why the settings are unknown, as a phrase after "because".
+    package var settingsObstacle = "its configuration file is unknown"
+
+    package init() {}
+
+    /// Reads the result of `sr_list_reports` for the group `clusterer`.
+    package mutating func note(reports result: JSONValue?) {
+        for item in (result?.array ?? []).prefix(256) where item.text(of: "Name").hasPrefix("cap:") {
+            let latest = item["Reports"]?.array?.last?.text(of: "Log") ?? ""
+            syncReports[String(item.text(of: "Name").dropFirst(4))] = String(latest.prefix(200))
+        }
+    }
+}

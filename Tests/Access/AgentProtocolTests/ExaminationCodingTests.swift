@@ -1,0 +1,24 @@
+import AgentProtocol
+import ManagementProtocol
+import ServerFacts
+import Testing
+
+@Suite struct ExaminationCodingTests {
+    @Test func `a report carries an examination, with long lists folded and without secrets`() throws {
+        var (report, examination, settings) = (HostReport(), ServerExamination(), ServerSettings(file: "a.cfg"))
+        var (short, long) = (ListReading(), ListReading())
+        short.rows = ["g1": "Active"]
+        long.rows = Dictionary(uniqueKeysWithValues: (0..<20_000).map { ("gateway \($0)", "Active") })
+        settings.add("1", to: "usrloc.use_domain")
+        settings.add("hush", to: "registrar.gruu_secret")
+        (examination.lists, examination.settings, examination.memory) = (
+            ["short": short, "long": long], settings, .init(total: 9, free: 3)
+        )
+        (report.examination, report.reached) = (examination, [2, 3])
+        let bytes = try AgentMessage(.report(report), number: 1, node: 1).encoded()
+        #expect(!String(decoding: bytes, as: UTF8.self).contains("hush"))
+        report.examination?.lists["long"] = long.folded
+        report.examination?.settings = settings.withoutSecrets
+        #expect(try AgentMessage(decoding: bytes).content == .report(report))
+    }
+}
