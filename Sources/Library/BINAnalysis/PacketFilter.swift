@@ -246,6 +246,9 @@ public struct PacketFilter: Sendable {
         default: break
         }
         return description.nodes.contains { node in
+            if term.key == "callid", let id = ForwardedMessage(node, in: bytes)?.callID {
+                return matches(term, text: id)
+            }
             guard node.isField, isNamed(node, term.key) else { return false }
             return matches(term, node, bytes)
         }

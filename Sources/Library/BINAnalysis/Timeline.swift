@@ -186,6 +186,7 @@ public struct Timeline: CollectingSink {
         }
         for (index, field) in fields.enumerated() {
             if field.kind == .beginRecord, field.name.description == "chunks" { finishGroup(at: index, &aors) }
+            if let callID, ForwardedMessage(field, in: bytes)?.callID == callID { isMentioned = true }
             guard field.kind == .text else { continue }
             switch field.name.description {
             case "aor":

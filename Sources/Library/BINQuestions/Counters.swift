@@ -3,6 +3,7 @@ package import BINMessages
 package import BINReplica
 package import BINSources
 import BINWire
+import ServerFacts
 
 /// The profile counters or the pipes that one node has.
 package struct Counters: Sendable {
@@ -10,6 +11,8 @@ package struct Counters: Sendable {
     package var pipes: [PipeRecord] = []
     /// The names of nodes by id. Nodes without a name are shown by their id.
     package var names: [Int32: String] = [:]
+    /// The URIs of the destinations of `load_balancer`, by row id.
+    package var destinations: [Int: String] = [:]
     /// What the user should know about these counters, as sentences.
     package var remarks: [String] = []
 
@@ -62,6 +65,9 @@ package struct Counters: Sendable {
             case .record: break
             }
             return true
+        }
+        if result.profiles.contains(where: { BalancerLoad(profile: $0.profile, value: $0.value) != nil }) {
+            result.destinations = await source.balancerDestinations(of: node)
         }
         if let obstacle = listener.obstacle {
             result.remarks.append("not checked: the traffic (counts by node), because \(obstacle)")

@@ -1,4 +1,5 @@
 package import BINAnalysis
+import BINCapture
 package import BINQuestions
 package import BINWeb
 
@@ -42,8 +43,8 @@ extension ServicePart {
             guard let cluster = results.first?.cluster else { return }
             if failing != silent { for failure in examination.failures { report(.remark(failure)) } }
             // Findings must not end only because no server answers any more.
-            let events = watch.update((isBlind ? watch.findings : []) + results.flatMap(\.findings), at: cluster.end)
-            site.update(watch.findings, of: cluster)
+            let events = watch.update((isBlind ? watch.findings : []) + results.findings, at: cluster.end)
+            site.update(watch.findings, results.verdict, runningNodes: cluster.runningNodes, at: cluster.end)
             for event in events { report(.change(event)) }
             if silent == nil, events.isEmpty, !isBlind, cluster.runningNodes > 0 {
                 report(.healthy(results.healthySummary))

@@ -68,6 +68,7 @@ enum MetricHelp {
         "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",
 
         "bin_copy_current": "Whether the copy of the cluster's records is current (1) or not (0).",
+        "bin_doctor_checks": "Entries of the doctor's ledger, by kind and state.",
         "bin_doctor_findings": "Present findings, by rule and severity.",
         "bin_doctor_nodes": "Running nodes that the doctor sees.",
     ]

@@ -2,6 +2,7 @@ import BINAnalysis
 import BINCapture
 import BINMessages
 import BINWire
+import ManagementProtocol
 import Testing
 
 @Suite struct LocalLinksTests {
@@ -60,7 +61,9 @@ import Testing
     }
 
     @Test func `blocked bytes are a stalled link without any capture`() throws {
-        #expect(try findings(senders: []) { $0.noteBlocked([2: 900], at: $1) } == ["stalled-link [1, 2]"])
+        var sockets = PeerSockets()
+        sockets.blockedBytes = 900
+        #expect(try findings(senders: []) { $0.note([2: sockets], at: $1) } == ["stalled-link [1, 2]"])
     }
 
     @Test func `the table of sockets tells blocked bytes`() {

@@ -28,7 +28,7 @@ func observed(_ file: String) throws -> ObservedCluster {
         // The capture begins with the first of four starts.
         ("restart-loop", ["restart-loop"], "Node 2 starts again and again: 3 times"),
         // The link 1–2 was cut while node 2 took the tag.
-        ("tag-active-twice", ["tag-active-twice", "lost-updates"], "vip is active on nodes 1 and 2"),
+        ("tag-active-twice", ["lost-updates", "tag-active-twice"], "vip is active on nodes 1 and 2"),
         ("joining-drops-calls", ["foreign-dialog-socket", "sync-drops-calls", "not-synced"], "Node 1 dropped 8 calls"),
         // Node 3 was disabled: it lacked 14 of 21 phones, and the others called its links up.
         ("disabled-node", ["mute-node"], "Node 3 takes the packets of nodes 1 and 2"),
@@ -38,6 +38,11 @@ func observed(_ file: String) throws -> ObservedCluster {
         ("other-table", ["different-settings"], "aliases on node 3; location on nodes 1 and 2"),
         // Node 3 reports every 15 s.
         ("slow-pipe-reports", ["different-settings"], "more than 10 s on node 3"),
+        // In the last four, a firewall on host 2 broke the link, and host 1 was recorded. The servers had their default timers.
+        ("port-dropped", ["failed-connection"], "10.79.0.2:5555 get no answer"),
+        ("connections-closed", ["dropped-connection"], "are accepted, and closed at once"),
+        ("translated-address", ["two-addresses"], "come from 10.79.0.22, but node 1 looks for it at 10.79.0.2"),
+        ("large-segments-lost", ["small-mtu", "full-pipe"], "Large packets from node 1 to node 2"),
     ])
     func `a fault is named`(name: String, rules: [String], words: String) throws {
         let findings = try observed(situation(name)).findings()

@@ -58,7 +58,8 @@ extension FuzzProperty {
         .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .follower, .localChanges, .inflate,
         .envelope,
         .sync, .dialogText, .keyValues, .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address,
-        .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .text, .json, .jsonInput,
+        .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .serverScript, .pastedText, .text,
+        .json, .jsonInput,
     ]
 
     private static let encrypted: [FuzzProperty] = {

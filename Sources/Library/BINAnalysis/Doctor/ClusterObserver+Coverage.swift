@@ -18,6 +18,12 @@ extension ClusterObserver {
         if openHoles.count < ClusterObserver.limit { openHoles.insert(route) }
     }
 
+    /// Withdraws all conclusions from the lack of packets, because the recorder has lost frames.
+    mutating func noteLoss(at time: CaptureTime) {
+        for route in Set(links.keys.map(\.route)) { noteHole(on: route, at: time) }
+        for service in connections.keys { connections[service]?.unanswered = nil }
+    }
+
     /// Withdraws all conclusions from the lack of packets on a route.
     mutating func noteHole(on route: Route, at time: CaptureTime) {
         if lastHoles[route.from] != nil || lastHoles.count < ClusterObserver.limit { lastHoles[route.from] = time }

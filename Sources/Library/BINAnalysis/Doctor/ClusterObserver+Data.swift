@@ -14,6 +14,7 @@ extension ClusterObserver {
         guard let routing = packet.routing else { return }
         var aor = Text()
         var contact = Text()
+        var stored: ContactRecord?
         switch kind {
         case .aorInsert:
             guard let insert = decode(AoRInsert.self, packet, context) else { return }
@@ -22,11 +23,11 @@ extension ClusterObserver {
         case .aorDelete: aor = decode(AoRDelete.self, packet, context)?.aor ?? Text()
         case .contactInsert:
             guard let record = decode(ContactInsert.self, packet, context)?.record else { return }
-            (aor, contact) = (record.aor, record.contact)
+            (aor, contact, stored) = (record.aor, record.contact, record)
         case .contactUpdate:
             guard let record = decode(ContactUpdate.self, packet, context)?.record else { return }
             noteTable(record.domain, packet, context)
-            (aor, contact) = (record.aor, record.contact)
+            (aor, contact, stored) = (record.aor, record.contact, record)
         default:
             guard let key = decode(ContactDelete.self, packet, context) else { return }
             (aor, contact) = (key.aor, key.contact)
@@ -43,11 +44,33 @@ extension ClusterObserver {
         guard !contact.isEmpty, let uri = try? contact.bytes(in: packet.bytes), isDelivered(routing, context) else {
             return
         }
+        let key = subject ^ uri.digest &* 31
+        if owners.samples(key) { noteSample(key, stored, of: name, packet, context) }
         broadcasts.note(
             BroadcastTracker.Change(
-                subject: subject ^ uri.digest &* 31, capability: .contacts, isRemoval: kind == .contactDelete,
+                subject: key, capability: .contacts, isRemoval: kind == .contactDelete,
                 kind: kind.rawValue, cluster: context.cluster, sender: routing.source),
             to: routing.destination, isNew: context.origin.isAcknowledged, at: context.time)
+    }
+
+    /// Notes who changes a contact, and what its fields tell about that node.
+    /// - Parameter record: nil for a removal.
+    private mutating func noteSample(
+        _ key: UInt64, _ record: ContactRecord?, of aor: RawSpan, _ packet: OpenedPacket, _ context: Context
+    ) {
+        guard let record else {
+            return owners.noteRemoval(of: key, by: context.node, at: context.time) { aor.validatedString() ?? "?" }
+        }
+        func digest(_ text: Text) -> UInt64 { (try? text.bytes(in: packet.bytes))?.digest ?? 0 }
+        let form = ContactOwners.Form(cseq: record.cseq, route: digest(record.socket) &* 31 ^ digest(record.received))
+        let isRegistration = owners.noteStore(
+            of: key, form, expires: record.expires, by: context.node, at: context.time
+        ) { aor.validatedString() ?? "?" }
+        guard isRegistration else { return }
+        update(context.node) { $0.clock.note(record.lastModified, at: context.time) }
+        guard let socket = record.socket.name(in: packet.bytes), !socket.isEmpty else { return }
+        let value = socket.contains(":") ? "no tag" : "the tag \(socket)"
+        settings.note(value, of: .socket(cluster: context.cluster), on: context.node, at: context.time)
     }
 
     private mutating func noteTable(_ table: Text, _ packet: OpenedPacket, _ context: Context) {
@@ -87,6 +110,9 @@ extension ClusterObserver {
             let created = kind == .dialogCreated ? decode(DialogCreated.self, packet, context)?.content : nil
             guard let dialog = created ?? decode(DialogUpdated.self, packet, context)?.content else { return }
             callID = dialog.callID
+            if created != nil {
+                update(context.node) { $0.clock.note(UInt64(UInt32(bitPattern: dialog.startTime)), at: context.time) }
+            }
             if let call = CallCounts.Call(dialog, packet.bytes, cluster: context.cluster) {
                 if created != nil {
                     calls.noteCreation(of: call, on: context.node, at: context.time)

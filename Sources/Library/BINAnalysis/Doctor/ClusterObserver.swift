@@ -1,6 +1,7 @@
 public import BINCapture
 public import BINMessages
 import BINWire
+import ServerFacts
 
 /// A packet sink that observes a cluster in one pass, with bounded memory.
 ///
@@ -92,6 +93,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     var pipeLoads = PipeLoads()
     var gateways = GatewayStates()
     var settings = NodeSettings()
+    var owners = ContactOwners()
     var unconfirmedTags: [Route: [UnconfirmedTag]] = [:]
     /// The time of the latest bytes that the capture lacks, by their source, and the number of all such places.
     var lastHoles: [IPAddress: CaptureTime] = [:]
@@ -125,6 +127,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
         if watched[sent] != capture.description.releases, watched.count < ClusterObserver.limit {
             watched[sent] = capture.description.releases
             let capability = header.capability.string(in: bytes) ?? ""
+            if SharedData.named(capability) != nil { update(node) { $0.sent.insert(capability) } }
             misreadings += watch.observe(capture.description, capability: capability).map {
                 ObservedCluster.Misreading(time: origin.time, message: $0)
             }
@@ -134,7 +137,8 @@ public struct ClusterObserver: CollectingSink, Sendable {
         if !openHoles.isEmpty, openHoles.remove(route.route) != nil { noteHole(on: route.route, at: origin.time) }
         guard !isBesideLink(route, message.kind, origin) else { return }
         if !unconfirmedTags.isEmpty { settleTags(on: route.route, port: origin.source.port) }
-        noteLink(route, message.kind, origin)
+        // A change from the log of an agent has no ports, and shows no link.
+        if origin.destination.port != 0 { noteLink(route, message.kind, origin) }
         broadcasts.noteNode(node, in: cluster)
         let source = located[origin.source.address]
         let destination = located[origin.destination.address]
@@ -163,6 +167,9 @@ public struct ClusterObserver: CollectingSink, Sendable {
     public mutating func ended(from origin: PacketOrigin) {
         capture.ended(from: origin)
         signs[origin.source.address]?.lastClosure = origin.time
+        let service = Service(
+            route: Route(from: origin.destination.address, to: origin.source.address), port: origin.source.port)
+        connections[service]?.noteClosure(of: origin.destination.port, at: origin.time)
         guard let node = located[origin.source.address], let peer = located[origin.destination.address] else { return }
         for (key, sync) in syncs where key.requester == node && sync.donor == peer && sync.abortedAt == nil {
             guard let last = sync.lastPacket, origin.time.seconds(since: last) < ClusterObserver.syncTimeout else {
@@ -185,17 +192,14 @@ public struct ClusterObserver: CollectingSink, Sendable {
         switch event {
         case .requested:
             noteSign(of: route.from, at: origin.time)
-            state.unanswered.add(origin.time)
-        case .accepted:
-            state.unanswered = nil
-            state.refused = nil
-            state.lastAccepted = origin.time
+            state.noteRequest(from: origin.source.port, at: origin.time)
+        case .accepted: state.noteAcceptance(of: origin.destination.port, at: origin.time)
         case .refused:
             state.unanswered = nil
             state.refused.add(origin.time)
         case .repeated:
             noteSign(of: route.from, at: origin.time)
-            state.unacknowledged.add(origin.time)
+            state.noteRepetition(ofLostSize: Int(origin.lostSegmentSize), at: origin.time)
             noteRepetition(on: route, port: origin.source.port)
         }
         connections[service] = state
@@ -222,10 +226,13 @@ public struct ClusterObserver: CollectingSink, Sendable {
         let time = origin.time
         // Only a connection that was accepted carries bytes, also if the capture lacks the answer.
         let service = Service(route: key.route, port: origin.destination.port)
-        if connections[service]?.unanswered != nil, origin.isAcknowledged { connections[service]?.unanswered = nil }
+        connections.change(service) { state in
+            if origin.isAcknowledged { state?.unanswered = nil }
+            state?.noteUse(at: time)
+        }
         // New bytes show that the destination acknowledges.
         let data = Service(route: key.route, port: 0)
-        if connections[data]?.unacknowledged != nil { connections[data]?.unacknowledged = nil }
+        connections.change(data) { $0?.unacknowledged = nil }
         if !links.has(key) {
             guard links.count < ClusterObserver.limit else { return }
             if clusterIDs.count < 64 { clusterIDs.insert(key.cluster) }
@@ -275,6 +282,7 @@ extension ObservedLink {
         lastPacket = origin.time
         packets += 1
         if origin.isAcknowledged { hasReturnFrames = true }
+        if kind == .pong { lastPong = origin.time }
         guard kind != .pong else { return onlyAnswers.add(origin.time) }
         lastInitiative = origin.time
         onlyAnswers = nil

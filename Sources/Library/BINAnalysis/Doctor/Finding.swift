@@ -44,6 +44,10 @@ public struct Finding: Hashable, Sendable {
         /// The sender and the receiver; nil if the evidence is not about packets between two nodes.
         public var link: NodePair?
         public var text: String
+        /// False for the content of a file, whose time is only that of its reading.
+        package private(set) var isTimed = true
+
+        init(untimed text: String, at time: CaptureTime) { (self.time, self.text, isTimed) = (time, text, false) }
 
         public init(_ time: CaptureTime, _ link: NodePair? = nil, _ text: String) {
             self.time = time
@@ -102,6 +106,15 @@ public struct Finding: Hashable, Sendable {
             commands: commands)
     }
 
+    /// Whether only a configuration or a log shows the fault.
+    var isFromFile: Bool { !evidence.isEmpty && !evidence.contains(where: \.isTimed) }
+
+    /// Returns whether another cluster has the same finding about the memory or the files of a server.
+    package func isOfSameServer(as other: Finding) -> Bool {
+        (isFromFile || rule == "out-of-memory")
+            && (rule, summary, place.node) == (other.rule, other.summary, other.place.node)
+    }
+
     /// The same finding, as a broken invariant whose cause is unknown.
     var withoutCause: Finding {
         var finding = self
@@ -113,13 +126,15 @@ public struct Finding: Hashable, Sendable {
         remedy = (remedy.hasSuffix(":") ? remedy.dropLast() + "." : remedy) + " " + sentence
     }
 
-    /// Replaces the syncs in the remedy, because they would bring back records that agents remove.
-    mutating func preferHealing() {
+    /// Takes the syncs out of the remedy, and returns whether it had any.
+    /// - Parameter reason: a sentence.
+    @discardableResult
+    mutating func dropSyncs(because reason: String) -> Bool {
         let syncs = [ServerCommand.syncPhones, .syncCalls]
-        guard calls.contains(where: syncs.contains) else { return }
+        guard calls.contains(where: syncs.contains) else { return false }
         calls.removeAll(where: syncs.contains)
-        addToRemedy("Here, leave that sync out: the agents heal the servers, if one runs on each host and is ready.")
-        commands.append("opensips-bin status")
+        addToRemedy("Here, leave that sync out: \(reason)")
+        return true
     }
 
     /// Turns ``calls`` into command lines for these releases. The remedy then states their cost.

@@ -26,14 +26,31 @@ struct IDClaims: Sendable {
     private var ids: [IPAddress: Set<Int32>] = [:]
     /// The ports of PINGs, by destination: of those from the same address, and of the others.
     private var ports: [IPAddress: (own: Set<UInt16>, others: Set<UInt16>)] = [:]
+    /// The addresses from which packets with one id came to one endpoint, by their source port.
+    private var sources: [Connection: Set<IPAddress>] = [:]
+
+    private struct Connection: Hashable {
+        var node: Int32
+        var port: UInt16
+        var destination: IPEndpoint
+    }
 
     private static let limit = 16
+
+    /// The addresses under which one connection was seen. Two servers hardly choose the same port for theirs.
+    var translations: [Set<IPAddress>] { Array(Set(sources.values.filter { $0.count > 1 })) }
 
     mutating func note(_ node: Int32, in cluster: Int32, isPing: Bool, _ origin: PacketOrigin) {
         let (source, destination) = (origin.source.address, origin.destination.address)
         let key = Key(cluster: cluster, node: node, destination: destination)
         guard claims[key].map({ $0.count < Self.limit }) ?? (claims.count < ClusterObserver.limit) else { return }
         claims[key, default: [:]][source].add(origin.time)
+        let connection = Connection(node: node, port: origin.source.port, destination: origin.destination)
+        if origin.source.port > origin.destination.port,
+            sources[connection].map({ $0.count < Self.limit }) ?? (sources.count < ClusterObserver.limit)
+        {
+            sources[connection, default: []].insert(source)
+        }
         if ids[source]?.count ?? 0 < Self.limit { ids[source, default: []].insert(node) }
         var known = ports[destination] ?? ([], [])
         guard isPing, known.own.count + known.others.count < Self.limit else { return }
@@ -48,6 +65,7 @@ struct IDClaims: Sendable {
     /// The ids in use at two addresses at the same time, or by a server that takes itself for another node.
     var shared: [SharedID] {
         var found: [Int32: [Claim]] = [:]
+        let translations = translations
         let keys = claims.keys.sorted {
             $0.destination == $1.destination ? $0.cluster < $1.cluster : $0.destination.isBefore($1.destination)
         }
@@ -60,6 +78,7 @@ struct IDClaims: Sendable {
                 all.contains { other in
                     other.address != one.address && other.pings.last.seconds(since: one.pings.first) > 1
                         && one.pings.last.seconds(since: other.pings.first) > 1
+                        && !translations.contains { $0.isSuperset(of: [one.address, other.address]) }
                 }
             }
             let own = all.filter { $0.address == key.destination && $0.pings.count > 1 && pingsItself($0.address) }

@@ -5,6 +5,8 @@ struct NodeSettings: Sendable {
     enum Subject: Hashable, Comparable, Sendable {
         /// The table in which a node saves its phones (UL-29).
         case table(cluster: Int32)
+        /// The tag of the socket at which its phones register. A node without that tag reaches them from another socket.
+        case socket(cluster: Int32)
         /// Whether a profile has values (DL-36).
         case profile(String)
         /// The algorithm of a pipe (RL-12).

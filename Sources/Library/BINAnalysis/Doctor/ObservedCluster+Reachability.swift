@@ -1,6 +1,7 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ServerFacts
 
 /// The questions about links that several rules ask.
 extension ObservedCluster {
@@ -21,9 +22,32 @@ extension ObservedCluster {
     /// The links on which the destination leaves several PINGs in a row without an answer.
     var unansweredLinks: [(cluster: Int32, pair: NodePair, pings: Attempts)] {
         allLinks.compactMap { cluster, pair, link in
-            guard let pings = link.unanswered, pings.count > 2, pings.duration > 1.5 else { return nil }
-            return (cluster, pair, pings)
+            link.lastingUnanswered.map { (cluster, pair, $0) }
         }
+    }
+
+    /// Returns whether the traffic shows that packets arrive in a direction.
+    /// - Parameter time: nil for any time.
+    func delivers(_ pair: NodePair, after time: CaptureTime?) -> Bool {
+        let connection = connections[pair]
+        guard connection?.lost == nil, connection?.oversized == nil, connection?.dropped == nil else { return false }
+        return links.values.contains { links in
+            guard let link = links[pair], link.hasReturnFrames, time.map({ link.lastPacket > $0 }) ?? true else {
+                return false
+            }
+            let isShown = link.data != nil || link.roundTrip != nil || link.lastTopology != nil
+            // The PONG of the latest PING may be on its way.
+            return link.unanswered.map { _ in isShown && !link.missesPong(at: end) }
+                ?? (isShown || link.lastPong != nil)
+        }
+    }
+
+    /// Returns whether the traffic shows that some node cannot reach this one.
+    func fails(toReach node: Int32) -> Bool {
+        connections.contains {
+            $0.key.to == node && $0.value.failure != nil && !delivers($0.key, after: $0.value.failure?.attempts.first)
+        }
+            || unansweredLinks.contains { $0.pair.to == node }
     }
 
     /// Returns whether a node has sent a packet to another in any cluster, directly or through a third node.
@@ -51,6 +75,11 @@ extension ObservedCluster {
     /// Whether packets between two nodes go through a third one.
     func hasDetour(_ pair: NodePair) -> Bool { [pair, pair.reversed].contains { (detours[$0] ?? nil) != nil } }
 
+    /// What a broken link does.
+    static let linkEffect = "The sides do not learn of each other's phones and calls."
+    /// The default port of `proto_bin`.
+    static let usualPort: UInt16 = 5555
+
     /// What a broken link does if the packets have a detour.
     static let detourEffect =
         "Changes of phones and calls go through another node. If that one fails, the two nodes no longer exchange them."
@@ -61,17 +90,18 @@ extension ObservedCluster {
             $0.value.lastAccepted != nil && $0.value.refused == nil && $0.value.port != 0
         }
         if let own = accepting.first(where: { $0.key.to == node })?.value.port ?? nodes[node]?.port { return own }
-        return accepting.first?.value.port ?? ids.compactMap { nodes[$0]?.port }.first ?? 5555
+        return accepting.first?.value.port ?? ids.compactMap { nodes[$0]?.port }.first ?? Self.usualPort
     }
 
     /// Returns the address at which a node listens, such as `bin:10.0.0.1:5555`.
     func url(of node: Int32) -> String {
-        "bin:\(nodes[node]?.address.map { "\($0)" } ?? "ADDRESS"):\(listeningPort(of: node))"
+        if let url = live.urls[node] ?? live.url(of: node) { return "\(url)" }
+        return "bin:\(nodes[node]?.address.map { "\($0)" } ?? "ADDRESS"):\(listeningPort(of: node))"
     }
 
     /// Returns the id of the cluster in which two nodes talk, or try to.
     func cluster(of pair: NodePair) -> Int32 {
-        links.keys.sorted().first { links[$0]?[pair] != nil || links[$0]?[pair.reversed] != nil }
+        id ?? links.keys.sorted().first { links[$0]?[pair] != nil || links[$0]?[pair.reversed] != nil }
             ?? links.keys.min() ?? 1
     }
 
@@ -108,18 +138,7 @@ extension ObservedCluster {
 enum CapabilityRank {
     /// Returns capabilities in order, the most important first.
     static func sorted(_ names: some Sequence<String>) -> [String] {
-        func rank(_ name: String) -> Int {
-            [CapabilityName.contacts, CapabilityName.dialogs].firstIndex(of: name) ?? 2
-        }
+        func rank(_ name: String) -> Int { SharedData.all.firstIndex { $0.capability == name } ?? .max }
         return names.sorted { (rank($0), $0) < (rank($1), $1) }
-    }
-
-    /// Returns what users notice if a node lacks data of a capability.
-    static func loss(of capability: String) -> String {
-        switch capability {
-        case CapabilityName.contacts: "phones that registered elsewhere cannot be reached"
-        case CapabilityName.dialogs: "calls of other nodes are unknown, so they end if their node fails"
-        default: "data of \(capability) are missing"
-        }
     }
 }

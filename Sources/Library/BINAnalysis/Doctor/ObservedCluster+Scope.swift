@@ -1,10 +1,15 @@
 package import BINCapture
 import BINMessages
 import BINWire
+import ServerFacts
 
 extension ObservedCluster {
     /// The parts of the cluster about which the observations say too little, as phrases after "not checked".
     package func blindSpots(beside findings: [Finding]) -> [String] {
+        limits(beside: findings) + verdict(beside: findings).blindSpots(of: [.link, .capability])
+    }
+
+    private func limits(beside findings: [Finding]) -> [String] {
         let named = guests.union(findings.flatMap(\.place.nodes))
         let running = servers
         guard live.isPassive else { return captureLimits(among: running.filter { !named.contains($0) }, beside: named) }
@@ -34,6 +39,22 @@ extension ObservedCluster {
         let namesLinks = !seen.isEmpty && !coverage.isOneSided && !coverage.isRagged
         let found = "No fault found\(namesLinks ? " on \(Self.phrase(seen.sorted()))" : "") in \(seconds) s."
         return limitsOfScope.map { "\(found) \($0)" } ?? found
+    }
+
+    /// The result of configurations and logs without findings, as sentences.
+    package var scopeOfFiles: String {
+        let files = configurations.map(\.file).listed(atMost: 6)
+        let shared = SharedData.all.filter { data in configurations.contains { $0.cluster(of: data) ?? 0 > 0 } }.map(
+            \.noun)
+        let settings =
+            "No fault found in \(files). "
+            + (shared.isEmpty
+                ? "No module there is known to share data." : "Shared: \(shared.joined(separator: ", ")).")
+        return
+            ((configurations.isEmpty ? [] : [settings])
+            + logs.map { "No error of replication in the \($0.lines.counted("line")) of \($0.name)." }
+            + ["Files do not show that a cluster works: run 'opensips-bin doctor' on a server."]).joined(
+                separator: "\n")
     }
 
     /// The limits of a capture, as sentences; nil if the capture is complete.
@@ -92,6 +113,12 @@ extension ObservedCluster {
         if coverage.holes > 0 { spots.append("what the capture lacks at \(coverage.holes.counted("place"))") }
         if coverage.isRagged { spots.append("links and syncs, because many packets are cut or missing") }
         if !sharedIDs.isEmpty { spots.append("links and syncs, because a node id is not unique") }
+        let clocks = running.compactMap { id in nodes[id]?.clockOffset.map { (id: id, offset: $0) } }
+        if isCaptured, clocks.count == 1, let (id, offset) = clocks.first, abs(offset) > 60 {
+            spots.append(
+                "the clocks: that of node \(id) differs from the capture's by \(Int(offset)) s, and no other node shows its own"
+            )
+        }
         for id in running where startedWithoutSync(id) {
             spots.append("the phones that node \(id) had at its start: it began without a sync, as from a database")
         }
@@ -131,7 +158,7 @@ extension ObservedCluster {
         return doubts
     }
 
-    private static func phrase(_ links: [NodePair]) -> String {
+    static func phrase(_ links: [NodePair]) -> String {
         let shown = links.map { "\($0.from)–\($0.to)" }.listed(atMost: 6)
         return "\(links.count == 1 ? "link" : "links") \(shown)"
     }

@@ -1,6 +1,7 @@
 public import BINCapture
 public import BINMessages
 public import BINWire
+package import ServerFacts
 
 /// Two nodes in the order of a direction: packets go from the first to the second.
 public struct NodePair: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -51,6 +52,9 @@ public struct ObservedCluster: Sendable {
         public var dialogSockets: [String: SocketUse] = [:]
         /// The number of seconds by which the clock of the node is ahead of the observer's.
         public var clockOffset: Double?
+        var clock = ClockSamples()
+        /// The capabilities of which the node sent data.
+        var sent: Set<String> = []
         /// The complete lists of capabilities that the node announced, by cluster id.
         var clusters: [Int32: Set<String>] = [:]
         /// The latest times at which a new run of the node sent its first update (CL-21).
@@ -195,6 +199,18 @@ public struct ObservedCluster: Sendable {
     var pipeLoads = PipeLoads()
     var gateways = GatewayStates()
     var settings = NodeSettings()
+    var owners = ContactOwners()
+    /// The id of a live cluster.
+    var id: Int32?
+    /// The connections and the unanswered PINGs by address, also where no node is known.
+    var paths: [ConnectionPath] = []
+    var unansweredRoutes: [UnansweredRoute] = []
+    /// The addresses under which one connection was seen, before and after NAT.
+    var translations: [Set<IPAddress>] = []
+    /// The configurations of the servers.
+    package var configurations: [ServerSettings] = []
+    /// The logs that the user has named.
+    package var logs: [LogReview] = []
 
     public init(period: ClosedRange<CaptureTime>) { self.period = period }
 
@@ -241,6 +257,7 @@ public struct ObservedLink: Sendable {
     public var roundTrip: Double?
     /// Whether the source asked for the list of nodes since the latest PONG. Servers do so while a link is not up.
     var asksForList = false
+    var lastPong: CaptureTime?
     /// The latest FULL_TOP_UPDATE.
     var lastTopology: CaptureTime?
     /// The packets of modules, and the port to which the latest one went.
@@ -249,6 +266,16 @@ public struct ObservedLink: Sendable {
     /// Whether the capture has frames in the opposite direction of a connection, such as acknowledgements.
     var hasReturnFrames = false
     var packets = 0
+
+    /// The PINGs without a PONG, if they are more than a restart or a lost packet explains.
+    var lastingUnanswered: Attempts? { unanswered.flatMap { $0.count > 2 && $0.duration > 1.5 ? $0 : nil } }
+
+    /// Returns whether a PONG is overdue. A sender whose data flow on has not missed it.
+    func missesPong(at end: CaptureTime) -> Bool {
+        guard let unanswered, lastingUnanswered == nil else { return unanswered != nil }
+        return end.seconds(since: unanswered.first) > (unanswered.count > 1 ? 2 : 5)
+            && data.map { $0.last < unanswered.first } ?? true
+    }
 
     init(at time: CaptureTime) {
         firstPacket = time
@@ -274,36 +301,6 @@ public struct Attempts: Hashable, Sendable {
 
     /// The number of seconds between the first and the last attempt.
     public var duration: Double { last.seconds(since: first) }
-}
-
-/// The TCP connections from one host to another, as far as they failed.
-public struct ObservedConnections: Sendable {
-    /// Requests that the destination refused, and their port. Nil after the destination accepted one.
-    public var refused: Attempts?
-    /// Requests without any answer. Nil after an answer.
-    public var unanswered: Attempts?
-    /// Retransmissions of bytes that the destination does not acknowledge. Nil after new bytes.
-    public var unacknowledged: Attempts?
-    public var lastAccepted: CaptureTime?
-    /// The port of the failed requests.
-    public var port: UInt16 = 0
-
-    /// Adds the state of another port of the same host.
-    mutating func merge(_ other: ObservedConnections) {
-        if (other.refused?.count ?? 0) > (refused?.count ?? 0) { (refused, port) = (other.refused, other.port) }
-        if (other.unanswered?.count ?? 0) > (unanswered?.count ?? 0) {
-            (unanswered, port) = (other.unanswered, other.port)
-        }
-        unacknowledged = unacknowledged ?? other.unacknowledged
-        lastAccepted = [lastAccepted, other.lastAccepted].compactMap { $0 }.max()
-    }
-
-    /// The failures that show that packets do not reach the destination, although it did not refuse them.
-    public var lost: Attempts? {
-        // One retransmission is normal. Several over more than a second are not.
-        let stalled = [unacknowledged, unanswered].compactMap { $0 }.filter { $0.count > 2 && $0.duration > 1 }
-        return stalled.min { $0.first < $1.first }
-    }
 }
 
 /// A change of a contact or dialog that a node was not sent.

@@ -2,6 +2,8 @@ public import BINCapture
 public import BINMessages
 import BINWire
 public import ClusterProtocol
+import ManagementProtocol
+import ServerFacts
 
 /// The nodes of a cluster at one moment, with their links, sharing tags and findings.
 public struct ClusterPicture: Sendable {
@@ -50,6 +52,9 @@ public struct ClusterPicture: Sendable {
     package var scope: String?
     /// What was not observed in a live cluster, as phrases after "not checked".
     package var blindSpots: [String] = []
+    package var verdict = Verdict()
+    /// The URIs of the destinations of `load_balancer`, by row id.
+    package var destinations: [Int: String] = [:]
 
     /// The sharing tags that are active on no node, because several nodes gave them up.
     var idleTags: Set<String> { Set(findings.filter { $0.rule == "tag-active-nowhere" }.compactMap(\.place.tag)) }
@@ -61,6 +66,8 @@ public struct ClusterPicture: Sendable {
     public init(_ cluster: ObservedCluster, _ snapshot: ClusterSnapshot? = nil) {
         time = cluster.end
         findings = cluster.findings()
+        verdict = cluster.verdict(beside: findings)
+        destinations = cluster.balancerDestinations
         if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
         let stopped = Set(findings.filter { $0.rule == "node-down" }.compactMap(\.place.node))
         // A member knows at once which nodes it reaches.
@@ -145,5 +152,12 @@ extension ObservedCluster {
         if isLive { return live.missingLinks[pair] == nil && !live.stalls.contains { $0.link == pair } }
         if refusals(pair) != nil || connections[pair]?.lost != nil { return false }
         return hasSent(pair) && !unanswered.contains(pair)
+    }
+}
+
+extension ObservedCluster {
+    fileprivate var balancerDestinations: [Int: String] {
+        let server = live.localNode.flatMap { live.examined[$0] } ?? live.examined.min { $0.key < $1.key }?.value
+        return BalancerLoad.destinations(in: server?.latest.lists[SharedList.balancerRows.name]?.rows ?? [:])
     }
 }

@@ -100,6 +100,10 @@ public struct MemberHistory: Sendable {
         if pictures.count == MemberHistory.pictureLimit {
             pictures = stride(from: 0, to: pictures.count, by: 2).map { pictures[$0] }
         }
+        // A ledger grows with the square of the nodes, so only the latest one is kept.
+        if !pictures.isEmpty {
+            (pictures[pictures.count - 1].verdict, pictures[pictures.count - 1].destinations) = (Verdict(), [:])
+        }
         pictures.append(picture)
         current.removeNodes(except: Set(picture.nodes.filter(\.isRunning).map(\.id)))
     }

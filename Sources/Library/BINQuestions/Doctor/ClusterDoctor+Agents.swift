@@ -2,6 +2,7 @@ package import BINAnalysis
 import BINCapture
 import BINMember
 package import BINMessages
+package import BINReplica
 package import ManagementProtocol
 
 // The evidence that the agents of other hosts pass on. It counts as that of a management interface.
@@ -11,6 +12,19 @@ extension ClusterDoctor {
         var report = ServerReport(of: id, listing)
         report.release = release
         evidence.state.act { $0.observer.note(report, of: node) }
+    }
+
+    /// - Parameter peers: the nodes to which the packets of the server are shown to get through.
+    package func note(_ examination: ServerExamination?, reached peers: Set<Int32>, of node: Int32) {
+        evidence.state.act { state in
+            state.observer.note(reached: peers, from: node)
+            if let examination { state.observer.note(examination, of: node, at: .now) }
+        }
+    }
+
+    /// Replaces the nodes whose records of a kind are compared with those of another one.
+    package func note(compared nodes: Set<Int32>, _ kind: ClusterRecord.Kind) {
+        evidence.state.act { $0.observer.note(compared: nodes, in: kind.capability) }
     }
 
     package func noteSilence(of node: Int32, reason: String) {

@@ -138,6 +138,7 @@ public final class ClusterDoctor: Sendable {
         }
         let (data, failures) = try await copies.read(wanted, from: source, refused: refusals)
         var differences: [LiveObservations.DataDifference] = []
+        var compared: [ClusterRecord.Kind: Set<Int32>] = [:]
         for kind in LiveCopies.kinds where reasons[kind] == nil {
             reasons[kind] = failures[kind]?.values.min()
             let read = (wanted[kind] ?? []).filter { node in
@@ -148,6 +149,7 @@ public final class ClusterDoctor: Sendable {
                 do {
                     let survey = try await source.survey(kind, on: site, from: data.only(site.compactMap(\.id)))
                     differences += survey.outliers(at: .now)
+                    compared[kind, default: []].formUnion(site.compactMap(\.id))
                 } catch {
                     reasons[kind] = reasons[kind] ?? "\(error)"
                 }
@@ -156,7 +158,27 @@ public final class ClusterDoctor: Sendable {
         try Task.checkCancellation()
         let synced = data.only((wanted[.dialog] ?? []).filter { !$0.isListed }.compactMap(\.id))
         evidence.state.act { $0.observer.note(differences, dialogsOf: synced) }
+        // Agents compare with each other.
+        for kind in LiveCopies.kinds where !sparesServers { note(compared: compared[kind] ?? [], kind) }
         obstacles.act { $0 = reasons }
+    }
+
+    /// Waits until the local server has tried its failed links again, if its traffic can be read.
+    /// - Parameter progress: gets the largest number of seconds that remain, now and then.
+    func awaitAttempts(since start: ContinuousClock.Instant, progress: (Int) -> Void) async throws {
+        var told: ContinuousClock.Instant?
+        while case let cluster = cluster, cluster.awaitsAttempt, evidence.state.act({ $0.trafficObstacle == nil }) {
+            // An attempt takes some seconds, too.
+            let rest = start + .seconds(cluster.nodeTimeout + 15) - .now
+            guard rest > .zero else { return }
+            if told.map({ .now - $0 > .seconds(15) }) ?? true {
+                progress(Int(rest.components.seconds))
+                told = .now
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
+        // The first packets of an attempt do not show all of it.
+        if told != nil { try await Task.sleep(for: .seconds(4)) }
     }
 
     /// Returns the nodes whose records can be read now. A silent server has its own finding.

@@ -72,8 +72,26 @@ final class Evidence: SourceObserver {
         state.act { state in
             // Only a part of the packets of an encrypted cluster can be read.
             state.hasPackets = state.trafficObstacle != LocalTraffic.encrypted
-            state.observer.receive(bytes, header, from: origin.source.address, at: .now)
+            // A change from the log of an agent has no port, and shows no link.
+            guard isPassive, origin.source.port != 0 else {
+                return state.observer.receive(bytes, header, from: origin.source.address, at: .now)
+            }
+            state.observer.receive(bytes, header, from: Self.current(origin))
         }
+    }
+
+    /// Returns the origin with a time that fits the reports of the servers, even if the clock was set meanwhile.
+    private static func current(_ origin: PacketOrigin) -> PacketOrigin {
+        var (origin, now) = (origin, CaptureTime.now)
+        if abs(now.seconds(since: origin.time)) > 10 { origin.time = now }
+        return origin
+    }
+
+    private func observe(
+        _ origin: PacketOrigin, in state: inout State, _ body: (inout ClusterObserver, PacketOrigin) -> Void
+    ) {
+        let origin = Self.current(origin)
+        state.observer.observe(at: origin.time) { body(&$0, origin) }
     }
 
     func note(_ event: SourceEvent) {
@@ -89,12 +107,19 @@ final class Evidence: SourceObserver {
                 (state.trafficObstacle, state.hasPackets) = (reason, false)
             case .framesLost:
                 state.loss = .now
-                state.observer.local?.noteGap(at: .now)
+                state.observer.noteLoss(at: .now)
             case .logged(cluster):
                 state.logged = .now
                 // A log shows changes, and a working peer may have none.
                 state.observer.local?.noteGap(at: .now)
-            case .blocked(let bytes): state.observer.local?.noteBlocked(bytes, at: .now)
+            case .sockets(let sockets): state.observer.local?.note(sockets, at: .now)
+            case .addresses(let nodes): state.observer.addresses = nodes
+            case .examined(let id, let examination): state.observer.note(examination, of: id, at: .now)
+            case .connection(let event, let origin): observe(origin, in: &state) { $0.connection(event, from: $1) }
+            case .ended(let origin): observe(origin, in: &state) { $0.ended(from: $1) }
+            case .notice(let notice, let origin): observe(origin, in: &state) { $0.notice(notice, from: $1) }
+            case .foreignPing(let bytes, let header, let origin):
+                state.observer.receive(bytes.span.bytes, header, from: Self.current(origin))
             case .probed(let id, _, let isRefused) where isPassive:
                 if isRefused == true { state.observer.noteRefusal(by: id, at: .now) }
             case .probed(let id, let url, let isRefused):

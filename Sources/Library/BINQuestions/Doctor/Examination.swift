@@ -11,24 +11,32 @@ package struct Examination: Sendable {
     private let source: any ClusterSource
     private let release: Release?
     private let guest: Diagnosis.Guest?
+    private let files: ServerFiles
     /// One for each live cluster.
     private let doctors: [ClusterDoctor]
 
     /// Begins to observe a source that does not run yet.
     /// - Parameter release: the release of all nodes; nil to detect it.
-    package init(of source: any ClusterSource, release: Release?, ignoring guest: Diagnosis.Guest?) {
-        (self.source, self.release, self.guest) = (source, release, guest)
+    package init(
+        of source: any ClusterSource, release: Release?, ignoring guest: Diagnosis.Guest?,
+        with files: ServerFiles = ServerFiles()
+    ) {
+        (self.source, self.release, self.guest, self.files) = (source, release, guest, files)
         doctors = (source.isLive ? source.clusters : []).map { ClusterDoctor(of: $0, in: source, release: release) }
     }
 
     /// Looks at a running source for a time, or at all of a capture.
-    /// - Returns: no diagnosis if a capture has no packet of a cluster.
-    package func look(for duration: Duration) async throws -> [Diagnosis] {
+    /// - Parameter waiting: if set, the look lasts until failed links were tried again. It gets the seconds that may remain.
+    /// - Returns: no diagnosis if a capture has neither a packet of a cluster nor a connection that fails.
+    package func look(for duration: Duration, waiting: (@Sendable (Int) -> Void)? = nil) async throws -> [Diagnosis] {
         guard source.isLive else {
-            let cluster = try await source.traffic(into: ClusterObserver(release: release)).cluster()
-            return cluster.map { [Diagnosis($0, ignoring: guest)] } ?? []
+            let observer = try await source.traffic(into: ClusterObserver(release: release))
+            let result = observer.observations().map { Diagnosis($0, ignoring: guest, with: files) }
+            return result.map { observer.cluster() == nil && $0.findings.isEmpty ? [] : [$0] } ?? []
         }
+        let start = ContinuousClock.now
         _ = try await doctors.concurrentMap { try await $0.look(for: duration) }
+        for doctor in doctors { if let waiting { try await doctor.awaitAttempts(since: start, progress: waiting) } }
         var results = diagnoses
         let needed = Int(LocalLinks.silenceLimit) + 5
         for index in results.indices where source.member == nil && duration < .seconds(needed) {
@@ -43,11 +51,12 @@ package struct Examination: Sendable {
     /// The present state of each live cluster.
     package var diagnoses: [Diagnosis] {
         doctors.map { doctor in
-            var result = Diagnosis(doctor.cluster, ignoring: guest)
+            var result = Diagnosis(doctor.cluster, ignoring: guest, with: files)
             result.blindSpots = doctor.blindSpots(of: result.cluster, beside: result.findings)
             guard doctors.count > 1 else { return result }
             result.blindSpots = result.blindSpots.map { "in cluster \(doctor.id), \($0)" }
             for index in result.findings.indices { result.findings[index].place.cluster = doctor.id }
+            for index in result.verdict.entries.indices { result.verdict.entries[index].place.cluster = doctor.id }
             return result
         }
     }

@@ -30,7 +30,7 @@ extension ServerReport {
         links = listing.peers.mapValues { $0.isEnabled ? $0.link : "disabled" }
         urls = listing.peers.compactMapValues(\.url)
         neighbours = listing.neighbours
-        capabilities = listing.capabilities
+        (capabilities, disabledCapabilities) = (listing.capabilities, listing.disabledCapabilities)
         for (tag, isActive) in listing.tags { tags["\(tag)/\(cluster)"] = isActive }
     }
 }

@@ -57,7 +57,9 @@ package struct AgentService: Sendable {
         if let stateFolder {
             WholeFile(stateFolder + "/").createFolders()
             guard LibC.access(stateFolder, W_OK) == 0 else {
-                throw ServiceFailure(description: "cannot write to the folder \(stateFolder): \(SystemError.last)")
+                throw ServiceFailure(
+                    description: "cannot write to the folder \(stateFolder): \(SystemError.last); --state names another"
+                )
             }
         }
         let seat = try await statedSeat()
@@ -124,7 +126,8 @@ package struct AgentService: Sendable {
 
     private static func measure(_ model: AgentConsole, _ site: DoctorSite, hasPeers: Bool) {
         let picture = model.picture(at: nil)
-        site.update(picture.findings, runningNodes: picture.nodes.count(where: \.isRunning), at: picture.time)
+        site.update(
+            picture.findings, picture.verdict, runningNodes: picture.nodes.count(where: \.isRunning), at: picture.time)
         Gauge(label: "bin_agent_not_checked").record(picture.blindSpots.count)
         guard hasPeers else { return }
         Gauge(label: "bin_agent_hosts_unknown").record(

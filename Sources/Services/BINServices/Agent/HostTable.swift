@@ -79,6 +79,15 @@ struct HostTable: Sendable {
 
     mutating func endComparison(of kind: ClusterRecord.Kind, with node: Int32) { hosts[node]?.comparisons[kind] = nil }
 
+    /// Returns the hosts with which the comparison of a kind is proved at present.
+    func compared(_ kind: ClusterRecord.Kind) -> Set<Int32> {
+        Set(
+            hosts.filter {
+                $1.isKnown && $1.report.count(of: kind) != nil
+                    && $1.comparisons[kind].map { $0.obstacle == nil } == true
+            }.keys)
+    }
+
     /// Returns the nodes whose records differ from those of most others.
     ///
     /// A node agrees with this one about each record that their comparison does not name. So the pairs tell all holders.

@@ -72,12 +72,27 @@ final class OtherHosts: Sendable {
                 "in cluster \(doctor.id), \($0)"
             }
             for index in findings.indices { findings[index].place.cluster = doctor.id }
-            picture.findings += findings
+            var verdict = cluster.verdict(beside: findings)
+            for index in verdict.entries.indices { verdict.entries[index].place.cluster = doctor.id }
+            picture.verdict.entries += verdict.entries
+            picture.findings += findings.filter { [known = picture.findings] finding in
+                !known.contains(where: finding.isOfSameServer)
+            }
             further.formUnion(cluster.servers)
         }
         picture.findings = table.act { [found = picture.findings, uptime] in $0.settle(found, at: uptime) }
         own.note(picture.findings)
-        table.act { $0 }.complete(&picture, seenFrom: own.node, further: further, doubt: own.doubt)
+        let known = table.act { $0 }
+        known.complete(&picture, seenFrom: own.node, further: further, doubt: own.doubt)
+        // The findings of the other agents count in the ledger, too.
+        picture.verdict.entries.removeAll { $0.place.cluster == nil }
+        picture.verdict.entries.insert(
+            contentsOf: doctor.cluster.verdict(beside: picture.findings.filter { $0.place.cluster == nil }).entries,
+            at: 0)
+        for kind in LiveCopies.kinds {
+            let peers = own.doubt(about: kind) == nil ? known.compared(kind) : []
+            for doctor in own.doctors { doctor.note(compared: peers.isEmpty ? [] : peers.union([own.node]), kind) }
+        }
         if own.isBusy {
             picture.blindSpots.append(
                 "the links and tags of node \(own.node), because its management interface is busy with a list")
@@ -148,6 +163,7 @@ final class OtherHosts: Sendable {
                 }
                 doctor.note(listing, release: report.release, of: peer.node)
             }
+            for doctor in own.doctors { doctor.note(report.examination, reached: report.reached, of: peer.node) }
         } catch {
             table.act { $0.noteFailure("\(error)", of: peer) }
         }

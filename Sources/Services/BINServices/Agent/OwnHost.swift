@@ -86,7 +86,9 @@ final class OwnHost: SourceObserver {
                 report.otherListings = server.clusters.filter { $0.key != console.doctor.id }
                 report.failure =
                     report.listing == nil ? Server.absence(from: console.doctor.id, in: server.clusters.keys) : ""
+            case .examined(_, let examination): report.examination = examination
             case .silent(let interface, let error):
+                report.examination = nil
                 (report.listing, report.otherListings, report.failure) = (nil, [:], "\(interface.client): \(error)")
             default: break
             }
@@ -98,7 +100,8 @@ final class OwnHost: SourceObserver {
         let (objects, records, now) = (findings.map(\.json), records, CaptureTime.now.secondsSinceEpoch)
         let contacts = doubt(about: .contact) == nil ? records?.contacts.registeredCount(at: now) : nil
         let dialogs = doubt(about: .dialog) == nil ? records?.dialogs.count : nil
-        known.act { ($0.findings, $0.contacts, $0.dialogs) = (objects, contacts, dialogs) }
+        let reached = doctors.reduce(into: Set<Int32>()) { $0.formUnion($1.cluster.reachedFromHere) }
+        known.act { ($0.findings, $0.contacts, $0.dialogs, $0.reached) = (objects, contacts, dialogs, reached) }
     }
 
     var report: HostReport {

@@ -3,7 +3,9 @@ import BINFormats
 import BINMessages
 import BINReplica
 import BINStore
+import BINWeb
 import BINWire
+import ServerFacts
 
 extension ClusterPicture.Node {
     func json(host: String?) -> JSONValue {
@@ -42,9 +44,13 @@ extension ClusterData.Node {
 }
 
 extension ProfileRecord {
-    var json: JSONValue {
+    /// - Parameter destinations: the URIs of the destinations of `load_balancer`, by row id.
+    func json(among destinations: [Int: String]) -> JSONValue {
+        let load = BalancerLoad(profile: profile, value: value).map { [("load", $0.json(among: destinations))] }
         let value: JSONValue = value.map { .string($0) } ?? .null
-        return ["profile": .string(profile), "value": value, "count": .of(total), "nodes": .counts(nodes)]
+        return .object(
+            [("profile", .string(profile)), ("value", value), ("count", .of(total)), ("nodes", .counts(nodes))]
+                + (load ?? []))
     }
 }
 

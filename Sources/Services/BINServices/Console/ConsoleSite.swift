@@ -131,7 +131,8 @@ package struct ConsoleSite: Sendable {
         return [
             "time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json)),
             "scope": picture.scope.map { .string($0) } ?? .null,
-            "notChecked": .array(picture.blindSpots.map { .string($0) }),
+            "notChecked": .array(picture.blindSpots.map { .string($0) }), "ledger": picture.verdict.json,
+            "shown": picture.verdict.entries.isEmpty ? .null : .string(picture.verdict.summary),
         ]
     }
 
@@ -194,9 +195,10 @@ package struct ConsoleSite: Sendable {
         let data = try await model.data(at: query.time)
         let records = try await data.profileCounters().filter { name == nil || $0.profile == name }
         if let name, records.isEmpty { throw ConsoleProblem(.notFound, "no node has counted calls in profile \(name)") }
+        let destinations = model.isLive ? try await model.picture(at: nil).destinations : [:]
         return [
             "time": .seconds(data.time),
-            "profiles": .array(query.highest(records, by: \.total).map(\.json)),
+            "profiles": .array(query.highest(records, by: \.total).map { $0.json(among: destinations) }),
         ]
     }
 

@@ -308,7 +308,7 @@ function capabilityLine({ name, synced }, node) {
 // MARK: Findings
 
 // `scope` is a sentence about what was observed. It may be missing.
-function showFindings({ scope, notChecked }) {
+function showFindings({ scope, notChecked, ledger, shown }) {
   if (isSelectedIn(id("findings"))) return;
   // Keeps open what the reader opened.
   const open = new Set([...document.querySelectorAll("#findings details[open]")].map(details => details.dataset.key));
@@ -333,6 +333,16 @@ function showFindings({ scope, notChecked }) {
     id("findings").append(html("p", { class: "dim" }, "Nothing was observed until this moment."));
   }
   id("findings").append(...notChecked.map(spot => html("p", { class: "note unchecked" }, `Not checked: ${spot}.`)));
+  if (ledger?.length) id("findings").append(ledgerView(ledger, shown, open.has("ledger")));
+}
+
+function ledgerView(ledger, shown, isOpen) {
+  const states = { broken: ["bad", "broken"], "not-checked": ["warn", "not checked"], works: ["good", "shown to work"] };
+  const groups = Object.entries(states).map(([state, [kind, words]]) => ({ kind, words, entries: ledger.filter(entry => entry.state === state) }));
+  return html("details", { class: "ledger", "data-key": "ledger", open: isOpen },
+    html("summary", {}, "Checks: " + groups.map(({ words, entries }) => `${entries.length} ${words}`).join(", ")), html("p", { class: "note" }, shown),
+    html("ul", {}, groups.flatMap(({ kind, words, entries }) => entries.slice(0, 200).map(({ subject, evidence }) =>
+      html("li", {}, html("b", {}, subject), " ", html("span", { class: kind }, words), html("span", { class: "dim" }, ": " + evidence))))));
 }
 
 // MARK: Counters
@@ -370,7 +380,8 @@ function showPipes(pipes) {
 
 function showProfiles(profiles) {
   const most = Math.max(1, ...profiles.map(profile => profile.count));
-  showCounters(id("profiles"), profiles, ({ profile, value, count }) => [value ? `${profile}: ${value}` : profile, count / most, plural(count, "call")]);
+  showCounters(id("profiles"), profiles, ({ profile, value, count, load }) => [
+    load ? `${load.resource} on ${load.destination ?? "destination " + load.id}` : value ? `${profile}: ${value}` : profile, count / most, plural(count, "call")]);
 }
 
 // MARK: Repairs

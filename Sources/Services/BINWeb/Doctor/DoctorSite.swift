@@ -9,12 +9,13 @@ import Synchronization
 ///
 /// | request | response |
 /// |---|---|
-/// | `GET /findings` | an object with the time of the latest look, the number of nodes, and the findings |
-/// | `GET /metrics` | `bin_doctor_findings`: the number of findings by rule and severity, and `bin_doctor_nodes` |
+/// | `GET /findings` | an object with the time of the latest look, the number of nodes, the findings, and the ledger |
+/// | `GET /metrics` | `bin_doctor_findings`: the number of findings by rule and severity, `bin_doctor_checks` and `bin_doctor_nodes` |
 /// | `GET /healthz` | status 200 if the diagnosis sees a node, otherwise 503 |
 public final class DoctorSite: Sendable {
     private struct State {
         var findings: [Finding] = []
+        var verdict = Verdict()
         var time: CaptureTime?
         var nodes = 0
     }
@@ -27,12 +28,18 @@ public final class DoctorSite: Sendable {
 
     /// Publishes the findings of the latest look at a cluster.
     public func update(_ findings: [Finding], of cluster: ObservedCluster) {
-        update(findings, runningNodes: cluster.runningNodes, at: cluster.end)
+        update(findings, cluster.verdict(beside: findings), runningNodes: cluster.runningNodes, at: cluster.end)
     }
 
-    package func update(_ findings: [Finding], runningNodes nodes: Int, at time: CaptureTime) {
-        state.withLock { $0 = State(findings: findings, time: time, nodes: nodes) }
+    package func update(_ findings: [Finding], _ verdict: Verdict, runningNodes nodes: Int, at time: CaptureTime) {
+        state.withLock { $0 = State(findings: findings, verdict: verdict, time: time, nodes: nodes) }
         Gauge(label: "bin_doctor_nodes").record(nodes)
+        for kind in Verdict.Kind.allCases {
+            for state in Verdict.State.allCases {
+                Gauge(label: "bin_doctor_checks", dimensions: [("kind", kind.rawValue), ("state", state.rawValue)])
+                    .record(verdict.entries.count { $0.kind == kind && $0.state == state })
+            }
+        }
         // Rules without findings have the value 0, so that alerts end.
         for rule in DiagnosticRule.all {
             for severity in Finding.Severity.allCases {
@@ -46,12 +53,12 @@ public final class DoctorSite: Sendable {
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
         guard request.method == .GET else { return .onlyGET }
-        let (findings, time, nodes) = state.withLock { ($0.findings, $0.time, $0.nodes) }
+        let (findings, verdict, time, nodes) = state.withLock { ($0.findings, $0.verdict, $0.time, $0.nodes) }
         switch request.path {
         case "/findings":
             let answer: JSONValue = [
                 "time": time.map { .seconds($0) } ?? .null, "nodes": .of(nodes),
-                "findings": .array(findings.map(\.json)),
+                "findings": .array(findings.map(\.json)), "ledger": verdict.json,
             ]
             return .json(answer.text)
         case "/metrics": return .metrics(metrics)

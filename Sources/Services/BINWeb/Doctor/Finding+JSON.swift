@@ -18,11 +18,7 @@ extension Finding {
         guard let rule = json["rule"]?.string, let severity = Severity(rawValue: json.text(of: "severity")) else {
             return nil
         }
-        let origin = json["where"] ?? .null
-        var place = Place(
-            node: origin["node"]?.int32, link: origin["link"]?.link, capability: origin["capability"]?.string,
-            tag: origin["tag"]?.string)
-        place.cluster = origin["cluster"]?.int32
+        let place = Place(json: json["where"] ?? .null)
         let evidence = (json["evidence"]?.array ?? []).compactMap { item in
             item["time"]?.time.map { Evidence($0, item["link"]?.link, item.text(of: "text")) }
         }
@@ -49,7 +45,14 @@ extension JSONValue {
 }
 
 extension Finding.Place {
-    fileprivate var json: JSONValue {
+    init(json: JSONValue) {
+        self.init(
+            node: json["node"]?.int32, link: json["link"]?.link, capability: json["capability"]?.string,
+            tag: json["tag"]?.string)
+        cluster = json["cluster"]?.int32
+    }
+
+    var json: JSONValue {
         var members: [(name: String, value: JSONValue)] = []
         if let cluster { members.append(("cluster", .of(cluster))) }
         if let node { members.append(("node", .of(node))) }

@@ -20,6 +20,7 @@ struct AgentState: Sendable {
     let counts: [JSONValue]
     let findings: [Finding]
     let blindSpots: [String]
+    let verdict: Verdict
 
     init(from call: HTTPCall) async throws {
         func get(_ name: String) async throws -> JSONValue {
@@ -44,13 +45,18 @@ struct AgentState: Sendable {
         let diagnosis = try await get("findings")
         findings = (diagnosis["findings"]?.array ?? []).compactMap(Finding.init(json:))
         blindSpots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
+        verdict = Verdict(json: diagnosis["ledger"])
         counts = try await get("counts")["nodes"]?.array ?? []
     }
 
     func list(_ name: String) -> [JSONValue] { cluster[name]?.array ?? [] }
 
+    /// The blind spots, and the configurations that were not compared. Those alone leave the cluster proved by its data.
+    var unchecked: [String] { blindSpots + verdict.blindSpots(of: [.settings]) }
+
     var healthySummary: String {
-        (blindSpots.isEmpty ? "Nothing is wrong: " : "Nothing is wrong in what was checked: ")
+        (unchecked.isEmpty ? "Nothing is wrong: " : "Nothing is wrong in what was checked: ")
             + list("nodes").count { $0["running"] == .bool(true) }.counted("node") + "."
+            + (verdict.entries.isEmpty ? "" : "\n\(verdict.summary)")
     }
 }

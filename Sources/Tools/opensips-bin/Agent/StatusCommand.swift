@@ -16,7 +16,7 @@ struct StatusCommand: AsyncParsableCommand {
             was not checked. 'opensips-bin doctor' adds evidence and remedies.
 
             With --json it prints one object with state (healthy, unproved or faulty), view, nodes, links, tags, counts, \
-            findings and notChecked. /openapi.json of the agent describes them.
+            findings, notChecked and ledger. /openapi.json of the agent describes them.
 
             Exit status: 0 healthy, 1 the agent does not answer, 2 wrong usage, 3 there is a warning or a critical finding, \
             4 there is none, but a part of the cluster was not checked.
@@ -39,7 +39,7 @@ struct StatusCommand: AsyncParsableCommand {
                     "state": .string(verdict), "view": state.view, "nodes": .array(state.list("nodes")),
                     "links": .array(state.list("links")), "tags": .array(state.list("tags")),
                     "counts": .array(state.counts), "findings": .array(state.findings.map(\.json)),
-                    "notChecked": .array(state.blindSpots.map { .string($0) }),
+                    "notChecked": .array(state.blindSpots.map { .string($0) }), "ledger": state.verdict.json,
                 ])
         } else {
             write(state, verdict, to: output)
@@ -63,8 +63,8 @@ struct StatusCommand: AsyncParsableCommand {
             output.append("\n")
             table.write(to: output)
         }
-        if !state.blindSpots.isEmpty { output.append("\n") }
-        for spot in state.blindSpots { output.append("not checked: \(spot.printable)\n") }
+        if !state.unchecked.isEmpty { output.append("\n") }
+        for spot in state.unchecked { output.append("not checked: \(spot.printable)\n") }
     }
 
     private func row(of node: JSONValue, in state: AgentState) -> [String] {

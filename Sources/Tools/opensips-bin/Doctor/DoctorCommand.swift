@@ -9,6 +9,7 @@ import BINSources
 import BINWeb
 import BINWire
 import ManagementProtocol
+import NIOPosix
 
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -18,17 +19,23 @@ struct DoctorCommand: AsyncParsableCommand {
             sudo opensips-bin doctor
             opensips-bin doctor --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
             opensips-bin doctor capture.pcap
+            opensips-bin doctor sip1.cfg sip2.cfg
+            journalctl -u opensips | opensips-bin doctor -
             opensips-bin doctor --from 1=bin:127.0.0.1:5555 --id 9 --listen bin:127.0.0.9:5555
             opensips-bin doctor --explain stuck-link
 
             Prints each finding with its place, its effect on phones and calls, the evidence, and the remedy. The most harmful \
-            finding comes first. Consequences of another finding are left out.
+            finding comes first. Consequences of another finding are left out. A clean result names what was shown to work, \
+            and what was not compared.
 
             \(ServerArguments.discussion) It also watches the BIN traffic of this machine, and says on standard error what it \
             could not check. \(ServerArguments.agentDiscussion)
 
-            A capture of half a minute is enough for most findings. It should have the traffic of the cluster and all \
-            attempts to connect, also those to wrong ports:
+            Files are known by their content. Configurations are compared with each other, and logs are explained. Both can \
+            stand beside a capture, --mi or --local.
+
+            A capture should last two minutes, because a failed link is silent for one. It should have the traffic of the \
+            cluster and all attempts to connect, also those to wrong ports:
 
             tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]))'
 
@@ -44,18 +51,26 @@ struct DoctorCommand: AsyncParsableCommand {
             2 wrong usage, 3 something is wrong.
             """)
 
-    @Argument(help: CaptureSet.help)
+    @Argument(
+        help: ArgumentHelp(
+            "Captures, configurations and logs of servers, plain or compressed; '-' is standard input.",
+            valueName: "file"))
     var files: [String] = []
 
     @Option(
-        help: "Explain a rule instead: what it means, how it is recognised, and what to do. 'all' prints every rule.")
+        help:
+            "Explain a rule or a line of a server's log instead: what it means, and what to do. 'all' prints every rule."
+    )
     var explain: String?
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup(title: "Joining") var membership: MembershipArguments
 
-    @Option(help: "The number of seconds for which to look at a live cluster.")
+    @Option(
+        help:
+            "The number of seconds for which to look at a live cluster. By default, a look also waits until a failed link is tried again."
+    )
     var seconds = usualSeconds
 
     private static let usualSeconds = 30
@@ -70,56 +85,60 @@ struct DoctorCommand: AsyncParsableCommand {
     @Flag(
         help: """
             Print one JSON object per line: 'rule', 'severity', 'where', 'since', 'summary', 'effect', 'evidence' and \
-            'remedy'; with --explain 'rule' and 'explanation'.
+            'remedy'; with --explain 'rule' and 'explanation'; with --ledger 'kind', 'where', 'subject', 'state' and 'evidence'.
             """)
     var json = false
 
+    @Flag(
+        help:
+            "Print the ledger instead of the findings: each node, link, capability and configuration, with its state and evidence."
+    )
+    var ledger = false
+
     func validate() throws {
         if let explain {
-            guard explain == "all" || DiagnosticRule.named(explain) != nil else {
-                let names = DiagnosticRule.all.map(\.name).joined(separator: ", ")
-                throw ValidationError("there is no rule '\(explain)'; there are \(names)")
-            }
+            _ = try RuleExplanation.all(for: explain)
             if !files.isEmpty { throw ValidationError("--explain needs no capture") }
         } else {
-            if !files.isEmpty, membership.isRequested || !servers.mi.isEmpty {
-                throw ValidationError("--from and --mi are for a live cluster, without a capture file")
-            }
-            try choice.check()
+            if files.isEmpty { try choice(for: []).check() }
             guard seconds > 0 else { throw ValidationError("--seconds must be a number above 0") }
         }
-        if !files.isEmpty, watch { throw ValidationError("--watch needs a live cluster, not a capture") }
+        if files.count(where: { $0 == "-" }) > 1 { throw ValidationError("'-' can be given only once") }
         if http != nil, !watch { throw ValidationError("--http needs --watch") }
+        if ledger, watch { throw ValidationError("--ledger cannot be combined with --watch; /findings has the ledger") }
+        // Only a configuration or a log can stand beside a live cluster.
+        let isCapture = { (path: String) in InputPreview.text(of: path) == nil }
+        if namesServers || watch, files.contains(where: { $0 == "-" || isCapture($0) }) {
+            throw ValidationError(
+                watch
+                    ? "--watch needs a live cluster, not a capture"
+                    : "--from, --mi and --local are for a live cluster, without a capture file")
+        }
     }
 
-    private var choice: SourceChoice {
-        get throws { try SourceChoice(files, servers, membership, for: .diagnosis(waits: watch)) }
+    private var namesServers: Bool { membership.isRequested || servers.isRequested }
+
+    private func choice(for captures: [String]) throws -> SourceChoice {
+        try SourceChoice(captures, servers, membership, for: .diagnosis(waits: watch))
     }
 
     func run() async throws {
-        let output = OutputBuffer()
-        if let explain {
-            let rules = explain == "all" ? DiagnosticRule.all : [DiagnosticRule.named(explain)].compactMap { $0 }
-            for (index, rule) in rules.enumerated() {
-                if json {
-                    output.append(
-                        line: .object([("rule", .string(rule.name)), ("explanation", .string(rule.explanation))]))
-                    continue
-                }
-                output.append("\(index > 0 ? "\n" : "")\(rule.name)\n\n")
-                for line in Paragraphs.wrapped(rule.explanation) { output.append("\(line)\n") }
-            }
-            return output.flush()
+        if let explain { return try RuleExplanation.all(for: explain).print(json: json) }
+        let texts = try await NIOThreadPool.singleton.runIfActive {
+            try ServerFiles(files, release: membership.release)
         }
+        if texts.hasTexts, texts.captures.isEmpty, !namesServers, !watch { return try show([Diagnosis(of: texts)]) }
+        let (captures, choice) = (texts.captures, try self.choice(for: texts.captures))
+        if texts.hasTexts { try choice.check() }
         if !watch, seconds == Self.usualSeconds, let state = try await choice.agent?.diagnosis() {
-            return try show(state.findings, otherwise: state.healthySummary, state.blindSpots)
+            return try show(state.findings, state.verdict, otherwise: state.healthySummary, state.unchecked)
         }
         let runner = membership.log.runner(at: http)
         let file = try? membership.provisioning()
         let guest = file?.node.flatMap { node in file?.url.map { (node, $0) } }
         if watch {
             let parts = try await choice.using { source in
-                let examination = Examination(of: source, release: try choice.release, ignoring: guest)
+                let examination = Examination(of: source, release: try choice.release, ignoring: guest, with: texts)
                 return [
                     ServicePart.diagnosis(examination, firstLook: .seconds(seconds), runner.metrics) {
                         $0.print(json: json)
@@ -129,32 +148,50 @@ struct DoctorCommand: AsyncParsableCommand {
             }
             return try await runner.run(parts, serving: "findings and metrics")
         }
-        if !files.isEmpty, membership.cluster != nil {
+        if !captures.isEmpty, membership.cluster != nil {
             Terminal.complain("--cluster is ignored: all clusters of a capture are checked")
         }
         let (examination, results) = try await choice.using { source in
             if source.isLive, Terminal.standardErrorIsTerminal { Terminal.complain("looking for \(seconds) s") }
-            let examination = Examination(of: source, release: try choice.release, ignoring: guest)
-            return (examination, try await source.run { try await examination.look(for: .seconds(seconds)) })
+            let examination = Examination(of: source, release: try choice.release, ignoring: guest, with: texts)
+            let waiting: @Sendable (Int) -> Void = {
+                Terminal.complain("a link is down; waiting up to \($0) s for the server's next attempt")
+            }
+            return (
+                examination,
+                try await source.run {
+                    try await examination.look(
+                        for: .seconds(seconds), waiting: seconds == Self.usualSeconds ? waiting : nil)
+                }
+            )
         }
         for failure in examination.failures { Terminal.complain(failure) }
         guard !results.isEmpty else {
             throw CommandFailure(
-                "there is no packet of a cluster (OpenSIPS 2.3 and later) in \(files.joined(separator: ", "))")
+                "there is no packet of a cluster (OpenSIPS 2.3 and later) in \(captures.joined(separator: ", ")). "
+                    + "A failed link is silent for node_timeout, 60 s by default: record for two minutes, with all attempts to connect"
+            )
         }
-        let findings = results.flatMap(\.findings).sorted { $0.severity > $1.severity }
-        if files.isEmpty, findings.isEmpty, results.contains(where: { $0.cluster.runningNodes == 0 }) {
+        let findings = results.findings
+        if captures.isEmpty, findings.isEmpty, results.contains(where: { $0.cluster.runningNodes == 0 }) {
             throw CommandFailure("cannot observe the cluster: no server answers")
         }
         if findings.isEmpty, let failure = examination.unidentified.first {
             throw CommandFailure("\(failure). The other servers show no fault")
         }
-        try show(findings, otherwise: results.healthySummary, results.blindSpots)
+        try show(results)
     }
 
-    private func show(_ findings: [Finding], otherwise summary: String, _ blindSpots: [String]) throws {
+    private func show(_ results: [Diagnosis]) throws {
+        try show(results.findings, results.verdict, otherwise: results.healthySummary, results.blindSpots)
+    }
+
+    private func show(_ findings: [Finding], _ verdict: Verdict, otherwise summary: String, _ blindSpots: [String])
+        throws
+    {
         let output = OutputBuffer()
-        for (index, finding) in findings.enumerated() {
+        if ledger { verdict.write(to: output, json: json) }
+        for (index, finding) in findings.enumerated() where !ledger {
             if json {
                 output.append(line: finding.json)
             } else {
@@ -162,7 +199,7 @@ struct DoctorCommand: AsyncParsableCommand {
                 for line in finding.lines { output.append("\(line)\n") }
             }
         }
-        if findings.isEmpty, !json { output.append("\(summary.printableLines)\n") }
+        if findings.isEmpty, !json, !ledger { output.append("\(summary.printableLines)\n") }
         output.flush()
         for spot in blindSpots { Terminal.complain(notChecked: spot) }
         if !findings.isEmpty { throw ExitCode(3) }

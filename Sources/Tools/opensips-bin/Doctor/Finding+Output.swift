@@ -39,7 +39,8 @@ extension Finding.Place {
 
 extension Finding.Evidence {
     fileprivate var lines: [String] {
-        let start = "\(WallClock.local.text(time, decimals: 3, hasDate: false))  \(link.map { "\($0)  " } ?? "")"
+        let start =
+            isTimed ? "\(WallClock.local.text(time, decimals: 3, hasDate: false))  \(link.map { "\($0)  " } ?? "")" : ""
         let text = Paragraphs.wrapped(text.printable, indent: 12 + start.count)
         return text.enumerated().map { ($0 == 0 ? start : String(repeating: " ", count: start.count)) + $1 }
     }
@@ -61,5 +62,19 @@ extension DiagnosisReport {
                     ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
                     : "over: \(finding.rule): \(finding.summary.printable)\n\n")
         }
+    }
+}
+
+extension Verdict {
+    func write(to output: OutputBuffer, json: Bool) {
+        var table = TextTable(["subject", "state", "evidence"])
+        for entry in entries {
+            if json {
+                output.append(line: entry.json)
+            } else {
+                table.append([entry.subject, entry.state.rawValue, entry.evidence])
+            }
+        }
+        if !json { table.write(to: output) }
     }
 }

@@ -4,6 +4,8 @@ import BINMessages
 import BINQuestions
 import BINReplica
 import BINStore
+import BINWeb
+import ServerFacts
 
 struct ProfilesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -31,7 +33,7 @@ struct ProfilesCommand: AsyncParsableCommand {
     @Flag(
         help: """
             Print one JSON object per line: profile, value (null if it has none), with --store dialogs, count (null if no node \
-            broadcast one), and nodes.
+            broadcast one), and nodes. A load of load_balancer also has load, with resource, id and destination.
             """)
     var json = false
 
@@ -54,12 +56,19 @@ struct ProfilesCommand: AsyncParsableCommand {
         let profile = profile?.withoutReplicationSuffix
         var printer = CounterPrinter(
             ["profile", "value"] + (calls == nil ? [] : ["dialogs"]), names: counters.names, json: json)
-        for row in ProfileRow.rows(counters.profiles, calls) where profile == nil || row.profile == profile {
+        for row in ProfileRow.rows(counters.profiles, calls) {
+            let load = BalancerLoad(profile: row.profile, value: row.value)
+            guard profile == nil || [row.profile, load?.resource].contains(profile) else { continue }
             var cells = [
                 ("profile", JSONValue.string(row.profile)), ("value", row.value.map { .string($0) } ?? .null),
             ]
             if let calls = row.calls { cells.append(("dialogs", .of(calls))) }
-            printer.print(cells, row.record?.total, row.record?.nodes ?? [:])
+            let names = load.map {
+                ["load of \($0.resource)", counters.destinations[$0.row] ?? "destination \($0.row)"]
+            }
+            let further = load.map { [("load", $0.json(among: counters.destinations))] }
+            printer.print(
+                cells, row.record?.total, row.record?.nodes ?? [:], named: names ?? [], further: further ?? [])
         }
         printer.finish()
     }
@@ -144,9 +153,16 @@ private struct CounterPrinter {
     }
 
     /// Prints a counter, with its `total` (nil if no node broadcast it) and its `counts` by node id.
-    mutating func print(_ columns: [(name: String, value: JSONValue)], _ total: Int?, _ counts: [Int32: Int]) {
+    /// - Parameters:
+    ///   - first: replaces the first cells of the table.
+    ///   - further: members that only JSON has.
+    mutating func print(
+        _ columns: [(name: String, value: JSONValue)], _ total: Int?, _ counts: [Int32: Int],
+        named first: [String] = [],
+        further: [(name: String, value: JSONValue)] = []
+    ) {
         let members = columns + ClusterRecord.counts(total, counts, names: names)
-        results.print(members.map { Self.cell($0.value) }, .object(members))
+        results.print(first + members.dropFirst(first.count).map { Self.cell($0.value) }, .object(members + further))
     }
 
     private static func cell(_ value: JSONValue) -> String {

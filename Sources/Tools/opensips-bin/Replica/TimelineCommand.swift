@@ -132,6 +132,8 @@ private enum TimelineLine {
             let names = [
                 ("  ", "contact"), ("  ", "fromUri"), ("  CSeq ", "cseq"), ("  expires ", "expires"), ("  ", "state"),
             ]
+            let forwarded = mention.fields.lazy.compactMap { ForwardedMessage($0, in: mention.bytes.span.bytes) }.first
+            if let forwarded { return line + "  \(mention.message)  \(forwarded.firstLine.printable)" }
             return line + "  \(mention.message)" + cells(ListedRecord(mention), names)
         }
     }

@@ -4,6 +4,7 @@ import BINMessages
 import BINReplica
 import BINWire
 import ManagementProtocol
+import ServerFacts
 
 extension FuzzProperty {
     /// An answer of a server reads the same in any parts, and no text about a server traps or reveals a password.
@@ -23,6 +24,10 @@ extension FuzzProperty {
                 Release(version: value),
                 ServerStatistics(value).contacts
             )
+            var (reading, examination) = (ListReading(), ServerExamination())
+            for list in SharedData.all.flatMap(\.lists) { reading.add(value, of: list) }
+            examination.note(reports: value)
+            _ = (reading.folded, ServerArgumentList(value).path, ServerExamination.Memory(statistics: value))
             _ = ClusterListing.clusters(nodes: value, topology: value, capabilities: value, tags: value)
         }
         var search = CallSearch(callID: "c", pageSize: 4)

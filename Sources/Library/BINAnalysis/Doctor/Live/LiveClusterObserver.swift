@@ -3,40 +3,41 @@ public import BINMessages
 import BINReplica
 public import BINWire
 public import ClusterProtocol
+package import ManagementProtocol
 
-/// Fills an ``ObservedCluster`` with the observations of a member.
+/// Fills an ``ObservedCluster`` with the observations of a member, or with the reports of servers and the traffic of one.
 ///
 /// A member sees the packets that it receives, and the links that every node reports. It does not see packets between
-/// two other nodes. So the observed cluster has no ``ObservedCluster/links``, and rules that need them find nothing.
+/// two other nodes, so its cluster has no ``ObservedCluster/links``. The traffic of a server is read as a capture is.
 public struct LiveClusterObserver: Sendable {
-    private let clusterID: Int32
-    private let node: Int32
+    let clusterID: Int32
+    let node: Int32
     private let address: IPEndpoint
     let release: Release?
     /// The nodes that the operator named.
     package var namedNodes: Set<Int32>
-    private let start: CaptureTime
+    let start: CaptureTime
     private(set) var now: CaptureTime
     /// Reads the packets of the recent past. Its successor takes over when it is old, so that the memory stays small
     /// and old evidence is forgotten.
-    private var packets: ClusterObserver
+    private(set) var packets: ClusterObserver
     private var successor: ClusterObserver
     private var successorStart: CaptureTime
-    private var nodes: [Int32: ObservedCluster.Node] = [:]
-    private var live = LiveObservations()
+    private(set) var nodes: [Int32: ObservedCluster.Node] = [:]
+    private(set) var live = LiveObservations()
     /// The comparison that a program has begun; nil if none has.
     var comparison: OneReading?
     private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
-    /// The named nodes of which a packet has arrived.
-    private var heard: Set<Int32> = []
     private var refusals: [Int32: CaptureTime] = [:]
     /// The sockets of all dialogs that each node had in the latest comparison.
-    private var dialogSockets: [Int32: [String: ObservedCluster.SocketUse]] = [:]
+    private(set) var dialogSockets: [Int32: [String: ObservedCluster.SocketUse]] = [:]
 
     /// The traffic of the server on this machine, if it is watched without a member.
     package var local: LocalLinks?
+    /// The nodes at the addresses that the local server lists.
+    package var addresses: [IPAddress: Int32] = [:]
 
     /// The differences that agents have found; nil without agents.
     package var lastingDifferences: [LiveObservations.DataDifference]?
@@ -73,26 +74,43 @@ public struct LiveClusterObserver: Sendable {
     public mutating func receive(
         _ bytes: RawSpan, _ header: PacketHeader, from source: IPAddress, at time: CaptureTime
     ) {
-        now = max(now, time)
-        let origin = PacketOrigin(
-            time: time, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address)
-        packets.receive(bytes, header, from: origin)
-        if now.seconds(since: successorStart) > Self.generation / 2 { successor.receive(bytes, header, from: origin) }
-        if now.seconds(since: successorStart) > Self.generation {
-            for (node, role) in packets.roles { successor.note(role, of: node) }
-            (packets, successor) = (successor, ClusterObserver(release: release))
-            successorStart = now
-        }
+        receive(
+            bytes, header,
+            from: PacketOrigin(time: time, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address))
+    }
+
+    /// Processes a packet in the traffic of the local server.
+    package mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        let (source, time) = (origin.source.address, origin.time)
+        observe(at: time) { $0.receive(bytes, header, from: origin) }
         guard !packets.capture.description.hasFailure, let kind = packets.capture.description.candidate?.kind,
             case .node(_, let sender) = packets.capture.description.sender
         else { return }
         if kind == .fullTopologyUpdate || kind == .linkStateUpdate, reporters.count < ClusterObserver.limit {
             reporters.insert(sender)
         }
-        if namedNodes.contains(sender) { heard.insert(sender) }
+        if live.heard.count < ClusterObserver.limit { live.heard[sender] = time }
         if sender == local?.node, nodes[sender]?.address == nil { nodes[sender]?.address = source }
         local?.notePacket(of: sender, at: time)
         comparison?.receive(bytes, header, from: source, at: time)
+    }
+
+    /// Passes a packet or an event of the traffic to the observers of the recent past.
+    package mutating func observe(at time: CaptureTime, _ body: (inout ClusterObserver) -> Void) {
+        now = max(now, time)
+        body(&packets)
+        if now.seconds(since: successorStart) > Self.generation / 2 { body(&successor) }
+        if now.seconds(since: successorStart) > Self.generation {
+            for (node, role) in packets.roles { successor.note(role, of: node) }
+            (packets, successor) = (successor, ClusterObserver(release: release))
+            successorStart = now
+        }
+    }
+
+    /// Records that the capture has lost frames.
+    package mutating func noteLoss(at time: CaptureTime) {
+        local?.noteGap(at: time)
+        observe(at: time) { $0.noteLoss(at: time) }
     }
 
     /// Returns the newest release that fits the packets of a node.
@@ -110,7 +128,7 @@ public struct LiveClusterObserver: Sendable {
             sites[peer.node] = peer.sipAddress
             if peer.link == .up { live.urls[peer.node] = peer.url }
             let isHearsay = peer.nextHop != nil && peer.link != .up && live.servers[peer.node] == nil
-            let isUnheard = isHearsay && namedNodes.contains(peer.node) && !heard.contains(peer.node)
+            let isUnheard = isHearsay && namedNodes.contains(peer.node) && live.heard[peer.node] == nil
             live.unheard[peer.node] = isUnheard ? live.unheard[peer.node] ?? time : nil
             if peer.nextHop != nil {
                 known.firstSign = known.firstSign ?? time
@@ -145,6 +163,7 @@ public struct LiveClusterObserver: Sendable {
         }
         live.servers[id] = report
         live.silences[id] = nil
+        live.hasReported.insert(id)
         var server = nodes[id] ?? ObservedCluster.Node(id: id)
         server.firstSign = server.firstSign ?? report.time
         server.lastSign = report.time
@@ -156,6 +175,21 @@ public struct LiveClusterObserver: Sendable {
         noteLinks(live.isPassive ? noteListedNodes() : [:])
         if local?.node == id { local?.note(report) }
     }
+
+    /// Adds what a server has told about its memory, lists and settings. A repeated examination is ignored.
+    package mutating func note(_ examination: ServerExamination, of id: Int32, at time: CaptureTime) {
+        guard live.servers[id] != nil, live.examined[id]?.latest.number != examination.number else { return }
+        if live.examined[id]?.add(examination, at: time) == nil {
+            live.examined[id] = ExaminedServer(examination, at: time)
+        }
+        live.lists = ListComparison.all(on: live.examined, live.servers)
+    }
+
+    /// Records the peers to which another agent has shown the packets of its server to get through.
+    package mutating func note(reached peers: Set<Int32>, from id: Int32) { live.reached[id] = peers }
+
+    /// Records the nodes whose phones or calls were compared with those of another one.
+    package mutating func note(compared nodes: Set<Int32>, in capability: String) { live.compared[capability] = nodes }
 
     /// Adds the nodes that the servers list, and returns the links of those that run.
     private mutating func noteListedNodes() -> [Int32: Set<Int32>] {
@@ -203,7 +237,12 @@ public struct LiveClusterObserver: Sendable {
     }
 
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
-    public mutating func noteSilence(of id: Int32) { live.servers[id] = nil }
+    public mutating func noteSilence(of id: Int32) {
+        (live.servers[id], live.reached[id]) = (nil, nil)
+        if live.examined.removeValue(forKey: id) != nil {
+            live.lists = ListComparison.all(on: live.examined, live.servers)
+        }
+    }
 
     /// Like ``noteSilence(of:)``. Without a member, the silence is also a finding.
     package mutating func noteSilence(of id: Int32, reason: String, at time: CaptureTime) {
@@ -216,7 +255,8 @@ public struct LiveClusterObserver: Sendable {
 
     /// Forgets what another agent has told of a server.
     package mutating func forgetServer(_ id: Int32) {
-        (live.servers[id], live.silences[id]) = (nil, nil)
+        noteSilence(of: id)
+        live.silences[id] = nil
         noteLinks(noteListedNodes())
     }
 
@@ -265,52 +305,6 @@ public struct LiveClusterObserver: Sendable {
             }
         }
         live.missingLinks = missing
-    }
-
-    /// The nodes on loopback addresses in a cluster of several machines. Other machines cannot reach them, so they are no servers.
-    private var rowsOfGuests: [Int32] {
-        let areLocal = live.servers.values.flatMap(\.urls).map {
-            ($0.key, IPAddress($0.value.host)?.isLoopback == true)
-        }
-        return areLocal.contains { !$0.1 } ? areLocal.filter(\.1).map(\.0) : []
-    }
-
-    // MARK: Result
-
-    /// Returns the cluster as observed so far.
-    public func cluster() -> ObservedCluster {
-        var cluster = ObservedCluster(period: start...max(start, now))
-        cluster.links[clusterID] = [:]
-        for (id, known) in nodes where id != node {
-            var node = known
-            if let seen = packets.nodes[id] {
-                node.aors = seen.aors
-                node.dialogSockets = seen.dialogSockets
-                node.clockOffset = seen.clockOffset
-                node.starts = seen.starts
-            }
-            // Reports hold until their server fails to answer.
-            if live.isPassive, live.unreached[id] == nil { node.lastSign = now }
-            node.dialogSockets.merge(dialogSockets[id] ?? [:]) { own, _ in own }
-            node.releases = packets.capture.releases(of: CapturedNode(id: id))
-            if let release = live.servers[id]?.release, release.isKnown { node.releases = ReleaseSet(release) }
-            cluster.nodes[id] = node
-        }
-        cluster.roles = packets.roles.dictionary
-        // While a named node runs, its packets show whether it is a guest.
-        for id in namedNodes where !(nodes[id]?.isRunning(at: now) ?? false) { cluster.roles[id] = .server }
-        cluster.pipes = packets.pipes.mapValues { $0.filter { $0.key != node } }
-        (cluster.pipeLoads, cluster.gateways) = (packets.pipeLoads, packets.gateways)
-        cluster.calls = packets.calls
-        cluster.prematureRemovals = packets.registrations?.removals ?? []
-        cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
-        (cluster.live, cluster.isHealed) = (live, isHealed)
-        cluster.live.differences += lastingDifferences ?? []
-        cluster.live.hasAgents = lastingDifferences != nil
-        for id in namedGuests.union(rowsOfGuests) where cluster.roles[id] != .server { cluster.roles[id] = .observer }
-        for id in Set(live.servers.keys).union(live.silences.keys) { cluster.roles[id] = .server }
-        if let local, live.servers[local.node] != nil { cluster.live.stalls = local.stalls(at: now) }
-        return cluster
     }
 }
 

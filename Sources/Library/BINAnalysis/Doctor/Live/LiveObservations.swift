@@ -63,6 +63,18 @@ public struct LiveObservations: Sendable {
     var silences: [Int32: Finding.Evidence] = [:]
     /// The signs that links are up, but deliver nothing.
     var stalls: [Finding.Evidence] = []
+    /// The server whose traffic or sockets are read.
+    var localNode: Int32?
+    /// The time of the latest packet of each node.
+    var heard: [Int32: CaptureTime] = [:]
+    /// The servers whose management interface has answered at some time.
+    var hasReported: Set<Int32> = []
+    /// For each server, the peers to which TCP is shown to deliver its bytes.
+    var reached: [Int32: Set<Int32>] = [:]
+    /// The nodes whose records were compared with those of another one, by capability.
+    var compared: [String: Set<Int32>] = [:]
+    var examined: [Int32: ExaminedServer] = [:]
+    var lists: [ListComparison] = []
 }
 
 /// The state of a server in its own words, from its management interface.
@@ -79,6 +91,7 @@ public struct ServerReport: Hashable, Sendable {
     /// The number of stored contacts.
     public var contacts: Int?
     package var release: Release?
+    package var disabledCapabilities: Set<String> = []
     /// The links of the server, and of each node to which it has a route.
     package var neighbours: [Int32: Set<Int32>] = [:]
 

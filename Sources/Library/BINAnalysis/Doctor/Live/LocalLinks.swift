@@ -1,5 +1,6 @@
 package import BINCapture
 import BINWire
+package import ManagementProtocol
 
 /// Finds stalled links of the server on this machine without PINGs, which busy servers leave out (CL-85).
 package struct LocalLinks: Sendable {
@@ -11,6 +12,7 @@ package struct LocalLinks: Sendable {
     private var lastOwnPacket: CaptureTime?
     private var encrypted: Set<Int32> = []
     private var blocked: [Int32: (since: CaptureTime, bytes: Int)] = [:]
+    private var connected: (peers: Set<Int32>, time: CaptureTime)?
 
     /// The silence that counts as a stall, in seconds. By default, an idle server sends a PING every four.
     package static let silenceLimit = 15.0
@@ -33,9 +35,17 @@ package struct LocalLinks: Sendable {
     /// Records that the capture lost frames. They may have come from any peer.
     package mutating func noteGap(at time: CaptureTime) { silentSince = silentSince.mapValues { _ in time } }
 
-    /// Records the number of bytes that TCP cannot deliver, by peer.
-    package mutating func noteBlocked(_ bytes: [Int32: Int], at time: CaptureTime) {
+    /// Records the connections of the server, by peer.
+    package mutating func note(_ sockets: [Int32: PeerSockets], at time: CaptureTime) {
+        let bytes = sockets.mapValues(\.blockedBytes).filter { $1 > 0 }
         blocked = Dictionary(uniqueKeysWithValues: bytes.map { ($0, (blocked[$0]?.since ?? time, $1)) })
+        connected = (Set(sockets.filter { !$1.ports.isEmpty && $1.blockedBytes == 0 }.keys), time)
+    }
+
+    /// Returns the peers whose link is up, and has a connection on which no bytes wait.
+    func reached(at time: CaptureTime) -> Set<Int32> {
+        guard let connected, time.seconds(since: connected.time) < 10 else { return [] }
+        return connected.peers.intersection(silentSince.keys)
     }
 
     func stalls(at time: CaptureTime) -> [Finding.Evidence] {

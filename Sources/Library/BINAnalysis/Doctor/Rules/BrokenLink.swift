@@ -1,10 +1,13 @@
 import BINCapture
 import BINMessages
+import BINWire
 
 extension DiagnosticRule {
     static let brokenLink = DiagnosticRule(
         "broken-link", needsAnswers: true,
-        consequences: ["half-configured-node", "stuck-link", "stalled-link", "lost-updates", "not-synced"],
+        consequences: [
+            "half-configured-node", "stuck-link", "stalled-link", "lost-updates", "not-synced", "missing-link",
+        ],
         explanation: """
             Two nodes run, but no packet gets from one to the other in either direction. The network between them is broken, \
             or a firewall blocks it.
@@ -32,9 +35,10 @@ extension DiagnosticRule {
                 "broken-link", .critical, place, since: attempts.map(\.1.first).min(),
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) is cut off from all other nodes." }
                     ?? "No packet gets through between \(cluster.names(peers)).",
-                effect: "The sides do not learn of each other's phones and calls.",
+                effect: ObservedCluster.linkEffect,
                 evidence: attempts.map { $1.evidence($0, "no answer") },
-                remedy: "Repair the network between the nodes. Then get the missed changes:",
+                remedy:
+                    "Repair the network between the nodes: TCP must reach \(peers.sorted().map(cluster.url).listed(atMost: 4)). Then get the missed changes:",
                 calls: [.syncPhones])
         }
     }

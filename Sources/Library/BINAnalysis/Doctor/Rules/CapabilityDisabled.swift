@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import ServerFacts
 
 extension DiagnosticRule {
     static let capabilityDisabled = DiagnosticRule(
@@ -14,6 +15,17 @@ extension DiagnosticRule {
             Enable the capability, and sync.
             """
     ) { cluster in
+        withdrawnCapabilities(in: cluster)
+            + cluster.live.servers.sorted { $0.key < $1.key }.flatMap { id, report in
+                CapabilityRank.sorted(report.disabledCapabilities).map { name in
+                    let evidence = Finding.Evidence(
+                        report.time, nil, "\(cluster.name(id)) lists \(name) as not enabled")
+                    return disabled(name, on: id, in: cluster.id ?? 1, since: nil, [evidence], cluster)
+                }
+            }
+    }
+
+    private static func withdrawnCapabilities(in cluster: ObservedCluster) -> [Finding] {
         cluster.ids.compactMap { cluster.nodes[$0] }.flatMap { node in
             CapabilityRank.sorted(node.capabilities.keys).compactMap { name in
                 guard let state = node.capabilities[name], state.wasWithdrawn,
@@ -30,20 +42,26 @@ extension DiagnosticRule {
                 else { return nil }
                 let number =
                     node.clusters.filter { $0.value.contains(name) }.keys.min() ?? cluster.links.keys.min() ?? 1
-                let canSync = [CapabilityName.contacts, CapabilityName.dialogs].contains(name)
-                return Finding(
-                    "capability-disabled", .critical, Finding.Place(node: node.id, capability: name),
-                    since: state.since,
-                    summary: "\(cluster.name(node.id).capitalizedFirst) has stopped replicating \(name).",
-                    effect:
-                        "On \(cluster.name(node.id)), \(CapabilityRank.loss(of: name)). Its own data have no copies.",
-                    evidence: [
-                        Finding.Evidence(state.since, nil, "\(cluster.name(node.id)) announces \(name) as not synced"),
-                        Finding.Evidence(cluster.end, nil, "no request for a sync, and no data since then"),
-                    ],
-                    remedy: "If \(cluster.name(node.id)) lists the capability as not enabled, enable it there:",
-                    calls: [.listCapabilities, .enable(name, cluster: number)] + (canSync ? [.sync(name)] : []))
+                let evidence = [
+                    Finding.Evidence(state.since, nil, "\(cluster.name(node.id)) announces \(name) as not synced"),
+                    Finding.Evidence(cluster.end, nil, "no request for a sync, and no data since then"),
+                ]
+                return disabled(name, on: node.id, in: number, since: state.since, evidence, cluster)
             }
         }
+    }
+
+    private static func disabled(
+        _ name: String, on node: Int32, in number: Int32, since: CaptureTime?, _ evidence: [Finding.Evidence],
+        _ cluster: ObservedCluster
+    ) -> Finding {
+        let canSync = [CapabilityName.contacts, CapabilityName.dialogs].contains(name)
+        return Finding(
+            "capability-disabled", .critical, Finding.Place(node: node, capability: name), since: since,
+            summary: "\(cluster.name(node).capitalizedFirst) has stopped replicating \(name).",
+            effect: "On \(cluster.name(node)), \(SharedData.loss(of: name)). Its own data have no copies.",
+            evidence: evidence,
+            remedy: "If \(cluster.name(node)) lists the capability as not enabled, enable it there:",
+            calls: [.listCapabilities, .enable(name, cluster: number)] + (canSync ? [.sync(name)] : []))
     }
 }

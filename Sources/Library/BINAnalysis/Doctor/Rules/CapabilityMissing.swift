@@ -1,10 +1,12 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ManagementProtocol
+import ServerFacts
 
 extension DiagnosticRule {
     static let capabilityMissing = DiagnosticRule(
-        "capability-missing", needsRestart: true,
+        "capability-missing", needsRestart: true, consequences: ["different-data"],
         explanation: """
             A node does not replicate data that the others replicate. Every node announces its capabilities when a link comes \
             up. One is missing in the list of this node.
@@ -35,17 +37,26 @@ extension DiagnosticRule {
     ) -> [Finding] {
         CapabilityRank.sorted(Set(nodes.flatMap(\.capabilities.keys))).flatMap { capability in
             let having = nodes.filter { $0.capabilities[capability] != nil }
-            let lacking = nodes.filter { $0.capabilities[capability] == nil }
+            // A server without the module has no use for these data.
+            let data = SharedData.named(capability)
+            let lacking = nodes.filter { node in
+                node.capabilities[capability] == nil
+                    && cluster.live.servers[node.id]?.disabledCapabilities.contains(capability) != true
+                    && cluster.live.examined[node.id]?.latest.absentModules.contains(data?.module ?? "") != true
+                    && (cluster.live.servers[node.id] == nil || !cluster.live.isPassive
+                        || cluster.live.examined[node.id] != nil)
+            }
             guard having.count >= lacking.count else { return [Finding]() }
             return lacking.map { node in
                 Finding(
-                    "capability-missing", .warning, Finding.Place(node: node.id, capability: capability),
+                    "capability-missing", data?.isVital == true ? .critical : .warning,
+                    Finding.Place(node: node.id, capability: capability),
                     since: node.capabilities.values.map(\.since).min(),
                     summary:
                         "\(cluster.name(node.id).capitalizedFirst) does not replicate \(capability), as "
                         + "\(cluster.names(having.map(\.id))) do\(having.count == 1 ? "es" : "").",
                     effect:
-                        "On \(cluster.name(node.id)), \(CapabilityRank.loss(of: capability)). Its own "
+                        "On \(cluster.name(node.id)), \(SharedData.loss(of: capability)). Its own "
                         + "data have no copies.",
                     evidence: having.prefix(2).compactMap { other in
                         other.capabilities[capability].map {
@@ -54,7 +65,9 @@ extension DiagnosticRule {
                     } + [
                         Finding.Evidence(
                             node.capabilities.values.map(\.since).max() ?? cluster.end, nil,
-                            "\(cluster.name(node.id)) announces only \(node.capabilities.keys.sorted().listed)")
+                            "\(cluster.name(node.id)) announces "
+                                + (node.capabilities.isEmpty
+                                    ? "nothing" : "only \(node.capabilities.keys.sorted().listed)"))
                     ],
                     remedy:
                         "Set the replication parameter of the module on \(cluster.name(node.id)) as on "
@@ -66,15 +79,7 @@ extension DiagnosticRule {
 
     /// Returns the setting that turns a capability on; nil if it is not known.
     private static func setting(for capability: String, in cluster: Int32) -> String? {
-        let parameters = [
-            CapabilityName.contacts: ("usrloc", "location_cluster"),
-            CapabilityName.dialogs: ("dialog", "dialog_replication_cluster"),
-            CapabilityName.profiles: ("dialog", "profile_replication_cluster"),
-            CapabilityName.pipes: ("ratelimit", "pipe_replication_cluster"),
-            "load_balancer-status-repl": ("load_balancer", "cluster_id"),
-            "dispatcher-status-repl": ("dispatcher", "cluster_id"),
-            "drouting-status-repl": ("drouting", "cluster_id"), "cachedb-local-repl": ("cachedb_local", "cluster_id"),
-        ]
-        return parameters[capability].map { "modparam(\"\($0.0)\", \"\($0.1)\", \(cluster))" }
+        guard let data = SharedData.named(capability), let parameter = data.clusterParameter else { return nil }
+        return "modparam(\"\(data.module)\", \"\(parameter)\", \(cluster))"
     }
 }

@@ -5,7 +5,7 @@ extension DiagnosticRule {
         "clocks-differ",
         explanation: """
             The clock of a node is wrong. Nodes send the expiry of phones and calls as a time of day, and nothing corrects \
-            differences between clocks.
+            differences between clocks. Each REGISTER and call shows the clock of its node.
 
             If the clock is fast, the phones of the node stay too long on the others, and the phones of the others disappear \
             too early on the node. If it is slow, the opposite happens.
@@ -16,11 +16,13 @@ extension DiagnosticRule {
         let offsets = cluster.ids.compactMap { id in cluster.nodes[id]?.clockOffset.map { (node: id, offset: $0) } }
         guard offsets.count > 1 else { return [] }
         let sorted = offsets.map(\.offset).sorted()
-        let usual = sorted[(sorted.count - 1) / 2]
+        // Of two clocks in the middle, the one that agrees with the observer's is right.
+        let usual = [sorted[(sorted.count - 1) / 2], sorted[sorted.count / 2]].min { abs($0) < abs($1) } ?? 0
         return offsets.filter { abs($0.offset - usual) > 5 }.map { node, offset in
             let difference = offset - usual
             return Finding(
-                "clocks-differ", abs(difference) > 60 ? .warning : .notice, Finding.Place(node: node),
+                "clocks-differ", abs(difference) > 300 ? .critical : abs(difference) > 60 ? .warning : .notice,
+                Finding.Place(node: node),
                 since: cluster.nodes[node]?.firstSign,
                 summary:
                     "The clock of \(cluster.name(node)) is \(String(tenths: abs(difference))) s "

@@ -1,6 +1,7 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ServerFacts
 
 extension DiagnosticRule {
     static let differentData = DiagnosticRule(
@@ -42,7 +43,12 @@ extension DiagnosticRule {
             }
             return result
         }
-        return compared + differentCounts(in: cluster)
+        let isFederated =
+            cluster.configurations.contains { $0.locationMode?.hasPrefix("federation") == true }
+            && !cluster.live.hasAgents
+        return (compared + differentCounts(in: cluster)).filter {
+            !isFederated || $0.place.capability != CapabilityName.contacts
+        }
     }
 
     /// Compares the numbers of contacts in the reports of management interfaces, unless the contacts were compared.
@@ -63,7 +69,7 @@ extension DiagnosticRule {
                 hasMissing: true, hasSurplus: false,
                 counts.sorted { $0.key < $1.key }.map { "node \($0) has \($1.counted("phone"))" }, in: cluster)
             finding.effect += " In a federation, sites normally have different phones."
-            if mayBeSites { finding.severity = .notice }
+            finding.severity = mayBeSites ? .notice : .warning
             return finding
         }
     }
@@ -78,20 +84,23 @@ extension DiagnosticRule {
         let mending =
             cluster.isHealed
             ? "The agents heal what their logs have; 'opensips-bin agent check' on each host says if one has stopped. "
-                + "For an older difference, 'opensips-bin repair' prints what is safe to mend. "
-            : "'opensips-bin repair' prints what is safe to mend. Agents with 'heal' prevent such differences. "
+                + "For an older difference, see 'opensips-bin help repair'. "
+            : "'opensips-bin repair' prints what is safe to mend; see its help. Agents with 'heal: on' prevent such differences. "
         return Finding(
-            "different-data", .warning, Finding.Place(node: node, capability: capability), since: nil,
+            "different-data", hasMissing && !isAboutCalls ? .critical : .warning,
+            Finding.Place(node: node, capability: capability), since: nil,
             summary: "\(cluster.name(node).capitalizedFirst) \(difference).",
             effect: hasMissing
                 ? "On \(cluster.name(node)), "
-                    + (isAboutCalls ? "these calls end if their own node fails." : "these phones cannot be reached.")
+                    + (isAboutCalls
+                        ? "these calls end if their own node fails. If they have ended instead, a sync brings them back."
+                        : "these phones cannot be reached.")
                 : "Either they have ended and \(cluster.name(node)) missed that, or the other nodes lack them.",
             evidence: evidence.map { Finding.Evidence(time, nil, $0) },
             remedy: mending
                 + (canSync
                     ? "Otherwise, sync the data on \(cluster.name(node)):"
-                    : "Delete nothing by hand: \(cluster.name(node)) may have the only copy. "
+                    : "Delete nothing by hand: a record may be live, and have only one copy. "
                         + (isAboutCalls ? "Calls end or time out" : "Phones register again or expire")
                         + ", and that ends the difference. The command below shows them:"),
             calls: [canSync ? .sync(capability) : isAboutCalls ? .listCalls : .listPhones])

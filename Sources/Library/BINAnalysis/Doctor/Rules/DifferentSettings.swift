@@ -5,13 +5,13 @@ extension DiagnosticRule {
     static let differentSettings = DiagnosticRule(
         "different-settings", needsRestart: true,
         explanation: """
-            Packets show that nodes differ in a setting that must be equal: the table in which they save phones, whether \
-            a profile has values, the algorithm of a pipe, or the interval in which they report counters.
+            Nodes differ in a setting that must be equal. Their configuration files show all such settings. Packets show the \
+            table and the socket of phones, whether a profile has values, the algorithm of a pipe, and the interval of counters.
 
             A node drops phones of a table that its script does not name. A count without a value crashes a server whose \
             profile has values. Counters that come too seldom expire in between, so limits let too much pass.
 
-            Compare the configurations, and restart the node that differs. The packets do not show which side is right.
+            Compare the configurations, and restart the node that differs. Nothing shows which side is right.
             """
     ) { cluster in
         let guests = cluster.guests
@@ -26,7 +26,8 @@ extension DiagnosticRule {
             guard sides.count > 1 else { return nil }
             let values = sides.map { "\($0.key) on \(cluster.names($0.value))" }
             return Finding(
-                "different-settings", .warning, Finding.Place(node: sides[0].value[0], capability: subject.capability),
+                "different-settings", subject.isVital ? .critical : .warning,
+                Finding.Place(node: sides[0].value[0], capability: subject.capability),
                 since: shown.values.map(\.value.first).max(),
                 summary: "\(subject.phrase) differs: \(values.joined(separator: "; ")).", effect: subject.effect,
                 evidence: shown.sorted { $0.key < $1.key }.prefix(6).map { node, sign in
@@ -38,11 +39,18 @@ extension DiagnosticRule {
 
 extension NodeSettings.Subject {
     /// The number of packets from which a value counts. A few phones in another table may be aliases.
-    fileprivate var fewestSigns: Int { if case .table = self { 5 } else { 1 } }
+    fileprivate var fewestSigns: Int { capability == CapabilityName.contacts ? 5 : 1 }
+
+    fileprivate var isVital: Bool {
+        switch self {
+        case .table, .profile: true
+        case .socket, .pipe, .reports: false
+        }
+    }
 
     fileprivate var capability: String {
         switch self {
-        case .table: CapabilityName.contacts
+        case .table, .socket: CapabilityName.contacts
         case .profile: CapabilityName.profiles
         case .pipe: CapabilityName.pipes
         case .reports(let capability): capability
@@ -52,6 +60,7 @@ extension NodeSettings.Subject {
     fileprivate var phrase: String {
         switch self {
         case .table: "The table for phones"
+        case .socket: "The socket of phones"
         case .profile(let name): "The kind of the profile \(name)"
         case .pipe(let name): "The algorithm of the pipe \(name)"
         case .reports(let capability): "The interval of \(capability)"
@@ -61,6 +70,8 @@ extension NodeSettings.Subject {
     fileprivate var effect: String {
         switch self {
         case .table: "A node drops all phones of a table that its script does not name."
+        case .socket:
+            "A node that lacks the tag reaches these phones from another socket, which phones behind NAT ignore."
         case .profile: "A count without a value crashes each server on which the profile has values."
         case .pipe: "The nodes add up counts of different periods, so the limit is wrong."
         case .reports:
@@ -71,6 +82,7 @@ extension NodeSettings.Subject {
     fileprivate var source: String {
         switch self {
         case .table: "the argument of save() and lookup()"
+        case .socket: "the tags of the SIP sockets"
         case .profile: "profiles_with_value and profiles_no_value"
         case .pipe: "the arguments of rl_check() and default_algorithm"
         case .reports(CapabilityName.pipes): "repl_timer_interval and repl_timer_expire"

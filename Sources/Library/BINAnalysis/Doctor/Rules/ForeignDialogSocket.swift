@@ -50,7 +50,7 @@ extension DiagnosticRule {
             || cluster.live.differences.contains { $0.capability == CapabilityName.dialogs }
         return [
             Finding(
-                "foreign-dialog-socket", isCertain ? .warning : .notice,
+                "foreign-dialog-socket", isCertain ? .critical : .notice,
                 Finding.Place(node: node, capability: CapabilityName.dialogs),
                 since: first.time,
                 summary: "Calls of \(cluster.names(senders)) are on sockets that the other nodes do not "

@@ -16,7 +16,7 @@ extension DiagnosticRule {
     ) { cluster in
         cluster.pipeLoads.overloads.map { name, overload in
             Finding(
-                "full-pipe", overload.isStarved ? .warning : .notice, Finding.Place(capability: CapabilityName.pipes),
+                "full-pipe", overload.isStarved ? .critical : .notice, Finding.Place(capability: CapabilityName.pipes),
                 since: overload.period.first,
                 summary: "The pipe \(name) was full for \(Int(overload.period.duration)) s.",
                 effect: overload.isStarved

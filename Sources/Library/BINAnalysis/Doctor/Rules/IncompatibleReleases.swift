@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import ServerFacts
 
 extension DiagnosticRule {
     static let incompatibleReleases = DiagnosticRule(
@@ -46,7 +47,7 @@ extension DiagnosticRule {
             since: misreadings.first?.time,
             summary: "Node \(node) runs \(releases(node)), \(cluster.names(peers)) run\(peers.count == 1 ? "s" : "") "
                 + "\(releases(peer)). They do not understand each other's \(capability).",
-            effect: "On \(cluster.names(losers)), \(CapabilityRank.loss(of: capability)).",
+            effect: "On \(cluster.names(losers)), \(SharedData.loss(of: capability)).",
             evidence: misreadings.prefix(4).map {
                 let message = $0.message
                 // The detail begins with one of the releases that the receiver may run.

@@ -36,7 +36,8 @@ extension DiagnosticRule {
                 (count(dialogs, isRemoval: true), "call", "ended but still listed"),
             ].filter { $0.0 > 0 }.map { "\($0.0.counted($0.1)) \($0.2)" }
             return Finding(
-                "lost-updates", .warning, Finding.Place(node: node, capability: capability), since: first.time,
+                "lost-updates", count(contacts, isRemoval: false) > 0 ? .critical : .warning,
+                Finding.Place(node: node, capability: capability), since: first.time,
                 summary:
                     "\(cluster.name(node).capitalizedFirst) never got \(losses.count.counted("change")) "
                     + "that other nodes got.",

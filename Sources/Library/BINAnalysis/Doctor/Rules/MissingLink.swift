@@ -1,9 +1,14 @@
 import BINCapture
 import BINMessages
+import BINWire
+import ServerFacts
 
 extension DiagnosticRule {
     static let missingLink = DiagnosticRule(
-        "missing-link", consequences: ["not-synced", "lost-updates", "different-data", "no-seed"],
+        "missing-link",
+        consequences: [
+            "not-synced", "lost-updates", "different-data", "no-seed", "failed-connection", "unanswered-ping",
+        ],
         explanation: """
             Two nodes run, but have no link to each other. A member of the cluster sees this in the links that each node \
             reports, and the management interface shows the link as "Probe" or "Down". A capture shows refused \
@@ -17,7 +22,64 @@ extension DiagnosticRule {
             the two nodes mostly does.
             """
     ) { cluster in
-        brokenLinks(in: cluster) + nodesWithoutLinks(in: cluster) + avoidedLinks(in: cluster)
+        if let node = cluster.isolatedNode { return [isolation(of: node, in: cluster)] }
+        return brokenLinks(in: cluster) + nodesWithoutLinks(in: cluster) + avoidedLinks(in: cluster)
+            + unroutedNodes(in: cluster)
+    }
+
+    /// Returns the finding for a host that reaches no other. Nothing tells it whether they run.
+    private static func isolation(of node: Int32, in cluster: ObservedCluster) -> Finding {
+        let links = cluster.peers(of: node).map { NodePair(node, $0) }
+        let states = links.compactMap { pair in
+            cluster.live.unreached[pair.to].map {
+                evidence(pair, .init(since: $0, state: cluster.live.servers[node]?.links[pair.to]))
+            }
+        }
+        let signs = Array(states.prefix(6)) + (cluster.connectionTrouble(on: links)?.evidence ?? [])
+        return Finding(
+            "missing-link", .critical, Finding.Place(node: node), since: signs.map(\.time).min(),
+            summary: "\(cluster.name(node).capitalizedFirst) reaches no other node.",
+            effect: "It misses their changes, and they miss its own. This host cannot tell whether they run.",
+            evidence: signs,
+            remedy:
+                "Check the network and the firewall of \(cluster.name(node)), with \(links.map { cluster.url(of: $0.to) }.listed(atMost: 3))."
+        )
+    }
+
+    /// Returns findings for nodes that show signs of life, although no server has a route to them.
+    private static func unroutedNodes(in cluster: ObservedCluster) -> [Finding] {
+        cluster.live.unreached.sorted { $0.key < $1.key }.compactMap { id, since in
+            let links = cluster.live.servers.filter { $0.value.links[id] != nil }.keys.sorted().map { NodePair($0, id) }
+            guard cluster.isKnownToRun(id), cluster.end.seconds(since: since) > patience, let first = links.first else {
+                return nil
+            }
+            var finding = Finding(
+                "missing-link", .critical, Finding.Place(link: min(first, first.reversed)), since: since,
+                summary:
+                    "\(cluster.name(id).capitalizedFirst) runs, but has no link to \(cluster.names(links.map(\.from))).",
+                effect: ObservedCluster.linkEffect,
+                evidence: links.map {
+                    evidence($0, .init(since: since, state: cluster.live.servers[$0.from]?.links[id]))
+                }, remedy: "")
+            advise(&finding, about: links + links.map(\.reversed), in: cluster)
+            return finding.withoutCause
+        }
+    }
+
+    /// Sets the remedy: by the way in which the connections fail, or else a recording that shows that.
+    private static func advise(_ finding: inout Finding, about links: [NodePair], in cluster: ObservedCluster) {
+        if let (evidence, advice) = cluster.connectionTrouble(on: links) {
+            finding.evidence += evidence
+            return finding.remedy = advice
+        }
+        let ports = Set(links.map { cluster.listeningPort(of: $0.to) }).sorted()
+        finding.remedy =
+            "Check that \(Set(links.map { cluster.url(of: $0.to) }).sorted().listed(atMost: 4)) can be reached. Servers try a failed link only "
+            + "after node_timeout, 60 s by default. To see why it fails, record on one of the nodes for two minutes:"
+        finding.commands = [
+            "timeout 120 tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: ports))'",
+            "opensips-bin doctor capture.pcap",
+        ]
     }
 
     /// Returns findings for captured links that running nodes have not used for a while, whatever the reason is.
@@ -30,7 +92,7 @@ extension DiagnosticRule {
             let isUsed = [pair, pair.reversed].allSatisfy { cluster.lastPacket($0).map { $0 > attempts.last } ?? false }
             return isUsed ? nil : attempts
         }
-        guard cluster.isCaptured, cluster.sharedIDs.isEmpty else { return [] }
+        guard cluster.sharedIDs.isEmpty else { return [] }
         let signs = Set(cluster.detours.keys).union(cluster.connections.keys).sorted().flatMap { pair in
             let detour = lasting(cluster.detours[pair] ?? nil, pair).map { ($0, "sent through another node") }
             let isOwnPort = cluster.connections[pair]?.port == cluster.listeningPort(of: pair.to)
@@ -47,7 +109,7 @@ extension DiagnosticRule {
                 since: byLink[pair]?.map(\.time).min(),
                 summary: "\(cluster.names([pair.from, pair.to]).capitalizedFirst) run, but have no link to each other.",
                 effect: hasDetour
-                    ? ObservedCluster.detourEffect : "The sides do not learn of each other's phones and calls.",
+                    ? ObservedCluster.detourEffect : ObservedCluster.linkEffect,
                 evidence: byLink[pair] ?? [],
                 remedy:
                     "The packets do not show why. Look for a firewall rule, and compare the URLs that both nodes list. "
@@ -87,21 +149,17 @@ extension DiagnosticRule {
             let detour = cluster.ids.first { node in
                 !nodes.contains(node) && nodes.allSatisfy { cluster.live.isLinked($0, node) }
             }
-            return Finding(
+            var finding = Finding(
                 "missing-link", .critical, place, since: links.compactMap { missing[$0]?.since }.min(),
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) has no link to any other node." }
                     ?? "\(cluster.names(nodes).capitalizedFirst) have no link to each other.",
                 effect: detour.map {
                     "Their packets go through node \($0). Changes from the time in which the link broke are lost."
-                } ?? "The sides do not learn of each other's phones and calls.",
+                } ?? ObservedCluster.linkEffect,
                 evidence: links.compactMap { pair in missing[pair].map { evidence(pair, $0) } },
-                remedy:
-                    "Find out which packets are lost: run this on one of the nodes for half a minute, and give the "
-                    + "file to opensips-bin doctor:",
-                commands: [
-                    "tcpdump -i any -w capture.pcap '\(LiveCapture.filter(forAttemptsAnd: [5555]))'",
-                    "opensips-bin doctor capture.pcap",
-                ])
+                remedy: "")
+            advise(&finding, about: links, in: cluster)
+            return finding
         }
     }
 
@@ -118,5 +176,53 @@ extension LiveObservations {
     /// Returns whether both nodes use their link.
     func isLinked(_ one: Int32, _ other: Int32) -> Bool {
         missingLinks[NodePair(one, other)] == nil && missingLinks[NodePair(other, one)] == nil
+    }
+}
+
+extension ObservedCluster {
+    /// Returns the other nodes that may be servers.
+    func peers(of node: Int32) -> [Int32] {
+        let guests = guests
+        return ids.filter { $0 != node && !guests.contains($0) }
+    }
+
+    /// Returns whether a node has sent a packet since the servers lost their route to it. It tries once in each node_timeout.
+    func isKnownToRun(_ node: Int32) -> Bool {
+        guard let since = live.unreached[node], let heard = live.heard[node] else { return false }
+        return heard.seconds(since: since) > 1 && end.seconds(since: heard) < 75
+            && nodes[node]?.lastClosure.map { $0 < heard } ?? true
+    }
+
+    /// The only observed node, if it gets no answer at all from any of several peers.
+    var isolatedNode: Int32? {
+        let witnesses =
+            isCaptured ? Set(connections.filter { $0.value.lost != nil }.keys.map(\.from)) : Set(live.servers.keys)
+        guard isCaptured || live.isPassive, witnesses.count == 1, let node = witnesses.first,
+            case let peers = peers(of: node), peers.count > 1
+        else { return nil }
+        let isCutOff = peers.allSatisfy { peer in
+            let (connection, state) = (connections[NodePair(node, peer)], live.servers[node]?.links[peer])
+            guard connection?.refused == nil, state?.hasSuffix("refuses connections") != true, !isKnownToRun(peer)
+            else { return false }
+            if let lost = connection?.lost { return !isAlive(peer, after: lost.first) }
+            return live.unreached[peer].map { state == "Down" || end.seconds(since: $0) > 4 } ?? false
+        }
+        return isCutOff ? node : nil
+    }
+
+    /// Whether a link of the local server is not up, and its next attempt has yet to show why.
+    package var awaitsAttempt: Bool {
+        guard let own = live.localNode else { return false }
+        return peers(of: own).contains { peer in
+            let pair = NodePair(own, peer)
+            let isExplained = connections[pair]?.failure != nil || unansweredLinks.contains { $0.pair == pair }
+            return live.servers[own]?.links[peer].map { ["Down", "Probe"].contains($0) } == true && !isExplained
+        }
+    }
+
+    /// The seconds for which the local server leaves a failed link alone.
+    package var nodeTimeout: Int {
+        let text = configurations.first { $0.node == live.localNode }?.value("clusterer.node_timeout")
+        return min(max(text.flatMap { Int($0) } ?? 60, 1), 600)
     }
 }

@@ -1,5 +1,7 @@
 import BINCapture
 import BINWire
+import ManagementProtocol
+import ServerFacts
 
 extension DiagnosticRule {
     static let noSeed = DiagnosticRule(
@@ -21,6 +23,8 @@ extension DiagnosticRule {
             // A seed waits for a few seconds before it calls itself synced.
             return states.count > 1 && states.allSatisfy { !$0.isSynced && cluster.end.seconds(since: $0.since) > 10 }
                 && !cluster.syncs.contains { $0.capability == name }
+                // A seed would not help a node that has never asked (MI-17).
+                && !cluster.live.examined.values.contains { $0.latest.syncReports[name] == "" }
         }
         guard let first = waiting.first else { return [] }
         let states = running.compactMap { node in node.capabilities[first].map { (node.id, $0) } }
@@ -32,7 +36,7 @@ extension DiagnosticRule {
             Finding(
                 "no-seed", .critical, Finding.Place(capability: first), since: states.map(\.1.since).min(),
                 summary: "No node has complete data of \(waiting.listed), so every node waits for another one.",
-                effect: "A node that starts gets no data: \(CapabilityRank.loss(of: first)).",
+                effect: "A node that starts gets no data: \(SharedData.loss(of: first)).",
                 evidence: states.map {
                     Finding.Evidence($0.1.since, nil, "\(cluster.name($0.0)) announces \(first) as not synced")
                 },

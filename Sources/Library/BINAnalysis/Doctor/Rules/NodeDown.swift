@@ -1,6 +1,7 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ManagementProtocol
 
 extension DiagnosticRule {
     static let nodeDown = DiagnosticRule(
@@ -8,31 +9,34 @@ extension DiagnosticRule {
         consequences: [
             "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
             "not-synced",
-            "lost-updates", "missing-link", "silent-server",
+            "lost-updates", "missing-link", "silent-server", "failed-connection", "unanswered-ping",
         ],
         explanation: """
-            A node has stopped: other nodes try to reach it, but it shows no sign of life.
+            Other nodes try to reach a node, but it shows no sign of life. If it refuses connections, it has stopped. Otherwise \
+            it may also be cut off.
 
             Its phones cannot register and its calls lose their server. The other nodes keep copies of both. Sharing tags \
             that were active on the node do not move by themselves.
 
-            Start the node again. It then gets all data from another node. Until then, activate its sharing tags elsewhere.
+            If it has stopped, start it again. It then gets all data from another node. Until then, activate its sharing tags elsewhere.
 
             A node that left for good looks the same. Remove it from the table clusterer, or from the settings of the others.
 
             If nothing shows that the node ever ran as a server, it may have been a tool. The finding is then only a notice.
             """
     ) { cluster in
+        guard cluster.isolatedNode == nil else { return [] }
         let captured = cluster.ids.compactMap { stoppedNode($0, in: cluster) } + absentNodes(in: cluster)
         // A node that only asked for data before the capture was probably a guest.
         let servers = captured.filter { finding in
             finding.severity > .notice || finding.place.node.map { cluster.roles[$0] != .requester } ?? true
         }
         return servers + unreachableNodes(in: cluster) + nodesWithoutRoute(in: cluster) + unheardNodes(in: cluster)
+            + unconnectedNodes(in: cluster)
     }
 
     /// The time for which a node must be silent, in seconds. A restart may take that long.
-    private static let restartTime = 4.0
+    static let restartTime = 4.0
 
     private static func stoppedNode(_ id: Int32, in cluster: ObservedCluster) -> Finding? {
         // A node that repeats unacknowledged packets itself runs, but is cut off.
@@ -40,23 +44,23 @@ extension DiagnosticRule {
             !cluster.connections.contains(where: { $0.key.from == id && $0.value.lost != nil })
         else { return nil }
         var failures: [(peer: Int32, attempts: Attempts, text: String)] = []
-        var isConnected = true
+        var sign = Sign.hanging
         for peer in cluster.ids where peer != id {
             let pair = NodePair(peer, id)
             if let refused = cluster.connections[pair]?.refused {
                 failures.append((peer, refused, "connection refused"))
-                isConnected = false
+                sign = .refusal
             }
             if let lost = cluster.connections[pair]?.lost {
                 failures.append((peer, lost, "no answer to TCP packets"))
-                isConnected = false
+                if sign == .hanging { sign = .silence }
             }
             for (_, links) in cluster.links.sorted(by: { $0.key < $1.key }) {
                 if let pings = links[pair]?.unanswered { failures.append((peer, pings, "PING without PONG")) }
             }
         }
         // A node that takes packets but never sent one does not know the other nodes.
-        guard node.lastSign != nil || !isConnected else { return nil }
+        guard node.lastSign != nil || sign != .hanging else { return nil }
         failures = failures.filter { failure in
             node.lastSign.map { failure.attempts.last.seconds(since: $0) > 0.5 } ?? true
         }
@@ -73,7 +77,7 @@ extension DiagnosticRule {
             closure.map { Finding.Evidence($0, nil, "\(cluster.name(id)) closes its connections") },
         ]
         return finding(
-            id, named: cluster.name(id), since: closure ?? node.lastSign ?? first, isConnected: isConnected,
+            id, named: cluster.name(id), since: closure ?? node.lastSign ?? first, sign,
             signs.compactMap { $0 } + evidence, in: cluster)
     }
 
@@ -95,7 +99,10 @@ extension DiagnosticRule {
                 }
             }
             let name = node.map { "node \($0) (\(first.address))" } ?? "the node at \(first.address)"
-            return finding(node, named: name, since: evidence[0].time, isConnected: false, evidence, in: cluster)
+            return finding(
+                node, named: name, since: evidence[0].time,
+                strays.contains { $0.state.refused != nil } ? .refusal : .silence, evidence,
+                at: "\(IPEndpoint(first.address, port: first.state.port))", in: cluster)
         }
     }
 
@@ -109,13 +116,35 @@ extension DiagnosticRule {
             let problem = lost.result == .refused ? "refuses connections" : "does not answer"
             return finding(
                 id, named: cluster.name(id), since: cluster.nodes[id]?.lastSign ?? lost.attempts.first,
-                isConnected: false,
+                lost.result == .refused ? .refusal : .silence,
                 [
                     Finding.Evidence(
                         lost.attempts.last, nil,
                         "\(lost.url) \(problem), \(lost.attempts.count.counted("time")), and no node has a link to it"
                     )
-                ], in: cluster)
+                ], at: lost.url, in: cluster)
+        }
+    }
+
+    /// Returns findings for nodes that a server calls Up, although it has no connection to them (CL-88).
+    private static func unconnectedNodes(in cluster: ObservedCluster) -> [Finding] {
+        cluster.live.examined.sorted { $0.key < $1.key }.flatMap { id, server in
+            (cluster.live.servers[id]?.urls ?? [:]).sorted { $0.key < $1.key }.compactMap { peer, url in
+                // A name may resolve differently on the server.
+                let end = IPAddress(url.host).flatMap { $0.isIPv6 ? nil : "\($0):\(url.port)" }
+                guard cluster.live.servers[id]?.links[peer] == "Up", cluster.live.servers[peer] == nil,
+                    server.history.count == ExaminedServer.readings,
+                    server.history.allSatisfy({
+                        $0.result.connections.map { $0.isEmpty || end.map($0.contains) == false } == true
+                    })
+                else { return nil }
+                let evidence = Finding.Evidence(
+                    server.time, NodePair(id, peer), "node \(id) calls the link Up, but has no connection to \(url)")
+                var result = finding(
+                    peer, named: cluster.name(peer), since: server.history[0].time, .silence, [evidence], in: cluster)
+                result.severity = max(result.severity, .warning)
+                return result
+            }
         }
     }
 
@@ -141,42 +170,78 @@ extension DiagnosticRule {
     private static func nodesWithoutRoute(in cluster: ObservedCluster) -> [Finding] {
         cluster.live.unreached.sorted { $0.key < $1.key }.compactMap { id, since in
             let states = cluster.live.servers.compactMapValues { $0.links[id] }.sorted { $0.key < $1.key }
-            guard !states.isEmpty,
+            guard !states.isEmpty, !cluster.isKnownToRun(id),
                 states.contains(where: { $0.value == "Down" }) || cluster.end.seconds(since: since) > restartTime
             else { return nil }
             let evidence = states.map { Self.evidence(NodePair($0, id), .init(since: since, state: $1)) }
             let name = cluster.name(id) + (cluster.live.url(of: id).map { " (\($0))" } ?? "")
-            var result = finding(id, named: name, since: since, isConnected: false, evidence, in: cluster)
-            result.summary =
-                "\(name.capitalizedFirst) does not run, or is cut off from \(cluster.names(states.map(\.key)))."
+            let trouble = cluster.connectionTrouble(on: states.map { NodePair($0.key, id) })
+            let isRefused = states.contains {
+                cluster.refusals(NodePair($0.key, id)) != nil || $0.value.hasSuffix("refuses connections")
+            }
+            var result = finding(
+                id, named: name, since: since, isRefused ? .refusal : .silence, evidence + (trouble?.evidence ?? []),
+                in: cluster)
             // The list of a server does not tell an idle guest from a dead server.
             guard result.severity == .notice else { return result }
             result.severity = .warning
             result.effect = "If it is a server, phones cannot register there. None if it is an idle tool."
             result.remedy =
-                "If it is gone for good, remove it from the settings or the table clusterer. Otherwise start it:"
-            (result.commands, result.calls) = (["systemctl start opensips"], [])
+                "If it is gone for good, remove it from the settings or the table clusterer. Otherwise look at it:"
+            (result.commands, result.calls) = (["systemctl status opensips"], [])
             return result
         }
     }
 
+    /// The way in which a node fails to answer.
+    private enum Sign {
+        /// Its host refuses connections.
+        case refusal
+        /// Its host does not answer.
+        case silence
+        /// Its host takes packets.
+        case hanging
+    }
+
+    /// - Parameter place: the address at which the node is expected; by default its known one.
     private static func finding(
-        _ node: Int32?, named name: String, since: CaptureTime, isConnected: Bool, _ evidence: [Finding.Evidence],
+        _ node: Int32?, named name: String, since: CaptureTime, _ sign: Sign, _ evidence: [Finding.Evidence],
+        at place: String? = nil,
         in cluster: ObservedCluster
     ) -> Finding {
+        let place = place ?? node.map(cluster.url) ?? "its URL"
+        let witnesses = Set(evidence.compactMap(\.link?.from))
+        let (state, remedy) =
+            switch sign {
+            case .refusal:
+                (
+                    "does not run",
+                    "If \(name) has stopped, start it: it gets the data of the others by itself. If it runs, it does not listen at \(place), or a firewall rejects that."
+                )
+            case .silence:
+                (
+                    "does not run, or is cut off" + (witnesses.isEmpty ? "" : " from \(cluster.names(witnesses))"),
+                    "If \(name) runs, check the firewall and the route to \(place)."
+                )
+            case .hanging:
+                (
+                    "does not answer any more",
+                    "Its machine still takes packets, so the server hangs, was disabled, or a firewall drops its answers."
+                )
+            }
         var finding = Finding(
             "node-down", .critical, Finding.Place(node: node), since: since,
-            summary: "\(name.capitalizedFirst) \(isConnected ? "does not answer any more" : "does not run").",
+            summary: "\(name.capitalizedFirst) \(state).",
             effect: "Phones cannot register there, and its calls have lost their server. The other nodes keep copies.",
-            evidence: evidence,
-            remedy: isConnected
-                ? "Its machine still takes packets, so the server hangs, was disabled, or a firewall drops its answers. Look at its log and state:"
-                : "Start \(name) again. It gets the data of the others by itself:",
-            commands: [isConnected ? "systemctl status opensips" : "systemctl start opensips"],
-            calls: isConnected ? [.listNodes] : [])
+            evidence: evidence, remedy: remedy + " Look at its state:", commands: ["systemctl status opensips"],
+            calls: sign == .hanging ? [.listNodes] : [])
+        if sign == .silence {
+            finding.effect =
+                "If it is down, its phones and calls have lost their server. If it is cut off, the sides miss each other's changes."
+        }
         // If only one peer misses the node, the link between the two may be cut instead.
-        if case let peers = Set(evidence.compactMap(\.link?.from)), isConnected, peers.count == 1 {
-            finding.summary = "\(name.capitalizedFirst) does not answer \(cluster.names(peers)) any more."
+        if sign == .hanging, witnesses.count == 1 {
+            finding.summary = "\(name.capitalizedFirst) does not answer \(cluster.names(witnesses)) any more."
             finding.effect =
                 "If it hangs, phones cannot register there. If only its answers are lost, the link is missing."
         }
@@ -186,7 +251,7 @@ extension DiagnosticRule {
         finding.effect = "None if it was a tool, such as opensips-bin. If it is a server, phones cannot register there."
         if let node {
             finding.remedy =
-                "If it is a server, start it again. If it left for good, delete its row in the table clusterer and "
+                "If it is a server, look at its state. If it left for good, delete its row in the table clusterer and "
                 + "reload. Servers without that table forget it with:"
             finding.commands = []
             finding.calls = [.removeNode("\(node)", cluster: "\(cluster.links.keys.min() ?? 1)")]

@@ -1,6 +1,8 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ManagementProtocol
+import ServerFacts
 
 extension DiagnosticRule {
     static let notSynced = DiagnosticRule(
@@ -15,9 +17,10 @@ extension DiagnosticRule {
             """
     ) { cluster in
         cluster.ids.flatMap { id in
-            // Other modules may accept only certain donors.
+            // Other modules may accept only certain donors, so they count only if the server says why it waits.
+            let reports = cluster.live.examined[id]?.latest.syncReports ?? [:]
             let capabilities = (cluster.nodes[id]?.capabilities ?? [:]).filter {
-                [CapabilityName.contacts, CapabilityName.dialogs].contains($0.key)
+                [CapabilityName.contacts, CapabilityName.dialogs].contains($0.key) || reports[$0.key] != nil
             }
             let waiting = capabilities.filter { name, state in
                 // Servers give up an unfinished sync after 15 s.
@@ -26,12 +29,13 @@ extension DiagnosticRule {
                         || cluster.nodes.values.contains { $0.capabilities[name]?.isSynced == true && $0.id != id })
             }
             return CapabilityRank.sorted(waiting.keys).prefix(1).map { name in
-                Finding(
-                    "not-synced", .warning, Finding.Place(node: id, capability: name), since: waiting[name]?.since,
+                var finding = Finding(
+                    "not-synced", name == CapabilityName.contacts ? .critical : .warning,
+                    Finding.Place(node: id, capability: name), since: waiting[name]?.since,
                     summary:
                         "\(cluster.name(id).capitalizedFirst) still waits for the data of "
                         + "\(CapabilityRank.sorted(waiting.keys).listed).",
-                    effect: "On \(cluster.name(id)), \(CapabilityRank.loss(of: name)).",
+                    effect: "On \(cluster.name(id)), \(SharedData.loss(of: name)).",
                     evidence: waiting.sorted { $0.key < $1.key }.map {
                         Finding.Evidence($0.value.since, nil, "\(cluster.name(id)) announces \($0.key) as not synced")
                     },
@@ -39,6 +43,19 @@ extension DiagnosticRule {
                         ? "The difference disappears as the missing calls end. Sync only if the other node has all calls of this one:"
                         : "Request a sync on \(cluster.name(id)):",
                     calls: name == CapabilityName.dialogs ? [.listCalls, .syncCalls] : [.syncPhones])
+                guard let report = reports[name] else { return finding }
+                finding.evidence.append(
+                    Finding.Evidence(
+                        cluster.end, nil,
+                        report.isEmpty ? "it has never asked for a sync" : "its latest report: \(report)"))
+                if report.isEmpty || ![CapabilityName.contacts, CapabilityName.dialogs].contains(name) {
+                    finding.calls = []
+                    finding.remedy =
+                        report.isEmpty
+                        ? "A module asks for a sync only while its sharing tag is active. Check the spelling and the owner of that tag."
+                        : "Check that another node has these data, and that one node is a seed."
+                }
+                return finding
             }
         }
     }

@@ -7,7 +7,7 @@ extension DiagnosticRule {
         consequences: [
             "half-configured-node", "stuck-link", "stalled-link", "broken-link", "lost-updates", "not-synced",
             "no-seed",
-            "sync-overrun",
+            "sync-overrun", "missing-link",
         ],
         explanation: """
             Packets from one node to another do not arrive, although the opposite direction works. The usual cause is a \

@@ -20,7 +20,7 @@ extension DiagnosticRule {
         let count = Set(cluster.prematureRemovals.map(\.aor)).count
         return [
             Finding(
-                "premature-aor-removal", .warning, Finding.Place(capability: CapabilityName.contacts),
+                "premature-aor-removal", .critical, Finding.Place(capability: CapabilityName.contacts),
                 since: first.registered,
                 summary:
                     "\(count.counted("phone")) disappeared right after registration, because another "

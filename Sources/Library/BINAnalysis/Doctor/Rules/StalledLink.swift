@@ -26,7 +26,7 @@ extension DiagnosticRule {
                 effect: "The nodes miss each other's new phones and calls, and keep ended ones.",
                 evidence: byLink[pair] ?? [],
                 remedy:
-                    "Look for a firewall rule, a broken network, or a server that hangs. Then sync the phones on both nodes:",
+                    "Look for a firewall rule, a broken network, a low MTU, or a server that hangs. Then sync the phones on both nodes:",
                 calls: [.syncPhones])
         }
     }

@@ -25,7 +25,7 @@ extension DiagnosticRule {
             else { return nil }
             let link = NodePair(sync.donor, sync.requester)
             return Finding(
-                "sync-drops-calls", .warning, Finding.Place(node: sync.requester, capability: sync.capability),
+                "sync-drops-calls", .critical, Finding.Place(node: sync.requester, capability: sync.capability),
                 since: end,
                 summary:
                     "\(cluster.name(sync.requester).capitalizedFirst) dropped \(count.counted("call")) that the sync "

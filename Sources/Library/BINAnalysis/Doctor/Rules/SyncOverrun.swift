@@ -1,4 +1,5 @@
 import BINCapture
+import ServerFacts
 
 extension DiagnosticRule {
     static let syncOverrun = DiagnosticRule(
@@ -41,7 +42,7 @@ extension DiagnosticRule {
                 summary:
                     "The sync of \(sync.capability) from node \(sync.donor) to node \(sync.requester) "
                     + "broke off: \(sync.packets) packets are more than the node can queue.",
-                effect: "On node \(sync.requester), \(CapabilityRank.loss(of: sync.capability)).", evidence: evidence,
+                effect: "On node \(sync.requester), \(SharedData.loss(of: sync.capability)).", evidence: evidence,
                 remedy: isSmall
                     ? "Let the sync fit into fewer packets: restore the default of sync_packet_size on node "
                         + "\(sync.donor), and restart that node once another one has all data. Then restart node "

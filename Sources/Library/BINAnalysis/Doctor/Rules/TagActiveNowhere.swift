@@ -66,10 +66,14 @@ extension DiagnosticRule {
         return cluster.live.tagStates.sorted { $0.key < $1.key }.compactMap { name, states in
             guard !states.values.contains(true) else { return nil }
             let tag = tag(in: name)
+            let owned = cluster.live.tagStates.filter { $0.value.values.contains(true) }.keys.sorted().map(Self.tag)
+            let hint = tag.nearest(in: owned).map {
+                "If the name is a misspelling of \($0), correct it in the settings instead. "
+            }
             return Finding(
                 "tag-active-nowhere", .critical, Finding.Place(tag: tag), since: nil,
                 summary: "The sharing tag \(tag) is active on no node.", effect: idleDuties,
-                evidence: evidence(states, of: tag, in: cluster), remedy: activation,
+                evidence: evidence(states, of: tag, in: cluster), remedy: (hint ?? "") + activation,
                 calls: [.activate(tag: name)])
         }
     }

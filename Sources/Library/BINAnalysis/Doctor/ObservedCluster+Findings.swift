@@ -1,0 +1,108 @@
+import BINCapture
+import BINMessages
+
+extension ObservedCluster {
+    /// The rules after whose findings a sync brings nothing.
+    private static let syncObstacles: Set<String> = [
+        "out-of-memory", "small-mtu", "incompatible-releases", "capability-missing", "capability-disabled",
+        "foreign-dialog-socket",
+    ]
+    /// The rules that can find one fault in several sources: packets, reports of servers, and files.
+    private static let mergedRules: Set<String> = [
+        "duplicate-node-id", "node-down", "wrong-url", "half-configured-node", "stuck-link", "missing-link",
+        "two-addresses",
+        "capability-missing", "capability-disabled", "no-seed", "foreign-dialog-socket",
+    ]
+
+    /// Returns the findings, the most harmful first. Leaves out the consequences of other findings.
+    public func findings(by rules: [DiagnosticRule] = DiagnosticRule.all) -> [Finding] {
+        var found: [(rule: DiagnosticRule, finding: Finding)] = []
+        let (guests, reviewed) = (guests, SettingsReview(self).findings)
+        for rule in rules {
+            let all = merged(observedFindings(of: rule) + reviewed.filter { $0.rule == rule.name })
+            for var finding in all where finding.place.nodes.isDisjoint(with: guests) {
+                guard finding.outlastsCause || !found.contains(where: { explains($0.finding, of: $0.rule, finding) })
+                else { continue }
+                complete(&finding, of: rule, after: found.map(\.finding))
+                found.append((rule, finding))
+            }
+        }
+        // A log tells of the past, so it neither explains nor follows from anything.
+        let logged = logs.flatMap { $0.findings(at: end) }.filter { finding in
+            rules.contains { $0.name == finding.rule }
+        }
+        // Keeps the order of the rules among findings of the same severity.
+        return Finding.Severity.allCases.reversed().flatMap { severity in
+            (found.map(\.finding) + logged).filter { $0.severity == severity }
+        }
+    }
+
+    /// Returns the findings of a rule, as far as the capture can prove them.
+    private func observedFindings(of rule: DiagnosticRule) -> [Finding] {
+        let findings = rule.findings(self)
+        guard rule.needsAnswers, !findings.isEmpty else { return findings }
+        let partlySeen = isCaptured ? partlySeen : []
+        return findings.filter { sharedIDs.isEmpty && coverage.showsAnswers(at: $0.place) }.map { finding in
+            var finding = finding
+            if !partlySeen.isDisjoint(with: finding.place.nodes) {
+                finding.addToRemedy(
+                    "The capture lacks some links of this node, so the cause is uncertain. Record on that node, too.")
+            }
+            return finding
+        }
+    }
+
+    /// Joins the findings of one rule that have the same place. The most harmful one gets the evidence of all.
+    private func merged(_ findings: [Finding]) -> [Finding] {
+        var result: [Finding] = []
+        for finding in findings {
+            guard Self.mergedRules.contains(finding.rule), finding.place != Finding.Place(),
+                let index = result.firstIndex(where: { $0.place == finding.place })
+            else {
+                result.append(finding)
+                continue
+            }
+            let evidence = result[index].evidence + finding.evidence.filter { !result[index].evidence.contains($0) }
+            if finding.severity > result[index].severity { result[index] = finding }
+            result[index].evidence = evidence
+        }
+        return result
+    }
+
+    private func explains(_ cause: Finding, of rule: DiagnosticRule, _ finding: Finding) -> Bool {
+        // Each fault in a file must be mended, and one that may be harmless hides nothing that was observed.
+        guard !finding.isFromFile, !cause.isFromFile || cause.severity >= finding.severity else { return false }
+        let (nodes, others) = (finding.place.nodes, cause.place.nodes)
+        // A cause without a node concerns one capability on all nodes.
+        let isEverywhere = others.isEmpty && finding.place.capability == cause.place.capability
+        let isAnyCause =
+            !finding.namesCause && cause.severity > .notice && cause.rule != finding.rule
+            && cause.place.capability == nil
+        return (isAnyCause || rule.consequences.contains(finding.rule))
+            && (nodes.isEmpty || isEverywhere || !nodes.isDisjoint(with: others))
+    }
+
+    /// Adds the costs to a remedy, and takes out a sync that cannot work.
+    private func complete(_ finding: inout Finding, of rule: DiagnosticRule, after earlier: [Finding]) {
+        if rule.needsRestart { finding.addToRemedy("A restart loses the phones and calls that no other node has.") }
+        finding.evidence.sort { $0.time < $1.time }
+        if isHealed, finding.dropSyncs(because: "the agents heal the servers, if one runs on each host and is ready.") {
+            finding.commands.append("opensips-bin status")
+        }
+        let obstacle = earlier.first { [place = finding.place] cause in
+            Self.syncObstacles.contains(cause.rule) && cause.place.capability ?? place.capability == place.capability
+                && (cause.place.nodes.isEmpty || !cause.place.nodes.isDisjoint(with: place.nodes))
+        }
+        if let obstacle { finding.dropSyncs(because: "it cannot work until \(obstacle.rule) is mended.") }
+        finding.spellCalls(for: releases(at: finding.place))
+    }
+
+    /// Returns the releases of the servers at a place, or of all servers if packets tell nothing about those.
+    private func releases(at place: Finding.Place) -> ReleaseSet {
+        func known(_ ids: some Sequence<Int32>) -> ReleaseSet {
+            ids.compactMap { nodes[$0]?.releases }.filter { $0 != .all }.reduce(ReleaseSet()) { $0.union($1) }
+        }
+        let own = known(place.node.map { [$0] } ?? place.nodes)
+        return own.isEmpty ? known(Set(ids).subtracting(guests)) : own
+    }
+}

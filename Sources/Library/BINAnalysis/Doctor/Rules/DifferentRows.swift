@@ -1,0 +1,45 @@
+import BINCapture
+import BINWire
+import ServerFacts
+
+extension DiagnosticRule {
+    static let differentRows = DiagnosticRule(
+        "different-rows",
+        explanation: """
+            The servers list different gateways, call counts, pipes, cache keys, presence states, B2BUA calls or trunks. A row \
+            counts if it has stayed different in three readings.
+
+            Nodes send each change once, so a state that changed during a split stays different. Rows from a table differ if \
+            each node has a table of its own.
+
+            Set the state again on one node, which tells the others. Otherwise compare the tables and the settings of the module.
+            """
+    ) { cluster in
+        cluster.live.lists.filter { !$0.differences.isEmpty }.map { comparison in
+            let (list, nodes) = (comparison.list, comparison.rows.keys.sorted())
+            let sides = Dictionary(grouping: nodes) { node in comparison.differences.prefix(64).map { $0.values[node] }
+            }
+            let odd = nodes.count > 2 && sides.count == 2 ? sides.values.first { $0.count == 1 }?.first : nil
+            let hasUsable = comparison.rows.mapValues { rows in rows.values.contains { $0 == list.usable } }
+            let stranded =
+                list.usable == nil || !hasUsable.values.contains(true) ? [] : nodes.filter { hasUsable[$0] == false }
+            let evidence = comparison.differences.prefix(4).map { row, values in
+                let states = nodes.prefix(6).map { node in
+                    "\(values[node].map { $0.isEmpty ? "present" : $0 } ?? "missing") on node \(node)"
+                }
+                return "\(row): \(states.joined(separator: ", "))"
+            }
+            let rows = comparison.isFolded ? "" : ": \(comparison.differences.map(\.row).listed(atMost: 3))"
+            return Finding(
+                "different-rows", stranded.isEmpty && !comparison.data.isVital ? .warning : .critical,
+                Finding.Place(node: odd, capability: comparison.data.capability), since: nil,
+                summary: "\(cluster.names(nodes).capitalizedFirst) differ in the \(list.name)\(rows).",
+                effect: stranded.isEmpty
+                    ? list.effect : "Calls through \(cluster.names(stranded)) find none that is usable.",
+                evidence: (comparison.isFolded
+                    ? ["the hashes of the lists differ; 'doctor --mi' with each server names the rows"] : evidence)
+                    .map { Finding.Evidence(cluster.end, nil, $0) },
+                remedy: list.remedy)
+        }
+    }
+}

@@ -1,0 +1,74 @@
+import BINAnalysis
+import BINCapture
+import BINManagement
+package import BINMessages
+import BINWire
+import LibC
+import ServerFacts
+
+/// The files that a user gives to the doctor, sorted by their content: captures, configurations and logs. Reading them blocks.
+package struct ServerFiles: Sendable {
+    package private(set) var captures: [String] = []
+    private var configurations: [ServerSettings] = []
+    private var logs: [LogReview] = []
+
+    package init() {}
+
+    /// - Parameter release: the release of the servers, on which a few defaults depend.
+    package init(_ paths: [String], release: Release?) throws {
+        for path in paths {
+            let name = ByteInput.name(of: path)
+            guard let start = InputPreview.text(of: path), HexDump.capture(from: start) == nil else {
+                captures.append(path)
+                continue
+            }
+            // A server quotes its configuration after an error, and a configuration may quote a log in a comment.
+            let isScript = ScriptReader.recognises(start) && !Self.isLog(start)
+            var (bytes, log) = ([UInt8](), LogReview(name: name))
+            do throws(CaptureError) {
+                try InputPreview.read(try ByteInput(path: path)) { part in
+                    if isScript { bytes += part } else { log.read(part) }
+                    return bytes.count <= ScriptReader.sizeLimit
+                }
+            } catch {
+                throw ServerFailure(error.description(in: path).replacing("the capture", with: "the file"))
+            }
+            log.finish()
+            if isScript {
+                var settings = ScriptReader.settings(in: bytes, at: name) {
+                    (path, limit) throws(ScriptReader.Unreadable) in
+                    try WholeFile(path).regularContents(upTo: limit)
+                }
+                settings.release = release
+                configurations.append(settings)
+            } else if log.isOfServer {
+                logs.append(log)
+            } else {
+                throw ServerFailure("\(name): this is neither pcap nor pcapng, and no configuration or log of OpenSIPS")
+            }
+        }
+    }
+
+    private static func isLog(_ start: [UInt8]) -> Bool {
+        start.split(separator: 10).contains { line in
+            !(line.first { $0 > 32 }.map("#*/".utf8.contains) ?? true)
+                && ["CRITICAL:core:", "ERROR:core:"].contains { line.contains($0.utf8) }
+        }
+    }
+
+    /// Whether there is a configuration or a log.
+    package var hasTexts: Bool { !configurations.isEmpty || !logs.isEmpty }
+
+    /// Adds the files to the observations. A named configuration replaces the one that was found for its node.
+    func add(to cluster: inout ObservedCluster) {
+        let named = Set(configurations.compactMap(\.node))
+        let releases = cluster.live.servers.compactMapValues(\.release)
+        cluster.configurations.removeAll { $0.node.map(named.contains) == true }
+        cluster.configurations += configurations.map { file in
+            var file = file
+            file.release = file.release ?? file.node.flatMap { releases[$0] }
+            return file
+        }
+        cluster.logs = logs
+    }
+}

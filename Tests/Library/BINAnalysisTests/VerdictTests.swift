@@ -1,0 +1,189 @@
+import BINCapture
+import BINFormats
+import BINMessages
+import BINWire
+import ManagementProtocol
+import ServerFacts
+import Testing
+
+@testable import BINAnalysis
+
+/// Two servers that call their link up, and are asked every two seconds.
+@Suite struct VerdictTests {
+    private static let gateways = "drouting-status-repl"
+
+    private func time(_ second: Int) -> CaptureTime {
+        CaptureTime(nanosecondsSinceEpoch: Int64(1_800_000_000 + second) * 1_000_000_000)
+    }
+
+    /// - Parameter edit: changes the answers of a node in a round.
+    private func cluster(
+        asking nodes: [Int32] = [1, 2], rounds: Int = 3,
+        _ edit: (Int32, Int, inout ServerReport, inout ServerExamination) -> Void
+    ) -> ObservedCluster {
+        var observer = LiveClusterObserver(cluster: 1, node: 0, address: IPEndpoint(.unspecified, port: 0), at: time(0))
+        for round in 0..<rounds {
+            for node in nodes {
+                var (report, examination) = (ServerReport(at: time(round * 2)), ServerExamination())
+                (report.links, report.urls) = (
+                    [3 - node: "Up"], [3 - node: BINEndpoint(host: "10.0.0.\(3 - node)", port: 5060)]
+                )
+                report.capabilities = [Self.gateways: true]
+                (examination.number, examination.lists["gateways of drouting"]) = (
+                    Int32(round + 1), reading(["a": "Active", "b": "Active"])
+                )
+                edit(node, round, &report, &examination)
+                observer.note(report, of: node)
+                observer.note(examination, of: node, at: report.time)
+            }
+        }
+        return observer.cluster()
+    }
+
+    private func reading(_ rows: [String: String]) -> ListReading {
+        var reading = ListReading()
+        reading.rows = rows
+        return reading
+    }
+
+    private func states(_ cluster: ObservedCluster, _ kind: Verdict.Kind) -> [Verdict.State] {
+        cluster.verdict(beside: cluster.findings()).entries.filter { $0.kind == kind }.map(\.state)
+    }
+
+    private func rules(_ cluster: ObservedCluster) -> [String] {
+        cluster.findings().map { "\($0.severity) \($0.rule)" }
+    }
+
+    @Test func `the word of servers proves no link, but equal lists prove a capability`() {
+        let cluster = cluster { _, _, _, _ in }
+        #expect(
+            rules(cluster) == [] && states(cluster, .node) == [.works, .works]
+                && states(cluster, .link) == [.unchecked, .unchecked])
+        #expect(
+            cluster.verdict(beside: []).summary
+                == "Shown to work: nodes 1 and 2. Compared: gateways of drouting. Not compared: settings.")
+        #expect(cluster.blindSpots(beside: []) == ["link 1–2, because there is only the word of the servers"])
+    }
+
+    @Test(arguments: [
+        (["a": "Inactive", "b": "Active"], "warning"), (["a": "Inactive", "b": "Inactive"], "critical"),
+        (["a": "Active"], "warning"),
+    ])
+    func `a row that stays different is a finding`(rows: [String: String], severity: String) {
+        for folds in [false, true] {
+            let cluster = cluster { node, _, _, examination in
+                if node == 2 {
+                    examination.lists["gateways of drouting"] = folds ? reading(rows).folded : reading(rows)
+                }
+            }
+            #expect(
+                rules(cluster) == ["\(folds ? "warning" : severity) different-rows"]
+                    && states(cluster, .capability) == [.broken, .broken])
+        }
+    }
+
+    @Test func `a row that differs only once is neither a finding nor, at first, a proof`() {
+        for rounds in [1, 3] {
+            let cluster = cluster(rounds: rounds) { node, round, _, examination in
+                if node == 2, round == rounds - 1 { examination.lists["gateways of drouting"]?.rows["a"] = "Probing" }
+            }
+            #expect(rules(cluster) == [] && states(cluster, .capability).first == (rounds == 1 ? .unchecked : .works))
+        }
+    }
+
+    @Test func `a server that loads a module but does not share its data is critical`() {
+        for isLoaded in [true, false] {
+            let cluster = cluster { node, _, report, examination in
+                if node == 1 { report.capabilities[CapabilityName.contacts] = true }
+                if node == 2, !isLoaded { examination.absentModules = ["usrloc"] }
+            }
+            #expect(rules(cluster) == (isLoaded ? ["critical capability-missing"] : []))
+        }
+    }
+
+    @Test func `full memory is named instead of the differences that it causes`() {
+        var cluster = cluster { node, _, _, examination in
+            examination.memory = .init(total: 8 << 20, free: node == 2 ? 104 : 4 << 20)
+        }
+        cluster.live.differences = [lack(on: 2)]
+        #expect(rules(cluster) == ["critical out-of-memory"] && states(cluster, .node) == [.works, .broken])
+    }
+
+    private func lack(on node: Int32) -> LiveObservations.DataDifference {
+        .init(node: node, capability: CapabilityName.contacts, time: time(1), missing: ["alice"], surplus: [], count: 5)
+    }
+
+    @Test(arguments: [(50, "empty-seed"), (500, "different-data")] as [(Int32, String)])
+    func `a seed is blamed only if it started after another node`(age: Int32, rule: String) {
+        var cluster = cluster { node, _, _, examination in
+            examination.age = node == 1 ? age : 100
+            if node == 1 { examination.syncReports[CapabilityName.contacts] = "no donor, fallback to synced state" }
+        }
+        cluster.live.differences = [lack(on: 1)]
+        #expect(rules(cluster) == ["critical \(rule)"])
+    }
+
+    @Test(arguments: [([], true), (["10.0.0.2:5060"], false)] as [(Set<String>, Bool)])
+    func `a link without a connection is not up`(connections: Set<String>, isDown: Bool) {
+        let findings = cluster(asking: [1]) { _, _, _, examination in examination.connections = connections }.findings()
+        #expect(
+            findings.map(\.place.node) == (isDown ? [2] : [])
+                && !findings.flatMap(\.commands).contains("systemctl start opensips"))
+    }
+
+    @Test func `the advice for a missing link has its port, and outlasts node_timeout`() throws {
+        let finding = try #require(
+            cluster(rounds: 6) { node, _, report, _ in report.links[3 - node] = "Down" }.findings().first)
+        #expect(
+            finding.remedy.contains("bin:10.0.0.2:5060")
+                && finding.commands.first?.contains("timeout 120 tcpdump -i any -w capture.pcap 'port 5060 ") == true)
+    }
+
+    @Test func `a host that reaches no other says just that`() {
+        let cluster = cluster(asking: [1]) { _, _, report, _ in report.links = [2: "Down", 3: "Down"] }
+        #expect(cluster.findings().map(\.summary) == ["Node 1 reaches no other node."])
+    }
+
+    @Test func `the rows of a list are named by the objects around them`() throws {
+        let answer =
+            #"{"PARTITIONS":[{"name":"p","SETS":[{"id":1,"Destinations":[{"URI":"sip:a","state":"Active","first_hit_counter":7}]}]}]}"#
+        var reading = ListReading()
+        reading.add(
+            try JSONParser.parse(Array(answer.utf8)),
+            of: try #require(SharedData.named("dispatcher-status-repl")?.lists.first))
+        #expect(reading.rows == ["sip:a (1, p)": "Active"])
+    }
+
+    @Test func `a clock shows in registrations, but a late burst shows none`() {
+        var (fast, slow, late) = (ClockSamples(), ClockSamples(), ClockSamples())
+        for second in 0..<10 {
+            fast.note(time(second + 1800).secondsSinceEpoch, at: time(second))
+            slow.note(time(second - 1800).secondsSinceEpoch, at: time(second))
+            late.note(time(second).secondsSinceEpoch, at: time(50))
+        }
+        #expect([fast.offset, slow.offset, late.offset] == [1800, -1800, nil])
+    }
+
+    @Test(arguments: [false, true]) func `a node that only removes the phones of another is found`(registersToo: Bool) {
+        var (cluster, form) = (cluster { _, _, _, _ in }, ContactOwners.Form(cseq: 1, route: 0))
+        for phone in 1...(registersToo ? 5 : 4) as ClosedRange<UInt64> {
+            _ = cluster.owners.noteStore(of: phone, form, expires: .max, by: phone == 5 ? 2 : 1, at: time(0)) {
+                "alice"
+            }
+            if phone < 5 { cluster.owners.noteRemoval(of: phone, by: 2, at: time(1)) { "alice" } }
+        }
+        #expect(rules(cluster) == (registersToo ? [] : ["warning foreign-changes"]))
+        form.cseq = 2
+        _ = cluster.owners.noteStore(of: 1, form, expires: .max, by: 1, at: time(2)) { "alice" }
+        #expect(rules(cluster) == (registersToo ? [] : ["critical foreign-changes"]))
+    }
+
+    @Test func `only answers that are late again and again count`() {
+        var connections = ObservedConnections()
+        for (port, isLate) in [(1, false), (2, true)] as [(UInt16, Bool)] {
+            connections.noteRequest(from: port, at: time(Int(port) * 10))
+            connections.noteAcceptance(of: port, at: time(Int(port) * 10 + 3))
+            #expect(connections.failure?.phrase == (isLate ? "are answered after 3.0 s" : nil))
+        }
+    }
+}
