@@ -188,7 +188,7 @@ class Traffic:
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind((OUTSIDE, 5060))
         self.numbers, self.answers, self.senders = itertools.count(1), {}, collections.defaultdict(set)
-        self.held, self.repeated, self.gateway_numbers = {}, set(), iter(GATEWAYS)
+        self.held, self.repeated, self.counted, self.gateway_numbers = {}, set(), [], iter(GATEWAYS)
         # The length of a variable in each call. A long one needs large segments.
         self.padding = 1
         threading.Thread(target=self.receive, daemon=True).start()
@@ -262,9 +262,8 @@ class Traffic:
             found = [host.ask("profile_get_size", profile=name) for name in ("calls/b", "tenant/b")]
             return [size.get("Profile", {}).get("count") for size in found]
 
-        for _ in range(3):
-            self.call(one)
-        return holds(lambda: None not in sizes(one) and sizes(one) == sizes(other))
+        self.counted += [self.call(one) for _ in range(3)]
+        return holds(lambda: min(size or 0 for size in sizes(one)) >= len(self.counted) and sizes(one) == sizes(other))
 
     def limits(self, one, other):
         def is_full(pipe):

@@ -82,6 +82,30 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `a link between others is missing only if the server has heard of it before`(wasHeard: Bool) {
+        let cluster = cluster(asking: [1], rounds: 9) { _, round, report, _ in
+            report.links[3] = "Up"
+            report.neighbours =
+                wasHeard && round == 0 ? [1: [2, 3], 2: [1, 3], 3: [1, 2]] : [1: [2, 3], 2: [1], 3: [1]]
+        }
+        #expect(rules(cluster) == (wasHeard ? ["critical missing-link"] : []))
+        #expect(
+            cluster.blindSpots(beside: cluster.findings()).contains {
+                $0.hasPrefix("link 2–3, because no server has heard")
+            }
+                != wasHeard)
+    }
+
+    @Test(arguments: [(1, "critical"), (2, "warning")] as [(Int32, String)])
+    func `a tag in a wrong cluster is critical only on its owner`(wrong: Int32, severity: String) {
+        let cluster = cluster { node, _, report, _ in
+            report.tags = ["vip/1": node == 1]
+            if node == wrong { report.tags["vip/2"] = false }
+        }
+        #expect(rules(cluster) == ["\(severity) tag-active-nowhere"])
+    }
+
     @Test func `a row that differs only once is neither a finding nor, at first, a proof`() {
         for rounds in [1, 3] {
             let cluster = cluster(rounds: rounds) { node, round, _, examination in

@@ -30,6 +30,8 @@ public struct LiveClusterObserver: Sendable {
     private(set) var sites: [Int32: String] = [:]
     /// The nodes that reported their links. A server does not repeat them if this member soon returns after it left.
     private var reporters: Set<Int32> = []
+    /// The links that were reported as up since the servers started.
+    private var heardLinks: Set<NodePair> = []
     private var refusals: [Int32: CaptureTime] = [:]
     /// The sockets of all dialogs that each node had in the latest comparison.
     private(set) var dialogSockets: [Int32: [String: ObservedCluster.SocketUse]] = [:]
@@ -179,6 +181,10 @@ public struct LiveClusterObserver: Sendable {
     /// Adds what a server has told about its memory, lists and settings. A repeated examination is ignored.
     package mutating func note(_ examination: ServerExamination, of id: Int32, at time: CaptureTime) {
         guard live.servers[id] != nil, live.examined[id]?.latest.number != examination.number else { return }
+        if let age = examination.age, let earlier = live.examined[id]?.latest.age, age < earlier {
+            heardLinks = []
+            noteLinks(live.isPassive ? noteListedNodes() : [:])
+        }
         if live.examined[id]?.add(examination, at: time) == nil {
             live.examined[id] = ExaminedServer(examination, at: time)
         }
@@ -287,6 +293,8 @@ public struct LiveClusterObserver: Sendable {
     private mutating func noteLinks(_ reported: [Int32: Set<Int32>]) {
         let running = servers
         var missing: [NodePair: LiveObservations.MissingLink] = [:]
+        var heard: Set<NodePair> = []
+        live.unheardLinks = []
         for from in running {
             for to in running where to != from {
                 let pair = NodePair(from, to)
@@ -299,12 +307,24 @@ public struct LiveClusterObserver: Sendable {
                 } else {
                     isMissing = live.missingLinks[pair] != nil
                 }
+                if !isMissing || heardLinks.contains(pair) { heard.insert(pair) }
                 guard isMissing else { continue }
+                // A server that has restarted may never learn of the links between others (MI-19).
+                if live.isPassive, state == nil, live.servers[to] == nil, !heard.contains(pair), !hasDetour(pair) {
+                    live.unheardLinks.insert(pair)
+                    continue
+                }
                 missing[pair] = LiveObservations.MissingLink(
                     since: live.missingLinks[pair]?.since ?? now, state: state)
             }
         }
-        live.missingLinks = missing
+        (live.missingLinks, heardLinks) = (missing, heard)
+    }
+
+    private func hasDetour(_ pair: NodePair) -> Bool {
+        [pair, pair.reversed].contains {
+            (packets.detours[$0] ?? nil).map { now.seconds(since: $0.last) < 30 } ?? false
+        }
     }
 }
 

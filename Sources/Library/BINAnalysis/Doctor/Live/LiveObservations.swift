@@ -44,6 +44,8 @@ public struct LiveObservations: Sendable {
 
     /// The links that the first node of a pair does not use, although the second runs.
     public var missingLinks: [NodePair: MissingLink] = [:]
+    /// The links between two nodes that were not asked, of which no server has heard.
+    var unheardLinks: Set<NodePair> = []
     /// The URLs at which the member reaches nodes directly, by node id.
     public var urls: [Int32: BINEndpoint] = [:]
     /// The nodes to which no other node has a link, by node id.

@@ -66,6 +66,19 @@ extension DiagnosticRule {
         return cluster.live.tagStates.sorted { $0.key < $1.key }.compactMap { name, states in
             guard !states.values.contains(true) else { return nil }
             let tag = tag(in: name)
+            if let (twin, owners) = cluster.live.tagStates.sorted(by: { $0.key < $1.key }).first(where: {
+                Self.tag(in: $0.key) == tag && $0.value.values.contains(true)
+            }) {
+                // Nodes that do not own the tag would be idle anyway.
+                let isDormant = states.keys.allSatisfy { owners[$0] != true }
+                return Finding(
+                    "tag-active-nowhere", isDormant ? .warning : .critical, Finding.Place(tag: tag), since: nil,
+                    summary: "The sharing tag \(name) is active on no node, but \(twin) is.",
+                    effect: isDormant ? "After a failover, no node performs some duties of the tag." : idleDuties,
+                    evidence: evidence(states, of: name, in: cluster),
+                    remedy:
+                        "Correct the cluster id of the module that uses the tag on \(cluster.names(Set(states.keys))).")
+            }
             let owned = cluster.live.tagStates.filter { $0.value.values.contains(true) }.keys.sorted().map(Self.tag)
             let hint = tag.nearest(in: owned).map {
                 "If the name is a misspelling of \($0), correct it in the settings instead. "

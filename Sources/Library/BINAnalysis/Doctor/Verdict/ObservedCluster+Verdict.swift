@@ -59,6 +59,9 @@ extension ObservedCluster {
                 .link, place, "the capture shows no packet that has arrived",
                 isImplied: lastPacket(pair) == nil || !coverage.showsAnswers(at: place))
         }
+        if live.unheardLinks.contains(pair) {
+            return unchecked(.link, place, "no server has heard that it is up; ask one of its ends", isImplied: false)
+        }
         let isReported =
             live.missingLinks[pair] == nil && place.nodes.allSatisfy { nodes[$0]?.isRunning(at: end) == true }
         // An agent says which hosts it does not know.
