@@ -4,9 +4,12 @@
 The servers also need dispatcher, drouting, load_balancer and db_sqlite.
 """
 
+import contextlib
+import json
 import os
 import random
 import re
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -85,6 +88,58 @@ def all_hosts_restart_and_lose_nothing(cluster):
     wait_for_health(cluster)
 
 
+def a_log_is_saved_again_after_a_full_disk(cluster):
+    def is_unsaved():
+        return any("log is not saved" in spot for spot in get(1, "/v1/findings")["notChecked"])
+
+    started, folder = cluster.begin(settings="heal: on"), Path(cluster.directory, "state1")
+    started[0].stop()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m,mode=700", "none", folder], check=True)
+    try:
+        started[0] = cluster.agent(1)
+        wait_for_health(cluster)
+        with contextlib.suppress(OSError):
+            (folder / "fill").write_bytes(bytes(8 << 20))
+        for number in range(200):
+            cluster.servers[0].register(f"unsaved{number}")
+        wait("the agent says that its log is not saved", is_unsaved)
+        (folder / "fill").unlink()
+        wait("the log is saved again", lambda: not is_unsaved())
+        before = cluster.servers[0].users()
+        for agent in started:
+            agent.stop(signal.SIGKILL)
+        cluster.restart()
+        for node in NODES[1:]:
+            shutil.rmtree(f"{cluster.directory}/state{node}")
+        for node in NODES:
+            cluster.agent(node)
+        wait("that log alone has all phones", lambda: cluster.servers[0].users() == before, 40)
+    finally:
+        subprocess.run(["umount", "--lazy", folder], check=True)
+
+
+def an_agent_stops_at_its_limit_and_lists_what_waits(cluster):
+    cluster.begin(settings="heal: on")
+    users = {f"leaving{number}" for number in range(250)}
+    for user in users:
+        cluster.servers[0].register(user)
+    wait("the servers are equal", lambda: are_equal(cluster))
+    with library.filtered(APART):
+        time.sleep(3)
+        for user in users:
+            cluster.servers[0].register(user, expires=0)
+        subprocess.run(["ss", "-K", "dst", address(2), "dport", "5555"], check=True, capture_output=True)
+    address_of_agent = ["--http", f"{address(2)}:5580"]
+
+    def held():
+        lines = cluster.look("agent", "repairs", "--held", "--json", *address_of_agent).splitlines()
+        return {json.loads(line)["aor"] for line in lines if line.startswith("{")}
+
+    wait("the held removals are listed", lambda: len(held()) > 100 and held() == users & cluster.servers[1].users(), 60)
+    cluster.look("agent", "resume", *address_of_agent)
+    wait("the phones are gone", lambda: not users & cluster.servers[1].users(), 30)
+
+
 def a_restarted_server_is_logged_before_it_can_be_asked(cluster):
     cluster.begin(settings="heal: on")
     wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
@@ -108,7 +163,13 @@ def a_newer_log_is_kept(cluster):
     database.close()
     before = file.read_bytes()
     cluster.agent(1)
-    wait_for_health(cluster)
+
+    def is_only_limit():
+        spots = get(1, "/v1/findings")["notChecked"]
+        return len(spots) == 1 and "version 2" in spots[0] and not healing_problem(1)
+
+    time.sleep(3)
+    wait("the agent heals from a sync, and names the file", is_only_limit, 90)
     assert "version 2" in members.steps(1)["heal"]["state"] and file.read_bytes() == before
 
 
@@ -192,7 +253,8 @@ def repair_serves_a_cluster_without_agents(cluster):
         second.cseq += first.cseq
         second.register("left", expires=0)
         second.register("new")
-        cluster.phones.call(2)
+        _, _, of_owner, _ = cluster.phones.call(1)
+        of_backup = cluster.phones.call(2)
         time.sleep(2)
     cluster.settle()
     command = ["repair", "--id", str(live.MEMBER)]
@@ -202,7 +264,11 @@ def repair_serves_a_cluster_without_agents(cluster):
     plan = cluster.look(*command, "--since", str(began), status=3)
     assert "--apply writes" in plan, plan
     assert "left" in first.users() and "new" not in first.users(), plan
-    cluster.look(*command, "--since", str(began), "--apply")
+    plan = cluster.look(*command, "--since", str(began), "--apply", status=3)
+    wait("the call of the owner is copied", lambda: of_owner in second.calls(), 5)
+    # Without a log, a call that began on a backup looks like one that the owner has ended.
+    assert "ended-or-elsewhere" in plan and of_backup[2] in second.calls() - first.calls(), plan
+    cluster.phones.request(*of_backup)
     wait("the servers are equal", lambda: are_equal(cluster), 5)
     assert "left" not in first.users() and "new" in first.users(), plan
 
@@ -214,6 +280,7 @@ if __name__ == "__main__":
         sys.exit(live.main(members.Cluster, [
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
             all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
+            a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
             a_newer_log_is_kept, counts_hold_inside_a_cut,
             gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
             repair_serves_a_cluster_without_agents]))
