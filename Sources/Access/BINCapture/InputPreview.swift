@@ -15,11 +15,9 @@ package enum InputPreview {
 
     /// Returns the start of a text, which may be compressed; nil for anything else, also for a file that cannot be read.
     package static func text(of path: String) -> [UInt8]? {
-        let known = take(path)
-        guard let descriptor = known?.descriptor ?? (path == "-" ? 0 : try? StoredFile.opened(path)) else { return nil }
+        guard let descriptor = path == "-" ? 0 : try? StoredFile.opened(path) else { return nil }
         var input = ByteInput(descriptor: descriptor, name: path)
-        var (bytes, count) = (known?.bytes ?? [], known?.bytes.count ?? 0)
-        bytes += repeatElement(0, count: length - count)
+        var (bytes, count) = ([UInt8](repeating: 0, count: length), 0)
         func mayBeText() -> Bool {
             count < 4 || isText(bytes[..<4])
                 || Compression(magic: unsafe bytes.span.bytes.uint32(uncheckedAt: 0)) != nil

@@ -183,6 +183,14 @@ package struct ScriptReader {
         case "save", "mid_registrar_save":
             if let table = arguments(&tokens)[0] { add(table, to: ServerSettings.tables) }
         case "t_anycast_replicate": add(function, to: ServerSettings.functions)
+        case "set_dlg_sharing_tag":
+            add(function, to: ServerSettings.functions)
+            if let tag = arguments(&tokens)[0], !tag.contains("$") { add(tag, to: ServerSettings.callTags) }
+        case "rl_check":
+            let words = arguments(&tokens).prefix(3)
+            if words.count > 1, !words.contains(nil) {
+                add(words.compactMap(\.self).joined(separator: " "), to: ServerSettings.pipes)
+            }
         default: break
         }
     }

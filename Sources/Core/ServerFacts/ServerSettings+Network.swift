@@ -9,6 +9,8 @@ extension ServerSettings {
         package let port: Int?
         package let tag: String?
         package let isAnycast: Bool
+        /// Whether others reach it at another address, after `as`.
+        package let isAdvertised: Bool
 
         init?(_ line: String) {
             let words = line.split(separator: " ").map(String.init)
@@ -19,6 +21,7 @@ extension ServerSettings {
             transport = colon.map { address[..<$0].lowercased() } ?? "udp"
             host = (colon.map { address[$0...].dropFirst() } ?? address).filter { $0 != "[" && $0 != "]" }
             tag = words.drop { $0.lowercased() != "tag" }.dropFirst().first
+            isAdvertised = words.dropFirst().contains { $0.lowercased() == "as" }
             isAnycast = words.dropFirst().contains { $0.lowercased() == "anycast" }
         }
 

@@ -6,6 +6,10 @@ package struct ServerSettings: Equatable, Sendable {
     package static let sockets = "core.socket"
     /// The tables of phones that the routes save.
     package static let tables = "script.table"
+    /// The sharing tags that the routes give to calls.
+    package static let callTags = "script.tag"
+    /// The arguments of each `rl_check` that has only literal ones.
+    static let pipes = "script.pipe"
     static let functions = "script.function"
 
     /// The largest number of keys, values per key, and characters per value.
@@ -86,7 +90,8 @@ package struct ServerSettings: Equatable, Sendable {
         module == "clusterer" || SharedData.all.contains { $0.module == module && cluster(of: $0) ?? 0 > 0 }
     }
 
-    package var forwardsAnycastRequests: Bool? { all(Self.functions).map { !$0.isEmpty } }
+    /// Returns whether a route calls `t_anycast_replicate` or `set_dlg_sharing_tag`; nil if that is unknown.
+    package func calls(_ function: String) -> Bool? { all(Self.functions)?.contains(function) }
 
     /// Returns the items of a list such as `a/b; c`, which have a suffix, without it.
     package func items(of key: String, suffix: String) -> [String]? {
@@ -99,7 +104,7 @@ package struct ServerSettings: Equatable, Sendable {
     /// The collections of the cache that are shared.
     package var sharedCollections: [String]? { items(of: "cachedb_local.cache_collections", suffix: "/r") }
 
-    /// The mode of `usrloc`, such as `full-sharing`.
+    /// The mode of `usrloc`, such as `full-sharing`, from its preset or its own parameter.
     package var locationMode: String? {
         guard let preset = value("usrloc.working_mode_preset") else { return nil }
         if preset.isEmpty { return value("usrloc.cluster_mode", default: "none")?.lowercased() }

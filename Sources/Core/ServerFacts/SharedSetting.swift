@@ -52,8 +52,14 @@ package struct SharedSetting: Sendable {
 
     /// The name of the setting in a sentence.
     package var name: String {
-        key == ServerSettings.tables
-            ? "the table in save()" : key.split(separator: ".").reversed().joined(separator: " of ")
+        switch key {
+        case ServerSettings.tables: "table in save()"
+        case ServerSettings.pipes: "use of rl_check() with /b"
+        case "usrloc.working_mode_preset": "mode of usrloc"
+        case "dialog.profiles_with_value", "dialog.profiles_no_value", "cachedb_local.cache_collections":
+            "shared part of \(key.split(separator: ".").last ?? "")"
+        default: "setting " + key.split(separator: ".").reversed().joined(separator: " of ")
+        }
     }
 
     package static let all: [SharedSetting] = phones + calls + counters + gateways + others
@@ -104,6 +110,13 @@ package struct SharedSetting: Sendable {
     private static let counters: [SharedSetting] = [
         Self("dialog.profiles_with_value", suffix: "/b", profiles),
         Self("dialog.profiles_no_value", suffix: "/b", profiles),
+        Self(ServerSettings.pipes, of: "ratelimit", "The limit of a pipe depends on the node, or a node counts alone.")
+        { settings in
+            // A node whose script checks no pipe only stores the counts.
+            settings.all(ServerSettings.pipes).flatMap {
+                $0.isEmpty ? nil : $0.filter { $0.contains("/b") }.sorted().joined(separator: "; ")
+            }
+        },
         Self("ratelimit.timer_interval", "10", pipes),
         Self("ratelimit.limit_per_interval", "0", pipes),
         Self("ratelimit.default_algorithm", "TAILDROP", pipes),

@@ -11,7 +11,7 @@ import Testing
         socket=udp:10.0.0.\(node):5060 tag sip
         socket=udp:10.0.0.50:5060 anycast
         socket=bin:10.0.0.\(node):5555
-        \(["clusterer", "usrloc", "dialog", "tm", "nathelper", "cachedb_local", "topology_hiding"].map { "loadmodule \"\($0).so\"" }.joined(separator: "\n"))
+        \(["proto_bin", "clusterer", "ratelimit", "usrloc", "dialog", "tm", "nathelper", "cachedb_local", "topology_hiding"].map { "loadmodule \"\($0).so\"" }.joined(separator: "\n"))
         modparam("clusterer", "db_mode", 0)
         modparam("clusterer", "my_node_id", \(node))
         modparam("clusterer", "my_node_info", "cluster_id=1, url=bin:10.0.0.\(node):5555\(node == 1 ? ", flags=seed" : "")")
@@ -23,12 +23,13 @@ import Testing
         modparam("dialog", "dialog_replication_cluster", 1)
         modparam("dialog", "profile_replication_cluster", 1)
         modparam("dialog", "profiles_no_value", "a/b; b/b")
+        modparam("ratelimit", "pipe_replication_cluster", 1)
         modparam("tm", "tm_replication_cluster", 1)
         modparam("nathelper|cachedb_local", "cluster_id", 1)
         modparam("nathelper", "cluster_sharing_tag", "vip")
         modparam("cachedb_local", "cache_collections", "default/r = 4")
         modparam("topology_hiding", "th_callid_passwd", "hush")
-        route { save("location"); t_anycast_replicate(); }
+        route { save("location"); t_anycast_replicate(); set_dlg_sharing_tag("vip"); rl_check("gw/b", 10); }
         """
     }
 
@@ -81,6 +82,12 @@ import Testing
             "route {", "modparam(\"dialog\", \"replicate_profiles_timer\", 15000)\nroute {", "warning wrong-setting",
             "every 15000 ms"
         ),
+        (#""gw/b", 10"#, #""gw/b", 20"#, "warning different-settings", "gw/b 20 on node 2"),
+        (#""gw/b", 10"#, #""gw", 10"#, "warning different-settings", "none on node 2"),
+        ("socket=bin:10.0.0.2:5555\n", "", "critical wrong-setting", "socket"),
+        (#"loadmodule "proto_bin.so""#, "", "critical wrong-setting", "proto_bin"),
+        ("vip/1=", "vip/2=", "warning wrong-setting", "vip"), ("vip/1=", "vpi/1=", "warning wrong-setting", "vpi"),
+        (#"_tag("vip")"#, #"_tag("vpi")"#, "warning wrong-setting", "vpi"),
         ("hush", "other", "critical different-settings", "secret 1 on node 2"),
     ])
     func `a difference is named`(old: String, new: String, first: String, words: String) {
@@ -95,6 +102,8 @@ import Testing
         (#"_tag", "vip")"#, #"_tag", "vpi")"#, "but the declared one is vip"),
         ("default/r", "default", "no collection with /r"),
         (#""profile_replication_cluster", 1"#, #""hash_size", 4096"#, "profiles with /b"),
+        (#" set_dlg_sharing_tag("vip");"#, "", "no set_dlg_sharing_tag"),
+        (#""location_cluster", 1"#, #""hash_size", 4"#, "no location_cluster"),
         (" t_anycast_replicate();", "", "never calls t_anycast_replicate"),
     ])
     func `a feature that lacks a setting on all nodes is named`(old: String, new: String, words: String) {
@@ -104,7 +113,7 @@ import Testing
 
     @Test func `what a preprocessor decides is not checked, and is no finding`() {
         let cluster = cluster(#"modparam("usrloc", "use_domain", 1)"#, #"include_file "domain.cfg""#)
-        #expect(cluster.findings().isEmpty)
+        #expect(cluster.findings().isEmpty && cluster.scopeOfFiles.contains("Parts of 2.cfg were not read"))
         #expect(
             cluster.verdict(beside: []).blindSpots(of: [.settings]).contains {
                 $0.contains("node 2, because the include in line")

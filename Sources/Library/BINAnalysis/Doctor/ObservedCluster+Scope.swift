@@ -46,15 +46,24 @@ extension ObservedCluster {
         let files = configurations.map(\.file).listed(atMost: 6)
         let shared = SharedData.all.filter { data in configurations.contains { $0.cluster(of: data) ?? 0 > 0 } }.map(
             \.noun)
-        let settings =
-            "No fault found in \(files). "
-            + (shared.isEmpty
-                ? "No module there is known to share data." : "Shared: \(shared.joined(separator: ", ")).")
-        return
-            ((configurations.isEmpty ? [] : [settings])
-            + logs.map { "No error of replication in the \($0.lines.counted("line")) of \($0.name)." }
-            + ["Files do not show that a cluster works: run 'opensips-bin doctor' on a server."]).joined(
-                separator: "\n")
+        let partial = configurations.filter { $0.obstacle != nil }.map(\.file)
+        var sentences: [String] = []
+        if !configurations.isEmpty {
+            sentences.append(
+                "No fault found in \(partial.isEmpty ? "" : "what was read of ")\(files). "
+                    + (shared.isEmpty
+                        ? "No module there is known to share data." : "Shared: \(shared.joined(separator: ", "))."))
+        }
+        if !partial.isEmpty {
+            sentences.append(
+                "Parts of \(partial.listed(atMost: 6)) were not read, so the files were not fully compared: give the "
+                    + "generated files, with their includes.")
+        } else if configurations.count == 1 {
+            sentences.append("One file is compared with nothing: name those of the other nodes, too.")
+        }
+        sentences += logs.map { "No error of replication in the \($0.lines.counted("line")) of \($0.name)." }
+        sentences.append("Files do not show that a cluster works: run 'opensips-bin doctor' on a server.")
+        return sentences.joined(separator: "\n")
     }
 
     /// The limits of a capture, as sentences; nil if the capture is complete.

@@ -106,14 +106,6 @@ struct DoctorCommand: AsyncParsableCommand {
         if files.count(where: { $0 == "-" }) > 1 { throw ValidationError("'-' can be given only once") }
         if http != nil, !watch { throw ValidationError("--http needs --watch") }
         if ledger, watch { throw ValidationError("--ledger cannot be combined with --watch; /findings has the ledger") }
-        // Only a configuration or a log can stand beside a live cluster.
-        let isCapture = { (path: String) in InputPreview.text(of: path) == nil }
-        if namesServers || watch, files.contains(where: { $0 == "-" || isCapture($0) }) {
-            throw ValidationError(
-                watch
-                    ? "--watch needs a live cluster, not a capture"
-                    : "--from, --mi and --local are for a live cluster, without a capture file")
-        }
     }
 
     private var namesServers: Bool { membership.isRequested || servers.isRequested }
@@ -126,6 +118,13 @@ struct DoctorCommand: AsyncParsableCommand {
         if let explain { return try RuleExplanation.all(for: explain).print(json: json) }
         let texts = try await NIOThreadPool.singleton.runIfActive {
             try ServerFiles(files, release: membership.release)
+        }
+        if let file = texts.captures.first, namesServers || watch {
+            let options =
+                watch
+                ? "--watch needs a live cluster, not a capture"
+                : "--from, --mi and --local are for a live cluster, without a capture file"
+            throw ValidationError("\(options); \(file) is no configuration or log")
         }
         if texts.hasTexts, texts.captures.isEmpty, !namesServers, !watch { return try show([Diagnosis(of: texts)]) }
         let (captures, choice) = (texts.captures, try self.choice(for: texts.captures))

@@ -1,4 +1,5 @@
 import BINWire
+import ServerFacts
 
 /// A kind of message about replication in the log of a server, and what it means.
 package struct LogMessage: Sendable {
@@ -57,9 +58,10 @@ package struct LogMessage: Sendable {
     }
 
     /// The first one that fits a line counts.
-    static let all: [LogMessage] = [routine, links, members, syncs, records, others].flatMap(\.self)
+    static let all: [LogMessage] = [routine, members, links, syncs, records, starts, connections, others].flatMap(
+        \.self)
 
-    private static let lost = "Changes of phones and calls from that time are missing on one side."
+    private static let lost = "Changes from that time may be missing on one side."
     private static let apart = ObservedCluster.linkEffect
     private static let look = "Run 'opensips-bin doctor' on that server: it shows whether this lasts, and why."
     private static let compare = "Give the configuration files of the nodes to 'opensips-bin doctor'."
@@ -151,6 +153,14 @@ package struct LogMessage: Sendable {
 
     private static let members: [LogMessage] = [
         Self(
+            ["non-local socket", "for this node"], "wrong-setting", .critical, nil,
+            "The server has no socket at its own URL.", effect: "It does not start.",
+            next: "Compare the line socket=bin: with my_node_info, or with its row in the table clusterer."),
+        Self(
+            ["location_cluster"], "wrong-setting", .critical, nil,
+            "The parameter location_cluster does not fit the mode of usrloc.", effect: "The server does not start.",
+            next: "Set it in each mode that shares phones, and in no other."),
+        Self(
             ["unknown source, addr"], "two-addresses", .critical, nil,
             "A node sends from an address that the server does not list.", effect: apart,
             next: "Put that address into the URL of the node, or remove the NAT between them."),
@@ -223,7 +233,7 @@ package struct LogMessage: Sendable {
             "The server could not read a record of a sync.", effect: "It lacks the rest of that packet.", next: releases
         ),
         Self(
-            ["failed to", "sync"], node: "node", "not-synced", .warning, .sync,
+            ["failed to", " sync"], node: "node", "not-synced", .warning, .sync,
             "A sync could not be asked for, sent or read.", effect: "A node lacks data from before its start.",
             next: look),
     ]
@@ -302,6 +312,23 @@ package struct LogMessage: Sendable {
         Self(
             ["replicate", "fail"], "lost-updates", .warning, .link, "A change could not be sent to the other nodes.",
             effect: lost, next: "'opensips-bin diff' shows what differs now."),
+    ]
+
+    private static let starts: [LogMessage] = Set(SharedData.all.map(\.module) + ["clusterer", "proto_bin"]).sorted()
+        .map { module in
+            Self(
+                ["failed to initialize module \(module)"], "wrong-setting", .critical, nil,
+                "The module \(module) has refused its settings.", effect: "The server does not start.",
+                next: "The lines before say which one. " + compare)
+        }
+
+    private static let connections: [LogMessage] = [
+        Self(
+            ["[server=", ":5555]"], "failed-connection", .warning, .link,
+            "A connection to the usual BIN port of another host failed.", effect: lost, next: look),
+        Self(
+            ["[server="], nil, .notice, nil, "A TCP connection to that address failed.",
+            next: "This concerns replication only if that is the BIN port of a node."),
     ]
 
     private static let others: [LogMessage] =

@@ -35,7 +35,7 @@ package struct LogReview: Sendable {
     /// Each message has one of these, so that other lines cost little.
     private static let hints = [
         "node", "sync", "cluster", "repl", "bin", "mem", "usrloc", "dialog", "profile", "local", "packet", "chunks",
-        "attempts", "cancel", "version", "too old", "source",
+        "attempts", "cancel", "version", "too old", "[server=", "module", "source",
     ]
     .compactMap(SearchedText.init)
 
@@ -58,8 +58,10 @@ package struct LogReview: Sendable {
     private mutating func endLine() {
         defer { line.removeAll(keepingCapacity: true) }
         lines += 1
+        // A line that was copied from a web page has spaces that do not break.
+        if line.contains(0xA0) { line.replace([0xC2, 0xA0], with: [32]) }
         func has(_ marks: [SearchedText]) -> Bool { marks.contains { $0.isFound(in: line.span.bytes) } }
-        let isMarked = has(Self.serverMarks)
+        let isMarked = has(Self.serverMarks) || line.starts(with: "-- No entries".utf8)
         isOfServer = isOfServer || isMarked
         guard has(Self.hints), !has(Self.debugMarks), let index = LogMessage.index(for: line) else { return }
         let (message, text) = (LogMessage.all[index], String(decoding: line, as: UTF8.self))
@@ -87,24 +89,35 @@ package struct LogReview: Sendable {
         ["ERROR:", "WARNING:", "CRITICAL:", "NOTICE:", "INFO:"].compactMap { line.firstRange(of: $0)?.lowerBound }.min()
     }
 
-    /// Returns the message of a line, without the login of any URL in it.
+    /// Returns a line, or only the message of a long one, without the login of any URL in it.
     private static func quotation(_ line: String) -> String {
-        let start = start(of: line) ?? line.firstRange(of: "\"message\"")?.lowerBound ?? line.startIndex
+        let start =
+            !line.hasPrefix("{") && line.utf8.count < 300
+            ? line.startIndex : start(of: line) ?? line.firstRange(of: "\"message\"")?.lowerBound ?? line.startIndex
         let words = line[start...].prefix(400).split(whereSeparator: \.isWhitespace).map { word in
             word.firstRange(of: "://").map { word[..<$0.upperBound] + "…" } ?? word
         }
-        return String(words.joined(separator: " ").prefix(200))
+        return String(words.joined(separator: " ").prefix(300))
     }
 
-    /// Returns one finding for each meaning and node.
+    /// Returns one finding for each meaning and node. All messages about the link to one node are one finding.
     package func findings(at time: CaptureTime) -> [Finding] {
-        let groups = Dictionary(grouping: seen.sorted { $0.value.firstLine < $1.value.firstLine }) {
-            LogMessage.all[$0.key.message].meaning(for: $0.key.node)
+        func isLink(_ key: Key) -> Bool { LogMessage.all[key.message].topic == .link }
+        // A message that names no node follows from those that do.
+        let named = Set(seen.filter { isLink($0.key) && $0.key.node != nil }.values.map(\.isOver))
+        let shown = seen.filter { !isLink($0.key) || $0.key.node != nil || !named.contains($0.value.isOver) }
+            .sorted {
+                ($0.value.isOver ? 1 : 0, $0.key.message, $0.value.firstLine) < (
+                    $1.value.isOver ? 1 : 0, $1.key.message, $1.value.firstLine
+                )
+            }
+        let groups = Dictionary(grouping: shown) {
+            isLink($0.key) ? "\($0.key.node ?? 0)" : LogMessage.all[$0.key.message].meaning(for: $0.key.node)
         }
-        return groups.sorted { $0.value[0].value.firstLine < $1.value[0].value.firstLine }.prefix(64).map {
-            meaning, group in
-            let (key, isOver) = (group[0].key, group.allSatisfy(\.value.isOver))
+        return groups.values.sorted { $0[0].value.firstLine < $1[0].value.firstLine }.prefix(64).map { group in
+            let (key, isOver) = (group[0].key, group[0].value.isOver)
             let message = LogMessage.all[key.message]
+            let meaning = message.meaning(for: key.node)
             let ending = message.topic == .link ? "The link has come up since." : "A later sync has ended."
             let remains =
                 message.topic == .link

@@ -34,6 +34,40 @@ extension SettingsReview {
         }
     }
 
+    /// The servers whose BIN socket is missing, or of no use to the others.
+    var transports: [Finding] {
+        let servers = files.filter { $0.loads("clusterer") }.compactMap { file in
+            file.listening.map { (file: file, sockets: $0.filter(\.isBIN)) }
+        }
+        func isLocal(_ sockets: [Socket]) -> Bool {
+            sockets.allSatisfy { IPAddress($0.host)?.isLoopback == true && !$0.isAdvertised }
+        }
+        let faults = servers.reversed().compactMap { file, sockets -> (file: ServerSettings, fault: String)? in
+            // Sockets can also come from the command line.
+            if sockets.isEmpty {
+                return file.listening?.isEmpty == false ? (file, "has no socket for bin: or bins:") : nil
+            }
+            if let socket = sockets.first(where: { !file.loads("proto_\($0.transport)") }) {
+                return (file, "does not load proto_\(socket.transport)")
+            }
+            let others = servers.filter { $0.file != file && !$0.sockets.isEmpty }.map(\.sockets)
+            if isLocal(sockets), !others.isEmpty, !others.contains(where: isLocal) {
+                return (file, "has its BIN socket on a loopback address")
+            }
+            let isApart =
+                !others.isEmpty && Set(sockets.map(\.transport)).isDisjoint(with: others.joined().map(\.transport))
+            return isApart ? (file, "has only \(sockets[0].transport):, which no other node has") : nil
+        }
+        return faults.prefix(1).map { file, fault in
+            finding(
+                "wrong-setting", .critical, [(file, fault)], summary: "\(name(file)) \(fault).",
+                effect: "The server does not start, or has no links.",
+                remedy:
+                    "Give each node a socket of the same transport, at an address that the others reach, and load its module."
+            )
+        }
+    }
+
     var urls: [Finding] {
         files.flatMap { file in
             let listed = (file.nodes?.others ?? []).compactMap { entry -> Finding? in
@@ -66,7 +100,8 @@ extension SettingsReview {
 
     /// Returns how bad it is that a server does not listen at a URL; nil if it does, or may.
     private func misses(_ url: BINEndpoint, _ file: ServerSettings) -> Finding.Severity? {
-        guard let sockets = file.listening?.filter(\.isBIN), !sockets.isEmpty else { return nil }
+        guard let sockets = file.listening?.filter(\.isBIN), !sockets.isEmpty, !sockets.contains(where: \.isAdvertised)
+        else { return nil }
         let hosts = sockets.filter { socket in
             guard let own = IPAddress(socket.host), let listed = IPAddress(url.host), own != .unspecified,
                 own != IPAddress(0, 0, 0, 0)
@@ -139,18 +174,41 @@ extension SettingsReview {
                 remedy: "Let at most one node start with the tag active.")
         }
         let misspelt = files.flatMap { file in
-            SharedSetting.tagKeys.compactMap { key -> Finding? in
-                guard let tag = file.values[key]?.last, !names.contains(tag), file.tags != nil,
+            (SharedSetting.tagKeys + [ServerSettings.callTags]).compactMap { key -> Finding? in
+                guard let tag = file.values[key]?.last(where: { !names.contains($0) }), file.tags != nil,
                     let near = tag.nearest(in: names)
                 else { return nil }
                 return finding(
                     "wrong-setting", .warning, [(file, "\(key) \(tag)")],
-                    summary: "On \(name(file)), \(key) names the sharing tag \(tag), but the declared one is \(near).",
+                    summary:
+                        "On \(name(file)), \(key == ServerSettings.callTags ? "the script" : key) names the sharing tag \(tag), but the declared one is \(near).",
                     effect: "The module waits for a tag that no node activates, so its work is not done.",
                     remedy: "Spell both alike.")
             }
         }
-        return twice + misspelt
+        return twice + misspelt + files.reversed().lazy.compactMap(strayTag).prefix(1)
+    }
+
+    /// Returns a finding if a server declares a tag for a cluster that it is not in, or spells one unlike the others.
+    private func strayTag(in file: ServerSettings) -> Finding? {
+        let own = file.tags?.keys.sorted() ?? []
+        let others = Set(files.filter { $0 != file }.flatMap { $0.tags?.keys.map(\.self) ?? [] })
+        let clusters = file.nodes?.own.map { "/\($0.cluster)" }
+        for tag in own {
+            let near = others.contains(tag) ? nil : tag.nearest(in: others.subtracting(own).sorted())
+            // Each node may declare only a tag of its own, such as host1 and host2.
+            let isMisspelt =
+                near.map { $0.filter(\.isLetter) != tag.filter(\.isLetter) && file.tags?[tag] == false } == true
+            let isForeign = clusters?.contains(where: tag.hasSuffix) == false
+            guard isMisspelt || isForeign else { continue }
+            return finding(
+                "wrong-setting", .warning, [(file, "sharing_tag \(tag)")],
+                summary: "\(name(file)) declares the sharing tag \(tag), but "
+                    + (isForeign ? "is not in that cluster." : "the others declare \(near ?? "")."),
+                effect: "If that is a mistake, the node cannot take the work of the tag over.",
+                remedy: "Write the tag alike on all nodes.")
+        }
+        return nil
     }
 
     /// The servers that can store no call of another, because none of its sockets has an equal there (DL-20).
@@ -229,7 +287,7 @@ extension SettingsReview {
                     isVital: false)
             ]
         }
-        return owners.filter { $0.shares("tm") && $0.forwardsAnycastRequests == false }.map { file in
+        return owners.filter { $0.shares("tm") && $0.calls("t_anycast_replicate") == false }.map { file in
             broken(
                 [(file, "no call of t_anycast_replicate()")],
                 "The script of \(name(file)) never calls t_anycast_replicate().",

@@ -12,8 +12,11 @@ struct SettingsReview {
 
     var findings: [Finding] {
         guard !files.isEmpty else { return [] }
-        return [nodeIDs, urls, seeds, tags, modules, values, timers, dialogSockets, anycast, files.flatMap(needs)]
-            .flatMap(\.self)
+        return [
+            nodeIDs, transports, urls, seeds, tags, modules, values, timers, dialogSockets, anycast,
+            files.flatMap(needs),
+        ]
+        .flatMap(\.self)
     }
 
     func name(_ file: ServerSettings) -> String {
@@ -34,7 +37,7 @@ struct SettingsReview {
         return Finding(
             rule, isPending ? min(severity, .warning) : severity,
             Finding.Place(node: shown.first?.file.node, capability: capability),
-            since: nil, summary: summary.capitalizedFirst,
+            since: nil, summary: summary.hasPrefix("node ") ? summary.capitalizedFirst : summary,
             effect: (isPending
                 ? "A file has changed since its server started, so this may hold only after a restart. " : "") + effect,
             evidence: shown.prefix(8).map { file, text in
@@ -75,7 +78,8 @@ struct SettingsReview {
                     side.files.map { ($0, side.value == "0" ? "no \(parameter)" : "\(parameter) \(side.value)") }
                 },
                 capability: data.capability,
-                summary: "\(data.module) shares \(data.noun) in cluster \(right.value) on \(names(right.files)), but "
+                summary:
+                    "The module \(data.module) shares \(data.noun) in cluster \(right.value) on \(names(right.files)), but "
                     + "\(wrong.value == "0" ? "not" : "in cluster \(wrong.value)") on \(names(wrong.files)).",
                 effect: "On \(names(wrong.files)), \(data.loss).",
                 remedy: "Set this on \(names(wrong.files)), and restart:",
@@ -100,7 +104,7 @@ struct SettingsReview {
                 shown.flatMap { side in side.files.map { ($0, side.text) } },
                 capability: SharedData.all.first { $0.module == setting.module }?.capability,
                 summary:
-                    "The setting \(setting.name) differs: \(shown.map { "\($0.text) on \(names($0.files))" }.joined(separator: "; ")).",
+                    "The \(setting.name) differs: \(shown.map { "\($0.text) on \(names($0.files))" }.joined(separator: "; ")).",
                 effect: (isOpen ? "None if that default is the same value; --release tells. " : "") + setting.effect,
                 remedy: "Use the same value on all nodes, and restart those that change.")
         }
@@ -147,6 +151,20 @@ struct SettingsReview {
                     "profiles with /b, but no profile_replication_cluster", CapabilityName.profiles,
                     "Limits count only its own calls.",
                     "Set profile_replication_cluster of dialog."))
+        }
+        if !profiles.isEmpty, !isOff(CapabilityName.profiles), !isOff(CapabilityName.dialogs),
+            file.calls("set_dlg_sharing_tag") == false
+        {
+            found.append(
+                missing(
+                    "shared calls and profiles, but no set_dlg_sharing_tag()", CapabilityName.profiles,
+                    "Each node counts each call, so limits are reached too early.", "Give each call a sharing tag."))
+        }
+        if let mode = file.locationMode, mode != "none", mode != "sql-only", isOff(CapabilityName.contacts) {
+            found.append(
+                missing(
+                    "the mode \(mode) for usrloc, but no location_cluster", CapabilityName.contacts,
+                    "The server does not start.", "Set location_cluster."))
         }
         if let collections = file.sharedCollections, file.loads("cachedb_local"),
             collections.isEmpty != isOff(SharedData.cache)
