@@ -18,7 +18,7 @@ import Testing
             "Dec 26 07:07:50 [41] \(stranger)\n",
             "2026-12-26T07:07:50+01:00 sip1 /usr/sbin/opensips[41]: \(stranger)\r\n",
             #"{"PRIORITY":"4","MESSAGE":"\#(stranger)","_PID":"41"}"#, "```\n> \(stranger)\n```",
-            "unknown source id [3]",
+            "unknown\u{A0}source id [3]",
             #"{"level":"WARNING","module":"clusterer","function":"f","message":"unknown source id [3]"}"#,
         ].map { Array($0.utf8) }
         for form in forms + [[0xFF, 0xFE] + stranger.utf8.flatMap { [$0, 0] }] {
@@ -43,6 +43,16 @@ import Testing
             "WARNING:load_balancer:f: failed to process sync chunk!",
         ]
         #expect(findings(lines.joined(separator: "\n").utf8).map(\.summary) == [])
+    }
+
+    @Test func `the messages about one link are one finding, and a failed start is another`() {
+        let lines = [
+            "ERROR:core:tcp_connect_blocking_timeout: poll error: flags 28 - 4 8 16 32 [server=10.0.0.2:5555] (111) Connection refused",
+            "ERROR:clusterer:f: Failed to send ping to node [2]", "INFO:clusterer:f: node [2] is down",
+            "ERROR:core:init_mod: failed to initialize module usrloc",
+        ]
+        let found = findings(lines.joined(separator: "\n").utf8)
+        #expect(found.map(\.place.node) == [2, nil] && found.last?.rule == "wrong-setting", "\(found.map(\.summary))")
     }
 
     @Test func `an unknown error of replication is shown, without the login of a URL`() {
