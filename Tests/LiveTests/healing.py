@@ -187,6 +187,20 @@ def counts_hold_inside_a_cut(cluster):
         time.sleep(0.1)
 
 
+def a_missed_takeover_is_told_again(cluster):
+    cluster.begin(settings="heal: on")
+    first, second, _ = cluster.servers
+    time.sleep(8)
+    with library.filtered(f"ip saddr {address(2)} tcp dport 5555 drop;"):
+        second.ask("clusterer_shtag_set_active", tag="vip/1")
+        time.sleep(0.3)
+        subprocess.run(["ss", "-K", "src", address(2), "dport", "5555"], check=True, capture_output=True)
+    time.sleep(2)
+    assert first.has_tag() and second.has_tag(), "the packet was not lost"
+    wait("the former owner is a backup", lambda: not first.has_tag(), 40)
+    assert second.has_tag() and [repair["name"] for repair in repairs(1) if repair["action"] == "release"] == ["vip"], repairs(1)
+
+
 def gateways_follow_the_node_that_probes(cluster):
     modules, file = ("dispatcher", "load_balancer", "drouting"), f"{cluster.directory}/gateways.db"
     Path(file).unlink(missing_ok=True)
@@ -281,6 +295,6 @@ if __name__ == "__main__":
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
             all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
-            a_newer_log_is_kept, counts_hold_inside_a_cut,
+            a_newer_log_is_kept, counts_hold_inside_a_cut, a_missed_takeover_is_told_again,
             gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
             repair_serves_a_cluster_without_agents]))

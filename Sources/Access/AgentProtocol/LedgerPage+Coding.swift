@@ -33,6 +33,7 @@ extension LedgerPage {
             ("holds", .bool(link.holdsPackets)), ("drains", .of(link.drains)), ("nextCount", .of(nextCount)),
             ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
             ("stopped", .bool(isStopped)), ("listenedFor", .of(listenedFor)),
+            ("taken", .array(takenTags.sorted { $0.key < $1.key }.map { .array([.string($0), .of($1)]) })),
         ]
     }
 
@@ -54,6 +55,10 @@ extension LedgerPage {
         nextCount = object["nextCount"]?.integer ?? 0
         listenedFor = object["listenedFor"]?.integer.flatMap { Self.numbers.contains($0) ? $0 : nil } ?? 0
         tags = (object["tags"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.string)
+        for pair in (object["taken"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.array) where pair.count == 2 {
+            guard let tag = pair[0].string, let time = pair[1].integer, Self.numbers.contains(time) else { continue }
+            takenTags[tag] = time
+        }
         var rest = bytes
         announcements = try Self.packets(object["announcements"], atMost: 2, from: &rest)
         counts = try Self.packets(object["counts"], atMost: Self.countLimit, from: &rest)

@@ -6,12 +6,17 @@ extension Healer {
     typealias Difference = (key: RecordVersion.Key, item: RepairQueue.Item)
 
     /// Returns whether to read the server now. If so, call ``endReading(_:at:)`` afterwards.
-    package mutating func beginReading(at now: Instant) -> Bool {
+    /// - Parameter withDialogs: false if the server gives none, because it waits for a sync of its own.
+    package mutating func beginReading(withDialogs: Bool = true, at now: Instant) -> Bool {
         advance(to: now)
         guard isListening, !isPaused, unheardPeer == nil, syncs.isDue(at: uptime),
             !queue.hasBulk || !hasLearned
         else { return false }
-        syncs.begin(at: uptime)
+        // Only a whole sync can close a gap.
+        guard
+            withDialogs || hasLearned && !memory.isRestoring && memory.hasReadServer && syncs.allowsPartial(at: uptime)
+        else { return false }
+        syncs.begin(isPartial: !withDialogs, at: uptime)
         return true
     }
 
@@ -38,16 +43,18 @@ extension Healer {
         // Later changes may have been on their way during the sync.
         let horizon = reading.start + offset - LedgerEntry.tolerance
         let isLearning = !hasLearned
+        if reading.isPartial, isLearning || memory.isRestoring { return syncs.discardReading() }
         let present = Dictionary(records.lazy.map { ($0.key, 1) }, uniquingKeysWith: +)
         if records.contains(where: \.isOfMidRegistrar) { hasMidRegistrar = true }
         judgeTwinTrials(before: reading.start + offset) { present[$0] != nil }
-        settleFoundCalls(among: records)
+        if !reading.isPartial { settleFoundCalls(among: records) }
         var differences =
             compare(records, before: horizon) { present[$0] != 1 }
             + compare(gateways: records.filter { $0.kind == .gateway }, before: horizon, isLearning: isLearning)
         let absent = ledger.keys {
             ($0.state == .live || $0.isMissing) && ($0.latestTime < horizon || $0.isFound) && present[$0.key] == nil
-                && $0.version.kind != .gateway && !$0.version.hasExpired(at: unixSeconds) && mayWrite($0)
+                && ($0.version.kind == .contact || $0.version.kind == .dialog && !reading.isPartial)
+                && !$0.version.hasExpired(at: unixSeconds) && mayWrite($0)
         }
         for key in absent {
             let isLive = ledger[key]?.state == .live
@@ -56,7 +63,7 @@ extension Healer {
             if isLive { differences.append((key, .init(reason: .missing))) }
         }
         (gap, missesOthers, memory.isRestoring, memory.hasReadServer) = (nil, false, false, true)
-        syncs.comparedAt = reading.start
+        if !reading.isPartial { syncs.comparedAt = reading.start }
         // The other agents may have to learn from their own syncs first.
         syncs.end(
             isClean: differences.isEmpty || !isLearning && (!settings.writes || isStopped || hasMidRegistrar),

@@ -40,6 +40,7 @@ extension Healer {
         page.link = peers[request.reader]?.link ?? ServerLink(.none)
         page.link.breaks &+= wrongRemovals
         page.tags = hasLearned && !memory.isRestoring ? sharedTags.sorted() : []
+        page.takenTags = isListening && !isPaused ? takenTags : [:]
         if request.run != run || request.announcement != announcement.number, let packet = announcement.packet {
             page.announcements = [packet]
         }

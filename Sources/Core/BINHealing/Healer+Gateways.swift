@@ -27,6 +27,7 @@ extension Healer {
             probing.checks.removeFirst()
             syncs.request()
         }
+        if probing.tags != tags { hold(tags, isFirst: probing.tags == nil) }
         guard let former = exchange(&probing.tags, with: tags), former != tags else { return }
         if !tags.isSubset(of: former) {
             probing.tookTagAt = uptime

@@ -52,6 +52,7 @@ package struct Healer: Sendable {
     var syncs = SyncSchedule()
     var counts = CountLog()
     var probing = Probing()
+    var heldTags: [String: HeldTag] = [:]
     /// The addresses of record that the server has just removed, each with the time.
     private var removedAoRs: [(group: RecordVersion.Group, time: Int64)] = []
     /// The number of times that such a packet has removed a live contact from the other servers.
@@ -144,6 +145,7 @@ package struct Healer: Sendable {
             return announcement.note(update, in: packet, packets)
         }
         if packets.hasCounts(packet, of: settings.node) { return counts.append(packet, at: uptime) }
+        if noteAnnouncedTag(in: packet) { return }
         if let group = packets.group(removedBy: packet) { return removedAoRs.append((group, clock)) }
         let whole = packets.version(in: packet)
         let version =

@@ -37,6 +37,8 @@ package struct LedgerPage: Hashable, Sendable {
     package var isStopped = false
     /// The sharing tags of its server whose calls are all in the log (HE-4).
     package var tags: [String] = []
+    /// The sharing tags that its server has taken and still has, each with the time on the common clock (HE-27).
+    package var takenTags: [String: Int64] = [:]
     /// The link of its server to that of the reader.
     package var link = ServerLink(.none)
     /// A number that changes with ``announcements``.

@@ -27,12 +27,14 @@ package struct Repair: Hashable, Sendable {
         case enable, probe, disable
         /// The server's own sync counts as complete.
         case complete
+        /// The server becomes a backup of a sharing tag.
+        case release
     }
 
     /// The record as people know it.
     package struct Subject: Hashable, Sendable {
         package enum Kind: String, Sendable {
-            case contact, dialog, gateway, sync
+            case contact, dialog, gateway, sync, tag
         }
 
         package let kind: Kind
@@ -40,7 +42,7 @@ package struct Repair: Hashable, Sendable {
         /// The URI of a contact.
         package var contact: String?
         package var callID: String?
-        /// The gateway, or the capability of a sync.
+        /// The gateway, the sharing tag, or the capability of a sync.
         package var name: String?
 
         package init(_ kind: Kind) { self.kind = kind }

@@ -2,6 +2,8 @@
 struct SyncSchedule: Sendable {
     struct Reading: Sendable {
         let start: Int64
+        /// Whether it leaves out the dialogs.
+        let isPartial: Bool
         /// The records of the server, and the time at which they were complete.
         var result: (records: [RecordVersion], end: Int64)?
     }
@@ -11,6 +13,8 @@ struct SyncSchedule: Sendable {
     private var due = 1
     /// The start of the latest sync that was compared.
     var comparedAt: Int64 = 0
+    /// The number of syncs without dialogs since the latest whole one, or the latest disturbance.
+    private var partials = 0
     private var restUntil = Int64.min
     /// The number of syncs in a row that have failed, or shown differences.
     private var setbacks = 0
@@ -21,13 +25,19 @@ struct SyncSchedule: Sendable {
     var isSettled: Bool { due == 0 && reading == nil }
 
     /// - Parameter twice: whether the records of this moment are in doubt. A sync can only judge those that have rested.
-    mutating func request(twice: Bool = false) { due = max(due, twice ? 2 : 1) }
+    mutating func request(twice: Bool = false) { (due, partials) = twice ? (2, 0) : (max(due, 1), partials) }
 
     mutating func noteWaiting(at uptime: Int64) { waitingSince = isSettled ? nil : waitingSince ?? uptime }
 
     func isDue(at uptime: Int64) -> Bool { due > 0 && reading == nil && uptime >= restUntil }
 
-    mutating func begin(at uptime: Int64) { (reading, due) = (Reading(start: uptime), max(due - 1, 0)) }
+    /// Whether a sync without dialogs is worth its cost. Each one leaves the whole syncs due.
+    func allowsPartial(at uptime: Int64) -> Bool { partials < 3 && uptime - (waitingSince ?? uptime) > 2000 }
+
+    mutating func begin(isPartial: Bool, at uptime: Int64) {
+        reading = Reading(start: uptime, isPartial: isPartial)
+        (due, partials) = isPartial ? (due, partials + 1) : (max(due - 1, 0), 0)
+    }
 
     mutating func complete(with records: [RecordVersion], at uptime: Int64) { reading?.result = (records, uptime) }
 
@@ -36,8 +46,10 @@ struct SyncSchedule: Sendable {
     /// - Parameter isClean: whether the sync has shown that the server is right.
     mutating func end(isClean: Bool, at uptime: Int64) {
         guard let reading = reading.take() else { return }
-        setbacks = isClean ? 0 : setbacks + 1
-        if isClean { waitingSince = nil } else { request() }
+        if !reading.isPartial {
+            setbacks = isClean ? 0 : setbacks + 1
+            if isClean { waitingSince = nil } else { request() }
+        }
         // A sync may take a third of the server's time. A record that the server refuses must not cause one for ever.
         let cost = 2 * ((reading.result?.end ?? uptime) - reading.start)
         restUntil = uptime + max(cost, 1000 << min(max(setbacks - 4, 0), 8))

@@ -59,10 +59,10 @@ import Testing
         #expect(try decode(#""type":"ask-ledger","reader":3,"now":4,"run":5,"next":6"#) == .askLedger(request))
         (page.run, page.next, page.now, page.gaps, page.isListening) = (5, 7, 8, 1, true)
         (page.link, page.announcements, page.entries) = (ServerLink(.stalled, breaks: 2), [[97]], [99])
-        page.counts = [[98]]
+        (page.counts, page.takenTags) = ([[98]], ["vip": 7])
         let text = """
             "type":"ledger","release":"3.6.8","run":5,"next":7,"now":8,"listening":true,"gaps":1,"path":"stalled",\
-            "breaks":2,"announcements":[1],"counts":[1]
+            "breaks":2,"announcements":[1],"counts":[1],"taken":[["vip",7]]
             """
         #expect(try decode(text, then: "abc") == .ledger(page))
         #expect(throws: AgentFault.malformed) { try decode(text) }

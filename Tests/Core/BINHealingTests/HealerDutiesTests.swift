@@ -14,6 +14,54 @@ import Testing
         return update.packet(in: .b, texts: Array(name.utf8), routing: routing) ?? []
     }
 
+    @Test(arguments: ["lost", "arrived", "taken back", "at once"])
+    func `a server gives up a tag only if it has missed a later takeover`(packet: String) {
+        var pair = Pair()
+        pair.agents[0]?.note(tags: packet == "at once" ? [] : ["vip", "own"])
+        pair.agents[1]?.note(tags: [])
+        pair.run(10)
+        pair.serversAreLinked = false
+        for index in 0...1 { pair.agents[index]?.note(tags: index == 0 ? ["vip", "own"] : ["vip"]) }
+        pair.run(20)
+        #expect(pair.repairs.isEmpty)
+        pair.link(true)
+        pair.run(2)
+        if packet == "arrived" { pair.agents[0]?.note(tags: ["own"]) }
+        if packet == "taken back" {
+            var message = SharingTagActive()
+            message.tag = Text(0..<3)
+            let announcement =
+                message.packet(
+                    in: ReplicationLayouts(Pair.packets.release).sync ?? .a, texts: Array("vip".utf8), routing: routing)
+                ?? []
+            pair.change(at: 0) { _ in [announcement] }
+        }
+        pair.run(30)
+        #expect(
+            pair.repairs.map { "\($0.action) \($0.subject.name ?? "") \($0.origin ?? 0) \($0.packets.count)" }
+                == (packet == "lost" ? ["release vip 2 1"] : []))
+    }
+
+    @Test func `phones heal while the server gives no calls, and calls afterwards`() {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.change(at: 0) { $0.invite("kept", cseq: 1) }
+        pair.run(10)
+        pair.givesDialogs = false
+        pair.link(false)
+        pair.remove("alice", at: 0)
+        pair.register(Pair.contact("bob"), at: 0)
+        pair.change(at: 0) { $0.invite("new", cseq: 1) }
+        pair.run(20)
+        pair.link(true)
+        pair.run(6)
+        #expect(pair.phones == [["bob c 1"], ["bob c 1"]] && pair.repairs.allSatisfy { $0.subject.kind == .contact })
+        #expect(pair.agents.allSatisfy { $0?.isSettled == false })
+        pair.givesDialogs = true
+        pair.run(8)
+        #expect(pair.servers[1].dialogs.count == 2 && pair.agents.allSatisfy { $0?.isSettled == true })
+    }
+
     /// Returns two servers in a split, in which the first one has given its two gateways these flags.
     private func split(flags: [Int32]) -> Pair {
         var pair = Pair()

@@ -1,7 +1,8 @@
-import BINHealing
 import BINMessages
 import BINSimulation
 import BINWire
+
+@testable import BINHealing
 
 /// Two servers with their agents.
 struct Pair {
@@ -17,6 +18,7 @@ struct Pair {
     var serversAreLinked = true
     var agentsAreLinked = true
     var givesSyncs = true
+    var givesDialogs = true
     var repairs: [Repair] = []
     /// The packets of one server that an agent has passed to the other one.
     var passed: [[UInt8]] = []
@@ -80,9 +82,9 @@ struct Pair {
                 if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
-                if givesSyncs, agent.beginReading(at: now) {
-                    agent.endReading(
-                        (servers[index].sync + gateways[index]).compactMap(Self.packets.version(in:)), at: now)
+                if givesSyncs, agent.beginReading(withDialogs: givesDialogs, at: now) {
+                    let records = (servers[index].sync + gateways[index]).compactMap(Self.packets.version(in:))
+                    agent.endReading(records.filter { givesDialogs || $0.kind != .dialog }, at: now)
                 }
                 for repair in agent.repairs(limit: 200, at: now) {
                     repairs.append(repair)

@@ -392,7 +392,7 @@ const repairReasons = {
   repeated: "late packets may have undone it", restored: "the server had restarted, or its sync had failed",
   protected: "the server's own sync would have dropped it",
 };
-const repairActions = { store: "stored", remove: "removed", enable: "enabled", probe: "set to probing", disable: "disabled", complete: "completed" };
+const repairActions = { store: "stored", remove: "removed", enable: "enabled", probe: "set to probing", disable: "disabled", complete: "completed", release: "given up" };
 
 // Says what the agent did, such as "stored by the agent".
 const repairAction = ({ action, written }) => `${written ? "" : "would be "}${repairActions[action] ?? action} by the agent`;

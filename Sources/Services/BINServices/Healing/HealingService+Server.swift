@@ -19,7 +19,7 @@ extension HealingService {
         while try self.place(of: own) == place {
             let listing = own.server?.clusters[place.cluster]
             let links = own.logs.links(in: listing, except: idleGuests.union([place.row]))
-            let tags = listing?.activeTags ?? []
+            let tags = listing?.activeTags
             let start = members.isLinked(in: place.cluster) ? state.act { $0.serverStart.text } : nil
             let cause = start == nil ? members.obstacle(in: place.cluster) : nil
             linkedSince = start == nil ? nil : linkedSince ?? .now
@@ -29,7 +29,7 @@ extension HealingService {
                 ? members.source(in: place.cluster).map { $0.roster.possiblyFederated != nil } : nil
             try await thread.act { [state] healer, now in
                 healer.tick(links: links, serverStart: start, at: now)
-                healer.note(tags: tags)
+                if let tags { healer.note(tags: tags) }
                 if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
                 state.act {
                     ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
@@ -82,11 +82,12 @@ extension HealingService {
         let members = own.logs.members
         while true {
             try await Task.sleep(for: .milliseconds(100))
-            guard place.kinds.allSatisfy(members.canSync), let source = members.source(in: place.cluster),
-                try await thread.act({ $0.beginReading(at: $1) }) == true
+            let kinds = place.kinds.filter(members.canSync)
+            guard kinds == place.kinds || kinds == [.contact], let source = members.source(in: place.cluster),
+                try await thread.act({ $0.beginReading(withDialogs: kinds == place.kinds, at: $1) }) == true
             else { continue }
             let gateways = Gateway.capabilities.filter { own.server?.clusters[place.cluster]?.capabilities[$0] != nil }
-            let sync = try? await source.packets(of: place.kinds.map(\.capability) + gateways, on: place.node)
+            let sync = try? await source.packets(of: kinds.map(\.capability) + gateways, on: place.node)
             let records = try await Self.worker.runIfActive { sync.flatMap(packets.versions(inSync:)) }
             try await thread.act { $0.endReading(records, at: $1) }
         }

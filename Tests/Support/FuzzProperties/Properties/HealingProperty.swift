@@ -24,7 +24,7 @@ extension FuzzProperty {
             switch command & 7 {
             case 0, 1: healers[own].log(bytes, at: now)
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
-            case 3 where healers[own].beginReading(at: now):
+            case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
                 healers[own].endReading(
                     packets.versions(inSync: bytes) ?? packets.version(in: bytes).map { [$0] }, at: now)
             case 4:
