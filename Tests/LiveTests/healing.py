@@ -198,7 +198,8 @@ def a_missed_takeover_is_told_again(cluster):
     time.sleep(2)
     assert first.has_tag() and second.has_tag(), "the packet was not lost"
     wait("the former owner is a backup", lambda: not first.has_tag(), 40)
-    assert second.has_tag() and [repair["name"] for repair in repairs(1) if repair["action"] == "release"] == ["vip"], repairs(1)
+    released = [repair["name"] for repair in repairs(1) if repair["action"] == "release"]
+    assert second.has_tag() and released == ["vip"], repairs(1)
 
 
 def gateways_follow_the_node_that_probes(cluster):

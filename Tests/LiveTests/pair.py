@@ -1,4 +1,4 @@
-"""Two servers with all replicating modules, each on a host of its own, and the traffic that shows whether they share their data."""
+"""Two servers with all replicating modules on hosts of their own, and traffic that shows what they share."""
 
 import collections
 import contextlib
@@ -20,8 +20,9 @@ from live import wait
 NET = "10.79.0."
 OUTSIDE, SHARED = NET + "100", NET + "50"
 MODULES = (
-    "proto_udp proto_bin httpd mi_http db_sqlite signaling sl tm rr sipmsgops clusterer usrloc registrar nathelper dialog "
-    "ratelimit load_balancer dispatcher drouting cachedb_local presence xcap presence_xml pua b2b_entities uac_auth uac_registrant"
+    "proto_udp proto_bin httpd mi_http db_sqlite signaling sl tm rr sipmsgops clusterer usrloc registrar nathelper "
+    "dialog ratelimit load_balancer dispatcher drouting cachedb_local presence xcap presence_xml pua b2b_entities "
+    "uac_auth uac_registrant"
 ).split()
 TABLES = "standard load_balancer dispatcher drouting presence registrant b2b".split()
 GATEWAYS = {number: f"{NET}{200 + number}" for number in range(1, 6)}
@@ -69,10 +70,14 @@ class Host:
         self.enter = ["nsenter", "-t", str(self.holder.pid), "-n"]
         shell(f"ip link add name to{node} master lan up type veth peer name eth0 netns {self.holder.pid}")
         self.shell(
-            f"ip link set lo up; ip addr add {self.ip}/24 dev eth0; ip link set eth0 up; ip addr add {SHARED}/32 dev lo;"
-            "cd /proc/sys/net/ipv4/conf/all; echo 1 >arp_ignore; echo 2 >arp_announce"
+            f"ip link set lo up; ip addr add {self.ip}/24 dev eth0; ip link set eth0 up;"
+            f"ip addr add {SHARED}/32 dev lo; cd /proc/sys/net/ipv4/conf/all; echo 1 >arp_ignore; echo 2 >arp_announce"
         )
-        self.sockets = {"sip": f"udp:{self.ip}:5060 tag sip", "anycast": f"udp:{SHARED}:5060 anycast", "bin": f"bin:{self.ip}:5555"}
+        self.sockets = {
+            "sip": f"udp:{self.ip}:5060 tag sip",
+            "anycast": f"udp:{SHARED}:5060 anycast",
+            "bin": f"bin:{self.ip}:5555",
+        }
         self.script = {"table": "location", "calls": "/b", "tenant": 'set_dlg_profile("tenant/b", "acme");'}
         self.parameters = self.usual_parameters()
 
@@ -88,11 +93,14 @@ class Host:
                 "neighbor_node_info": f"cluster_id=1, node_id={other}, url=bin:{NET}{other}:5555",
                 "sharing_tag": [f"host{n}/1={'active' if n == self.node else 'backup'}" for n in (1, 2)],
             },
-            "usrloc": {"working_mode_preset": "full-sharing-cluster", "location_cluster": 1, "use_domain": 1, "nat_bflag": "NAT"},
+            "usrloc": {
+                "working_mode_preset": "full-sharing-cluster", "location_cluster": 1, "use_domain": 1,
+                "nat_bflag": "NAT",
+            },
             "registrar": {"case_sensitive": 0},
             "nathelper": {
-                "natping_interval": 2, "ping_threshold": 1, "sipping_bflag": "NAT", "sipping_from": "sip:ping@test", "cluster_id": 1,
-                "cluster_sharing_tag": "host1",
+                "natping_interval": 2, "ping_threshold": 1, "sipping_bflag": "NAT", "sipping_from": "sip:ping@test",
+                "cluster_id": 1, "cluster_sharing_tag": "host1",
             },
             "dialog": {
                 "dialog_replication_cluster": 1, "profile_replication_cluster": 1, "profiles_no_value": "calls/b",
@@ -120,7 +128,8 @@ class Host:
         scripts = [Path(f"{self.checkout}/scripts/sqlite/{name}-create.sql").read_text() for name in TABLES]
         for number, ip in GATEWAYS.items():
             scripts += [
-                f"insert into load_balancer (id, group_id, dst_uri, resources) values ({number}, 1, 'sip:{ip}', 'media/b=9');",
+                "insert into load_balancer (id, group_id, dst_uri, resources) "
+                f"values ({number}, 1, 'sip:{ip}', 'media/b=9');",
                 f"insert into dispatcher (setid, destination) values (1, 'sip:{ip}');",
                 f"insert into dr_gateways (gwid, address) values ('g{number}', '{ip}');",
             ]
@@ -181,10 +190,11 @@ def holds(condition, seconds=3):
 
 
 class Traffic:
-    """Phones, callers and a provider. Each probe makes a change at one server, and returns whether the other one has it."""
+    """Phones, callers and a provider. Each probe changes one server, and returns whether the other one follows."""
 
     def __init__(self):
-        shell(f"ip link set lo up; ip link add name lan address 02:00:00:00:00:01 up type bridge; ip addr add {OUTSIDE}/24 dev lan")
+        shell("ip link set lo up; ip link add name lan address 02:00:00:00:00:01 up type bridge")
+        shell(f"ip addr add {OUTSIDE}/24 dev lan")
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind((OUTSIDE, 5060))
         self.numbers, self.answers, self.senders = itertools.count(1), {}, collections.defaultdict(set)
@@ -220,8 +230,16 @@ class Traffic:
     def request(self, ip, method, user, *extra, call=None, number=1, body="", waits=True):
         call = call or f"call{next(self.numbers)}"
         uri = f"sip:{user}@{OUTSIDE if method in ('INVITE', 'ACK', 'BYE') else 'test'}"
-        lines = [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {OUTSIDE};branch=z9hG4bK{next(self.numbers)}", f"From: <{uri}>;tag=a"]
-        lines += [f"To: <{uri}>" + ";tag=b" * (method in ("ACK", "BYE")), f"Call-ID: {call}", f"CSeq: {number} {method}"]
+        lines = [
+            f"{method} {uri} SIP/2.0",
+            f"Via: SIP/2.0/UDP {OUTSIDE};branch=z9hG4bK{next(self.numbers)}",
+            f"From: <{uri}>;tag=a",
+        ]
+        lines += [
+            f"To: <{uri}>" + ";tag=b" * (method in ("ACK", "BYE")),
+            f"Call-ID: {call}",
+            f"CSeq: {number} {method}",
+        ]
         self.send([*lines, f"Contact: <sip:{user}@{OUTSIDE}>", *extra], ip, body)
         if waits:
             holds(lambda: (call, f"{number} {method}") in self.answers)
@@ -243,13 +261,17 @@ class Traffic:
 
     def call(self, host):
         call = f"call{next(self.numbers)}"
-        route = self.request(host.ip, "INVITE", "callee", "Subject: " + "x" * self.padding, call=call).get("Record-Route", "")
+        route = self.request(host.ip, "INVITE", "callee", "Subject: " + "x" * self.padding, call=call).get(
+            "Record-Route", ""
+        )
         self.request(host.ip, "ACK", "callee", f"Route: {route}", call=call, waits=False)
         return call, route
 
     def calls(self, one, other):
         def has(host):
-            return any(dialog["callid"] == call and dialog["state"] < 5 for dialog in host.ask("dlg_list").get("Dialogs", []))
+            return any(
+                dialog["callid"] == call and dialog["state"] < 5 for dialog in host.ask("dlg_list").get("Dialogs", [])
+            )
 
         call, route = self.call(one)
         if not holds(lambda: has(other)):
@@ -296,13 +318,21 @@ class Traffic:
 
     def presence(self, one, other):
         user = f"state{next(self.numbers)}"
-        body = f'<presence xmlns="urn:ietf:params:xml:ns:pidf" entity="sip:{user}@test"><tuple id="a"><status><basic>open</basic></status></tuple></presence>'
-        self.request(one.ip, "PUBLISH", user, "Event: presence", "Expires: 3600", "Content-Type: application/pidf+xml", body=body)
+        body = f'<presence xmlns="urn:ietf:params:xml:ns:pidf" entity="sip:{user}@test">'
+        body += '<tuple id="a"><status><basic>open</basic></status></tuple></presence>'
+        self.request(
+            one.ip, "PUBLISH", user, "Event: presence", "Expires: 3600", "Content-Type: application/pidf+xml", body=body
+        )
         return holds(lambda: f"{user}@" in json.dumps(other.ask("pres_phtable_list")))
 
     def sessions(self, one, other):
         user = f"session{next(self.numbers)}"
-        one.ask("ua_session_client_start", ruri=f"sip:{user}@{OUTSIDE}", to=f"sip:{user}@test", **{"from": "sip:server@test"})
+        one.ask(
+            "ua_session_client_start",
+            ruri=f"sip:{user}@{OUTSIDE}",
+            to=f"sip:{user}@test",
+            **{"from": "sip:server@test"},
+        )
         return holds(lambda: f"{user}@" in json.dumps(other.ask("b2be_list")))
 
     def anycast(self, one, other):
@@ -320,7 +350,17 @@ class Traffic:
 
     def faults(self, hosts):
         """Returns the names of the probes that fail in any direction."""
-        probes = [self.phones, self.calls, self.counts, self.limits, self.gateways, self.cache, self.presence, self.sessions, self.anycast]
+        probes = [
+            self.phones,
+            self.calls,
+            self.counts,
+            self.limits,
+            self.gateways,
+            self.cache,
+            self.presence,
+            self.sessions,
+            self.anycast,
+        ]
         failed = set()
 
         def run(probe):
@@ -331,4 +371,6 @@ class Traffic:
             thread.start()
         for thread in threads:
             thread.join()
-        return failed | {name for name, method in (("pings", "OPTIONS"), ("trunks", "REGISTER")) if len(self.senders[method]) > 1}
+        return failed | {
+            name for name, method in (("pings", "OPTIONS"), ("trunks", "REGISTER")) if len(self.senders[method]) > 1
+        }

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Breaks a healthy pair of servers in one way at a time, and compares the verdict of the doctor with what traffic shows.
+"""Breaks a healthy pair of servers in one way at a time, and compares the verdict with what traffic shows.
 
 The servers have their default timers, and need the modules in pair.py. Run it as root. These must hold for each change:
 
-* If traffic fails, the doctor has a finding when it gets both configuration files. Without them, it has one, or says that it has not
-  checked the settings.
+* If traffic fails, the doctor has a finding when it gets both configuration files. Without them, it has one, or
+  says that it has not checked the settings.
 * If no traffic fails, no finding is critical.
 * The live verdict is not weaker than that of a capture of the same seconds.
 """
@@ -24,34 +24,44 @@ from pathlib import Path
 from pair import NET, SHARED, Host, Traffic, holds
 
 SEVERITIES = [None, "notice", "warning", "critical"]
-CLUSTERS = """usrloc.location_cluster dialog.dialog_replication_cluster dialog.profile_replication_cluster tm.tm_replication_cluster
-    ratelimit.pipe_replication_cluster load_balancer.cluster_id dispatcher.cluster_id drouting.cluster_id cachedb_local.cluster_id
-    presence.cluster_id pua.cluster_id b2b_entities.cluster_id nathelper.cluster_id""".split()
+CLUSTERS = """usrloc.location_cluster dialog.dialog_replication_cluster dialog.profile_replication_cluster
+    tm.tm_replication_cluster ratelimit.pipe_replication_cluster load_balancer.cluster_id
+    dispatcher.cluster_id drouting.cluster_id cachedb_local.cluster_id presence.cluster_id pua.cluster_id
+    b2b_entities.cluster_id nathelper.cluster_id""".split()
 TAGS = [f"{module}.cluster_sharing_tag" for module in ("nathelper", "load_balancer", "dispatcher", "drouting", "pua")]
 # The other values of each parameter on server 2. None removes it.
 VALUES = {
     **{key: [None, 2] for key in CLUSTERS},
     **{key: [None, "host2"] for key in TAGS},
     "clusterer.my_node_id": [1, 3],
-    "clusterer.my_node_info": [f"cluster_id=1, url=bin:{NET}2:5555, flags=seed", f"cluster_id=1, url=bin:{NET}2:5556"],
-    "clusterer.neighbor_node_info": [None, *(f"cluster_id=1, node_id=1, url=bin:{NET}{end}" for end in ("1:5556", "7:5555"))],
+    "clusterer.my_node_info": [f"cluster_id=1, url=bin:{NET}2:{end}" for end in ("5555, flags=seed", "5556")],
+    "clusterer.neighbor_node_info": [
+        None, *(f"cluster_id=1, node_id=1, url=bin:{NET}{end}" for end in ("1:5556", "7:5555"))
+    ],
     "clusterer.sharing_tag": [None, ["host1/1=active", "host2/1=active"]],
     "clusterer.ping_interval": [10], "clusterer.ping_timeout": [3000], "clusterer.node_timeout": [10],
     "clusterer.seed_fallback_interval": [20], "clusterer.sync_timeout": [30], "clusterer.sync_packet_size": [2000],
-    "clusterer.dispatch_jobs": [0], "clusterer.enable_rerouting": [0], "proto_bin.bin_async": [0], "proto_bin.bin_max_msg_chunks": [4],
-    "usrloc.working_mode_preset": [None], "usrloc.use_domain": [None, 0], "usrloc.matching_mode": [1], "usrloc.cseq_delay": [0],
-    "usrloc.hash_size": [4], "usrloc.nat_bflag": [None], "usrloc.pinging_mode": ["ownership"], "usrloc.skip_replicated_db_ops": [1],
+    "clusterer.dispatch_jobs": [0], "clusterer.enable_rerouting": [0], "proto_bin.bin_async": [0],
+    "proto_bin.bin_max_msg_chunks": [4],
+    "usrloc.working_mode_preset": [None], "usrloc.use_domain": [None, 0], "usrloc.matching_mode": [1],
+    "usrloc.cseq_delay": [0],
+    "usrloc.hash_size": [4], "usrloc.nat_bflag": [None], "usrloc.pinging_mode": ["ownership"],
+    "usrloc.skip_replicated_db_ops": [1],
     "registrar.case_sensitive": [None],
-    "dialog.hash_size": [1024], "dialog.rr_param": ["call"], "dialog.cluster_auto_sync": [0], "dialog.replicate_profiles_timer": [15000],
-    "dialog.replicate_profiles_expire": [30], "dialog.replicate_profiles_check": [30], "dialog.replicate_profiles_buffer": [200],
-    "ratelimit.timer_interval": [60], "ratelimit.window_size": [2], "ratelimit.limit_per_interval": [1], "ratelimit.repl_timer_interval": [15000],
+    "dialog.hash_size": [1024], "dialog.rr_param": ["call"], "dialog.cluster_auto_sync": [0],
+    "dialog.replicate_profiles_timer": [15000],
+    "dialog.replicate_profiles_expire": [30], "dialog.replicate_profiles_check": [30],
+    "dialog.replicate_profiles_buffer": [200],
+    "ratelimit.timer_interval": [60], "ratelimit.window_size": [2], "ratelimit.limit_per_interval": [1],
+    "ratelimit.repl_timer_interval": [15000],
     "ratelimit.repl_timer_expire": [30], "ratelimit.repl_buffer_threshold": [200],
     "tm.cluster_param": ["node"], "tm.cluster_auto_cancel": [0],
     "dispatcher.cluster_probing_mode": [None], "drouting.cluster_probing_mode": [None],
     "cachedb_local.cache_collections": [None, "default"], "cachedb_local.cluster_persistency": ["none"],
     "presence.cluster_federation_mode": [None, "on-demand-sharing"], "presence.cluster_pres_events": ["dialog"],
     "presence.cluster_be_active_shtag": ["host1"],
-    "b2b_entities.b2b_key_prefix": ["OTHER"], "b2b_entities.client_hsize": [4], "uac_registrant.enable_clustering": [None],
+    "b2b_entities.b2b_key_prefix": ["OTHER"], "b2b_entities.client_hsize": [4],
+    "uac_registrant.enable_clustering": [None],
 }  # fmt: skip
 # Changes of several lines: parameters, sockets and parts of the script.
 EDITS = {
@@ -76,15 +86,22 @@ NETWORK = {
     "translated": ("nat hook postrouting", f"tcp dport 5555 snat to {NET}22", f"{NET}22"),
 }
 CLOSER = "import socket\nserver = socket.create_server(('', 5999))\nwhile True: server.accept()[0].close()"
-CHANGES = {**EDITS, **{f"{key}={value}": {"parameters": {key: value}} for key, values in VALUES.items() for value in values}}
+CHANGES = {
+    **EDITS,
+    **{f"{key}={value}": {"parameters": {key: value}} for key, values in VALUES.items() for value in values},
+}
 
 
 def apply(name, host):
     for part, changes in CHANGES.get(name, {}).items():
-        setattr(host, part, {key: value for key, value in {**getattr(host, part), **changes}.items() if value is not None})
+        setattr(
+            host, part, {key: value for key, value in {**getattr(host, part), **changes}.items() if value is not None}
+        )
     if name in NETWORK:
         hook, rule, _ = NETWORK[name]
-        host.shell(f"ip addr add {NET}22/24 dev eth0; nft 'table ip t {{ chain c {{ type {hook} priority 0; {rule}; }}; }}'")
+        host.shell(
+            f"ip addr add {NET}22/24 dev eth0; nft 'table ip t {{ chain c {{ type {hook} priority 0; {rule}; }}; }}'"
+        )
         subprocess.Popen([*host.enter, sys.executable, "-c", CLOSER])
 
 
@@ -163,7 +180,13 @@ def run(options, checkout, name, directory):
         return ["refused by the server"]
     wrong = objections(name, result)
     rules = {key: " ".join(result[key]["rules"]) or "-" for key in ("with", "without", "capture", "logs")}
-    print(f"{'✘' if wrong else '✔'} {name}: fails {result['faults']}; {rules}", *wrong, *[folder] * bool(wrong), sep="; ", flush=True)
+    print(
+        f"{'✘' if wrong else '✔'} {name}: fails {result['faults']}; {rules}",
+        *wrong,
+        *[folder] * bool(wrong),
+        sep="; ",
+        flush=True,
+    )
     found = [f"found {key} the files" for key in ("with", "without") if result[key]["rules"]]
     return (["broke something", *found] if result["faults"] else ["broke nothing"]) + ["wrong"] * bool(wrong)
 
@@ -185,7 +208,11 @@ def main():
         with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
             results = [pool.submit(run, options, checkout, name, directory) for name in names]
             counts = collections.Counter(word for result in results for word in result.result())
-        print(f"{checkout}: {len(names)} changes;", "; ".join(f"{count} {word}" for word, count in sorted(counts.items())), flush=True)
+        print(
+            f"{checkout}: {len(names)} changes;",
+            "; ".join(f"{count} {word}" for word, count in sorted(counts.items())),
+            flush=True,
+        )
         failed = failed or counts["wrong"] > 0
     return int(failed)
 

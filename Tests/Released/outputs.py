@@ -91,6 +91,7 @@ def files():
     command("contacts", f"--node 1 {CAPTURES}/usrloc.pcap")
     command("inspect --stats", FAULT)
     command("doctor", FAULT)
+    command("doctor --ledger", FAULT)
     command("topology", FAULT)
     command("timeline", f"--aor alice {CAPTURES}/usrloc.pcap")
     command("compat", "3.4 4.0")
