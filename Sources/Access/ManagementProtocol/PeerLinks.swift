@@ -6,10 +6,19 @@ package struct PeerSockets: Hashable, Sendable {
     package var blockedBytes = 0
     /// The ports of the connections that may still deliver old packets, including closed ones.
     package var latePorts: Set<UInt16> = []
-    /// Whether one of these is about to try again.
+    /// The number of bytes that these connections still have.
+    package var lateBytes = 0
+    /// Whether one of these connections is about to try again.
     package var isDue = false
 
     package init() {}
+
+    /// Returns whether old packets may have reached the peer since an earlier look.
+    ///
+    /// A part of them counts, because a peer that cannot take them all ends the connection only a second later (TR-9).
+    package func hasDelivered(since former: PeerSockets) -> Bool {
+        lateBytes < former.lateBytes || !former.latePorts.isSubset(of: latePorts)
+    }
 }
 
 /// Judges the links of a server without its traffic. It does no I/O.
@@ -37,7 +46,8 @@ package struct PeerLinks: Sendable {
         for (id, peer) in peers where peer.isEnabled && peer.isReachable {
             var link = Link(
                 isDirect: peer.link == "Up" && current[id]?.isDirect != false, sockets: sockets[id] ?? .init())
-            (link.sockets.blockedBytes, link.sockets.isDue) = (min(link.sockets.blockedBytes, 1), false)
+            link.sockets.blockedBytes = min(link.sockets.blockedBytes, 1)
+            (link.sockets.lateBytes, link.sockets.isDue) = (0, false)
             current[id] = link
         }
         let changed = Set(links.keys).union(current.keys).filter { links[$0] != current[$0] }.sorted()

@@ -73,7 +73,7 @@ package struct ServerLink: Hashable, Sendable {
     package var breaks: Int32
     /// Whether a connection still has old packets, which may be one of an earlier process.
     package var holdsPackets = false
-    /// A number that changes whenever such a connection has drained or ended.
+    /// A number that changes whenever such a connection has delivered some of them, or has ended.
     package var drains: Int32 = 0
 
     package init(_ path: Path, breaks: Int32 = 0) { (self.path, self.breaks) = (path, breaks) }

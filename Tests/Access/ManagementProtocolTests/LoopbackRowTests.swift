@@ -35,4 +35,16 @@ import Testing
         #expect(changes(peer(link: "Down")) == [2] && links.obstacle(between: 1, and: 2)?.contains("no direct") == true)
         #expect(changes(peer(link: "Down", isReachable: false)) == [2] && links.reachable.isEmpty)
     }
+
+    @Test func `late packets count as delivered once a part of them has gone`() {
+        func sockets(_ ports: Set<UInt16>, _ bytes: Int) -> PeerSockets {
+            var sockets = PeerSockets()
+            (sockets.latePorts, sockets.lateBytes) = (ports, bytes)
+            return sockets
+        }
+        let held = sockets([40000], 900)
+        #expect(!held.hasDelivered(since: held) && !sockets([40000], 1200).hasDelivered(since: held))
+        #expect(sockets([40000], 300).hasDelivered(since: held) && PeerSockets().hasDelivered(since: held))
+        #expect(sockets([40001], 1200).hasDelivered(since: held))
+    }
 }

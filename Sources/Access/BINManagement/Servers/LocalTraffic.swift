@@ -174,6 +174,7 @@ package struct LocalTraffic: Sendable {
         for socket in all where socket.blockedBytes > 0 {
             guard let peer = peers.first(where: { $0.endpoint == socket.remote }) else { continue }
             found[peer.id, default: PeerSockets()].latePorts.insert(socket.local.port)
+            found[peer.id]?.lateBytes += socket.blockedBytes
             if socket.isDue { found[peer.id]?.isDue = true }
         }
         return found

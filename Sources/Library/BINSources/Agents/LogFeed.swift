@@ -25,7 +25,7 @@ package final class LogFeed: Sendable {
         var sockets: [Int32: PeerSockets]?
         /// The least time that reading them has taken lately. The other times include waiting for a processor.
         var cost = LogFeed.socketPause
-        /// For each peer, a number that grows whenever a connection with late packets has drained or ended.
+        /// For each peer, a number that grows whenever a connection has delivered late packets, or has ended.
         var drains: [Int32: Int32] = [:]
         /// The time since which the traffic has a gap, and the latest one at which it could not be read at all.
         var blind: (since: Duration?, unread: Duration?)
@@ -90,7 +90,7 @@ package final class LogFeed: Sendable {
     func note(_ sockets: [Int32: PeerSockets]?, after cost: Duration) -> Duration {
         let cost = state.act { state in
             for (id, former) in exchange(&state.sockets, with: sockets) ?? [:]
-            where !former.latePorts.isSubset(of: sockets?[id]?.latePorts ?? []) {
+            where (sockets?[id] ?? PeerSockets()).hasDelivered(since: former) {
                 state.drains[id, default: 0] &+= 1
             }
             state.cost = min(cost, state.cost * 1.05)
