@@ -1,4 +1,4 @@
-import BINMessages
+package import BINMessages
 
 /// The state of a sync that a server has requested from another one.
 package enum ServerSync: Hashable, Sendable {
@@ -50,13 +50,38 @@ extension Healer {
 
     /// Returns the ends of the failed syncs. The server must have got all records.
     mutating func completeSyncs() -> [Repair] {
-        exchange(&unfinishedSyncs, with: [:]).sorted { $0.key.rawValue < $1.key.rawValue }.map { kind, chunks in
-            let capability = kind == .contact ? CapabilityName.contacts : CapabilityName.dialogs
-            var subject = Repair.Subject(.sync)
-            subject.name = capability
-            var repair = Repair(.complete, subject, .restored, origin: nil)
-            repair.packets = packets.packet(endingSyncOf: capability, chunks: chunks).map { [$0] } ?? []
-            return repair
+        exchange(&unfinishedSyncs, with: [:]).sorted { $0.key.rawValue < $1.key.rawValue }.map(completion)
+    }
+
+    private func completion(of kind: RecordVersion.Kind, chunks: Int32) -> Repair {
+        let capability = kind == .contact ? CapabilityName.contacts : CapabilityName.dialogs
+        var subject = Repair.Subject(.sync)
+        subject.name = capability
+        var repair = Repair(.complete, subject, .restored, origin: nil)
+        repair.packets = packets.packet(endingSyncOf: capability, chunks: chunks).map { [$0] } ?? []
+        return repair
+    }
+
+    /// Takes a packet from the traffic of the server that may be a SYNC_END.
+    package mutating func noteEndOfSync(_ packet: [UInt8], at now: Instant) {
+        advance(to: now)
+        guard let (kind, donor, chunks) = packets.endOfSync(in: packet, for: settings.node), peers[donor] != nil else {
+            return
+        }
+        var all = donations[kind].flatMap { uptime - $0.endedAt < 1000 ? $0.chunks : nil } ?? [:]
+        all[donor] = chunks
+        donations[kind] = (all, uptime)
+    }
+
+    /// Returns the ends of the syncs that the server has got from several donors at once (HE-28).
+    mutating func completeDoubledSyncs() -> [Repair] {
+        let due = donations.filter { uptime - $0.value.endedAt >= 1000 }.sorted { $0.key.rawValue < $1.key.rawValue }
+        return due.compactMap { kind, donation in
+            donations[kind] = nil
+            guard donation.chunks.count > 1, serverSyncs[kind] == .receiving, !isStopped, !hasMidRegistrar else {
+                return nil
+            }
+            return completion(of: kind, chunks: Int32(clamping: donation.chunks.values.reduce(0) { $0 + Int64($1) }))
         }
     }
 

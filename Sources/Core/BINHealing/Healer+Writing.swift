@@ -80,6 +80,7 @@ extension Healer {
         var repairs = exchange(&queue.urgent, with: []).compactMap { key in
             ledger[key]?.state == .live && isListening ? repair(key, .init(reason: .protected)) : nil
         }
+        repairs += completeDoubledSyncs()
         if obstacle == nil { repairs += releaseTags() }
         if isStopped || hasMidRegistrar { queue = RepairQueue() }
         guard queue.count > 0 || !unfinishedSyncs.isEmpty, obstacle == nil

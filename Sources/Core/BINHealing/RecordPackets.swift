@@ -238,6 +238,17 @@ package struct RecordPackets: Sendable {
         hasCounts(packet, of: node) ? packet.dropLast(4) + [UInt8](littleEndian: routing.destination) : nil
     }
 
+    /// Reads a SYNC_END of contacts or dialogs that goes to a node.
+    func endOfSync(in packet: [UInt8], for node: Int32) -> (kind: RecordVersion.Kind, donor: Int32, chunks: Int32)? {
+        let bytes = packet.span.bytes
+        guard let (message, _, header) = message(in: packet), message == .syncEnd,
+            let opened = try? OpenedPacket(bytes, header), let path = opened.routing, path.destination == node,
+            path.cluster == routing.cluster, let end = try? SyncEnd(decoding: opened, in: sync), end.chunkCount > 0
+        else { return nil }
+        let kinds: [String?: RecordVersion.Kind] = [CapabilityName.contacts: .contact, CapabilityName.dialogs: .dialog]
+        return kinds[end.capability.string(in: bytes)].map { ($0, path.source, end.chunkCount) }
+    }
+
     /// Returns the packet that completes a failed sync (HE-23).
     /// - Parameter chunks: the number of chunks that the server has received.
     func packet(endingSyncOf capability: String, chunks: Int32) -> [UInt8]? {

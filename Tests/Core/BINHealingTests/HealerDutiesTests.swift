@@ -1,8 +1,9 @@
-import BINHealing
 import BINMessages
 import BINSimulation
 import BINWire
 import Testing
+
+@testable import BINHealing
 
 /// Gateways, counts, and the servers' own syncs.
 @Suite struct HealerDutiesTests {
@@ -151,6 +152,25 @@ import Testing
         pair.run(2)
         #expect(pair.repairs.map(\.action) == [.store, .complete])
         #expect(pair.repairs.last?.packets.first?.suffix(16).first == 7)
+    }
+
+    @Test(arguments: [([2, 3], true), ([2, 3], false), ([2, 2], true)] as [([Int32], Bool)])
+    func `a sync from two donors is ended with the sum of their chunks`(donors: [Int32], isStuck: Bool) throws {
+        let pair = Pair()
+        var agent = try #require(pair.agents[0])
+        agent.peers[3] = agent.peers[2]
+        agent.note(isStuck ? .receiving : .complete, of: .contact)
+        for donor in donors {
+            let packets = RecordPackets(
+                ModelServer.release, routing: Routing(cluster: 1, source: donor, destination: 1))
+            agent.noteEndOfSync(
+                try #require(packets?.packet(endingSyncOf: CapabilityName.contacts, chunks: 7)), at: pair.now)
+        }
+        #expect(agent.repairs(limit: 10, at: pair.now.advanced(by: .milliseconds(500))).isEmpty)
+        let counts = agent.repairs(limit: 10, at: pair.now.advanced(by: .seconds(1))).map {
+            $0.packets.first?.suffix(16).first
+        }
+        #expect(counts == (isStuck && donors == [2, 3] ? [14] : []))
     }
 
     @Test(arguments: [nil, "Sync requested from node [2]", "Sync started from node [2]"])

@@ -74,6 +74,12 @@ final class OwnHost: SourceObserver {
         if guests.act({ $0.insert(node).inserted }) { for doctor in doctors { doctor.ignoreGuest(node) } }
     }
 
+    func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        // SYNC_END has one of these types in all releases, and is short.
+        guard header.type == 11 || header.type == 12, header.length < 100 else { return }
+        healing?.thread.receive(.syncEnd(bytes.array))
+    }
+
     func note(_ event: SourceEvent) {
         if case .server(let server, _) = event {
             latest.act { $0 = (server, .now) }

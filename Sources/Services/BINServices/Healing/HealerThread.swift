@@ -7,6 +7,8 @@ import NIOPosix
 final class HealerThread: Sendable {
     enum Event {
         case packet([UInt8])
+        /// A packet from the traffic of the server that may end one of its own syncs.
+        case syncEnd([UInt8])
         case gap
         /// The process runs. Without this, a long comparison would look like a suspension.
         case beat
@@ -52,6 +54,7 @@ final class HealerThread: Sendable {
                 for (event, time) in items {
                     switch event {
                     case .packet(let packet): healer.log(packet, at: time)
+                    case .syncEnd(let packet): healer.noteEndOfSync(packet, at: time)
                     case .gap: healer.noteGap()
                     case .beat: healer.advance(to: time)
                     }
