@@ -191,8 +191,8 @@ class Refusals(OnBench):
 
     def test_newer_redis(self):
         url, ask = self.bench.redis("redis-4.0.json")
-        ask("set", "opensips-bin:version", 2)
-        self.refused(lambda: {key: ask("dump", key) for key in ask("keys", "*").decode().splitlines()}, "version 2",
+        ask("set", "opensips-bin:version", 3)
+        self.refused(lambda: {key: ask("dump", key) for key in ask("keys", "*").decode().splitlines()}, "version 3",
                      f"contacts --store {url}", f"mirror {self.bench.node()(9)} --to {url}")
 
     def test_unreadable_record_in_redis(self):

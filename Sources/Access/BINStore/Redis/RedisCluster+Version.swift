@@ -2,23 +2,33 @@
     import BINWire
 
     extension RedisCluster {
-        /// The version of all keys. A store without ``versionKey`` has version 1.
-        private static let version = 1
+        /// The version of a new store. One that is in use keeps its version, which is 1 without ``versionKey``.
+        private static let latestVersion = 2
         private var versionKey: String { location.prefix + "opensips-bin:version" }
         /// The sorted set of the mirrors that share the work.
         var mirrorsKey: String { location.prefix + "mirrors" }
 
         /// Returns the refusal of a store that has another version; nil if this build knows it.
-        /// - Parameter marks: whether to give a store without a version that of this build.
+        /// - Parameter marks: whether to give a store without a version one.
         mutating func versionConflict(marks: Bool) throws(StoreFailure) -> StoreFailure? {
-            let reply = try mark(versionKey, with: marks ? "\(Self.version)" : nil)
+            var reply = try mark(versionKey, with: nil)
+            if case .null = reply, marks {
+                // After a loss of all data, the store gets its former version, which other mirrors may need.
+                if version == nil { version = try isUsed() ? 1 : Self.latestVersion }
+                reply = try mark(versionKey, with: version.map { "\($0)" })
+            }
             // The rights of a user may cover only the keys of version 1.
             if case .error(let text) = reply {
+                if marks { version = 1 }
                 return text.hasPrefix("WRONGTYPE")
                     ? StoreFailure("the key \(versionKey) in Redis holds no version") : nil
             }
-            guard let found = reply.string, found != "\(Self.version)" else { return nil }
-            return StoreFailure("the store in Redis", hasVersion: found, insteadOf: Self.version)
+            guard let found = reply.string else { return nil }
+            guard let known = (1...Self.latestVersion).first(where: { "\($0)" == found }) else {
+                return StoreFailure("the store in Redis", hasVersion: found, insteadOf: Self.latestVersion)
+            }
+            version = known
+            return nil
         }
 
         /// Marks the store as that of a cluster, or returns the refusal of a store that belongs to another one.

@@ -27,6 +27,8 @@
         static let slotCount = 16_384
 
         let location: RedisLocation
+        /// The version of the store; nil until it has one.
+        var version: Int?
         private let scripts: [[UInt8]]
         /// The SHA-1 digests by which `EVALSHA` calls the scripts.
         private var digests: [[UInt8]] = []

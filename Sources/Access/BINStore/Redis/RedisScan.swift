@@ -53,7 +53,7 @@
             let answers = questions.isEmpty ? [] : try cluster.run(questions, at: server)
             var hashes: [(name: String, fields: [String: String])] = []
             for (key, answer) in zip(keys, answers) {
-                guard let fields = answer.fields else { continue }
+                guard let fields = answer.records else { continue }
                 hashes.append(
                     (
                         RedisKey.unescape(
@@ -72,12 +72,15 @@
             for index in stride(from: 0, to: flat.count, by: 2) { fields[flat[index]] = flat[index + 1] }
             return fields
         }
+
+        /// The same for a hash of records, each with its sort key first.
+        var records: [String: String]? { fields?.mapValues(RedisValue.normalised) }
     }
 
     extension RedisCluster {
         /// Returns the fields of the hash `KIND:{NAME}`; none if it does not exist.
         mutating func hash(_ kind: String, _ name: String) throws(StoreFailure) -> [String: String] {
-            try run([RedisCommand("HGETALL", key(kind, name))]).first?.fields ?? [:]
+            try run([RedisCommand("HGETALL", key(kind, name))]).first?.records ?? [:]
         }
 
         func key(_ kind: String, _ name: String) -> String { "\(location.prefix)\(kind):{\(RedisKey.escape(name))}" }

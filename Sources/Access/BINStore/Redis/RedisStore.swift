@@ -8,8 +8,8 @@
     /// Stores the records of a replica in a Redis server or cluster.
     ///
     /// The hash `contacts:{TABLE/AOR}` has one field per contact, named by its URI, a line feed and its Call-ID. The
-    /// hash `dialogs:{CALL-ID}` has one field per dialog, named by the dialog id. Each value is a sort key of 35
-    /// digits, followed by a JSON object. `RedisCounters` describes profile counters and pipes.
+    /// hash `dialogs:{CALL-ID}` has one field per dialog, named by the dialog id. Each value has a sort key of 35
+    /// digits and a JSON object (`RedisValue`). `RedisCounters` describes profile counters and pipes.
     ///
     /// Of two versions of a record, the one with the greater sort key is kept, whatever the order of writes.
     ///
@@ -85,6 +85,7 @@
         package var mayLackRecords: Bool { !cluster.doubtful.isEmpty || mirrors != settled }
 
         private func write(_ changes: [RecordChange], _ manner: Manner) throws(StoreFailure) {
+            if cluster.version == nil, conflict == nil { conflict = try cluster.versionConflict(marks: true) }
             var commands: [RedisCommand] = []
             commands.reserveCapacity(changes.count)
             var written: [(UInt64, String?)] = []
@@ -149,11 +150,12 @@
             let now = CaptureTime.now.secondsSinceEpoch
             let seconds = RedisStore.lifetime(
                 contact.expires, since: contact.lastModified > 0 ? contact.lastModified : now)
+            let sortKey = RedisStore.sortKey(contact)
             return command(
                 .put, "contacts", RedisStore.name(of: contact.aor),
                 [
-                    RedisStore.field(contact.uri, contact.callID), RedisStore.sortKey(contact),
-                    ListedRecord(contact, node: nil).object.text, "\(seconds)",
+                    RedisStore.field(contact.uri, contact.callID), sortKey,
+                    value(sortKey, ListedRecord(contact, node: nil).object.text), "\(seconds)",
                     callID.map { RedisStore.field(contact.uri, $0) } ?? "", manner.forces ? "1" : "0",
                 ], withSwept: true)
         }
@@ -167,7 +169,7 @@
             return command(
                 .put, "dialogs", dialog.callID,
                 [
-                    "\(dialog.id)", sortKey, ListedRecord(dialog, node: nil).object.text,
+                    "\(dialog.id)", sortKey, value(sortKey, ListedRecord(dialog, node: nil).object.text),
                     "\(RedisStore.lifetime(timeout, since: start))", "", manner.forces ? "1" : "0",
                 ], withSwept: true)
         }
@@ -175,8 +177,12 @@
         private func putCounter(
             _ kind: String, _ name: String, _ field: String, _ time: ReplicaTime, _ object: String
         ) -> RedisCommand {
-            let seconds = "\(RedisCounters.lifetimeSeconds)"
-            return command(.put, kind, name, [field, RedisCounters.sortKey(time), object, seconds, ""])
+            let (seconds, sortKey) = ("\(RedisCounters.lifetimeSeconds)", RedisCounters.sortKey(time))
+            return command(.put, kind, name, [field, sortKey, value(sortKey, object), seconds, ""])
+        }
+
+        private func value(_ sortKey: String, _ object: String) -> String {
+            RedisValue.text(sortKey: sortKey, object: object, version: cluster.version ?? 1)
         }
 
         /// - Parameter retention: the number of seconds during which late writes cannot restore the record.

@@ -6,8 +6,13 @@ local records, deletions, swept = KEYS[1], KEYS[2], KEYS[3]
 local field, sortKey, retention = ARGV[1], ARGV[2], tonumber(ARGV[3])
 local forces = ARGV[4] == '1'
 
+-- The sort key of a value is its beginning, or in version 2 its last member.
+local function keyOf(stored)
+    return string.byte(stored) == 32 and string.sub(stored, -#sortKey - 2, -3) or string.sub(stored, 1, #sortKey)
+end
+
 local stored = redis.call('HGET', records, field)
-if stored and not forces and string.sub(stored, 1, #sortKey) > sortKey then return 0 end
+if stored and not forces and keyOf(stored) > sortKey then return 0 end
 if stored and swept then
     local needed, left = redis.call('TTL', records), redis.call('TTL', swept)
     redis.call('HSET', swept, field, stored)
