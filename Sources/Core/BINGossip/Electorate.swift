@@ -17,6 +17,8 @@ package struct Electorate: Sendable {
     private(set) var poll: Int32
     private var answers: [Int32: (quorums: [Quorum], isReady: Bool)] = [:]
     private var pollAt: Int64
+    /// The number of polls by which an answer has been late since the latest poll began.
+    private var lateness: Int32 = 0
     /// The quorums that end after the leases which rely on them, and that time in nanoseconds.
     private var ending: [Quorum: Int64] = [:]
 
@@ -52,6 +54,13 @@ package struct Electorate: Sendable {
         }
     }
 
+    /// Returns whether an answer belongs to an earlier poll. The next poll then lasts longer.
+    mutating func isLatePoll(_ sequence: Int32) -> Bool {
+        guard case let age = poll &- sequence, (1...8).contains(age), sequence >= Self.firstPoll else { return false }
+        lateness = Swift.max(lateness, age)
+        return true
+    }
+
     mutating func takePollAnswer(_ quorums: [Quorum], isReady: Bool, from voter: Int32) {
         answers[voter] = (quorums, isReady)
     }
@@ -75,7 +84,8 @@ package struct Electorate: Sendable {
         earlier.removeAll { ending[$0].map { $0 <= now } ?? false }
         if earlier.isEmpty { addressees = own.voters }
         ending = ending.filter { $0.value > now }
-        (answers, pollAt) = ([:], now.adding(timing.renewal))
+        let period = lateness == 0 ? 1 : Int64(lateness) + 2
+        (answers, pollAt, lateness) = ([:], now.adding(timing.renewal.multiplied(by: period)), 0)
         poll = poll == -1 ? Self.firstPoll : poll + 1
         return earlier != before
     }

@@ -32,6 +32,8 @@ package struct LeaseTiming: Sendable {
 package enum LeaseEffect: Hashable, Sendable {
     /// Write the state to disk before the next effects.
     case store
+    /// Write the state to disk. No promise depends on that, so the next effects need not wait.
+    case storeLater
     /// Send a LEASE_REQ to all other voters.
     case ask(GossipMessage.LeasePurpose, sequence: Int32, fence: UInt64)
     /// Send a LEASE_REQ to one node, which can then take the flag before others.
@@ -58,12 +60,16 @@ extension FlagState {
             learn(at: now)
         } else if let heldFence {
             ask(.renew, heldFence, at: now)
+        } else if let request, now.nanoseconds < candidacyStart.adding(candidacyTime) {
+            ask(.acquire, request.fence, at: now)
         } else if request != nil {
+            noteSetback(missingVotes)
             withdraw(at: now, &random)
         } else if let vote, vote.holder != node, vote.until > now.nanoseconds {
             failures = 0
             askAt = vote.until.adding(turn(&random))
         } else if let fence = nextFence(at: now, generation: generation) {
+            candidacyStart = now.nanoseconds
             ask(.acquire, fence, at: now)
         } else {
             askAt = .max
@@ -80,8 +86,10 @@ extension FlagState {
 
     /// Ends the ownership if its time is over. Must come before everything else that happens at a time, because a late
     /// answer could otherwise revive a lease after another node has owned the flag.
-    private mutating func expire(at now: Instant, _ random: inout SeededRandom) {
+    mutating func expire(at now: Instant, _ random: inout SeededRandom) {
         guard let heldUntil, let fence = heldFence, heldUntil <= now.nanoseconds else { return }
+        let hasAsked = request.map { $0.sentAt.adding(2 * timing.renewal) > now.nanoseconds } ?? false
+        noteSetback(!isLent ? .outside : hasAsked && requests.count > 2 ? missingVotes : .paused)
         end(.leaseExpired)
         if isLent { returnPromises(fence, at: now) }
         askAt = now.nanoseconds.adding(pause(&random))
@@ -89,7 +97,7 @@ extension FlagState {
 
     /// Sets whether this node takes the flag if no other node owns it. An owner keeps the flag until it calls
     /// ``giveUp(_:for:at:random:)``.
-    mutating func setCandidate(_ isCandidate: Bool, at now: Instant, random: inout SeededRandom) {
+    package mutating func setCandidate(_ isCandidate: Bool, at now: Instant, random: inout SeededRandom) {
         guard isCandidate != self.isCandidate else { return }
         self.isCandidate = isCandidate
         guard heldFence == nil else { return }
@@ -112,7 +120,7 @@ extension FlagState {
     }
 
     /// Returns how long this node waits after the flag became free. Preferred nodes wait for a shorter time.
-    private func turn(_ random: inout SeededRandom) -> Int64 {
+    func turn(_ random: inout SeededRandom) -> Int64 {
         timing.step / 2 + Int64(rank(node) ?? 0) * timing.step + Int64(random.below(Int(timing.step / 2) + 1))
     }
 
@@ -125,20 +133,19 @@ extension FlagState {
     }
 
     private mutating func end(_ reason: FlagLossReason) {
-        (heldFence, heldUntil, bestSince, request) = (nil, nil, nil, nil)
+        (heldFence, heldUntil, bestSince, requests) = (nil, nil, nil, [])
         effects.append(.lost(reason))
     }
 
-    private mutating func withdraw(at now: Instant, _ random: inout SeededRandom) {
+    mutating func withdraw(at now: Instant, _ random: inout SeededRandom) {
         guard let fence = request?.fence else { return }
-        request = nil
         failures += 1
         returnPromises(fence, at: now)
         askAt = now.nanoseconds.adding(pause(&random))
     }
 
     private mutating func returnPromises(_ fence: UInt64, at now: Instant) {
-        request = nil
+        requests = []
         returned = (fence, timing.end(ofLeasesAt: now.nanoseconds))
         effects.append(.ask(.release, sequence: takeSequence(), fence: fence))
         free(fence, of: node, at: now)
@@ -146,13 +153,13 @@ extension FlagState {
 
     private mutating func ask(_ purpose: GossipMessage.LeasePurpose, _ fence: UInt64, at now: Instant) {
         let sequence = takeSequence()
-        request = Request(fence: fence, sentAt: now.nanoseconds)
-        // Without a majority of answers until then, the node repeats a renewal, and gives up a first request.
+        requests.removeAll { $0.sentAt.adding(timing.ownership) <= now.nanoseconds }
+        requests.append(Request(sequence: sequence, fence: fence, sentAt: now.nanoseconds))
+        if purpose == .acquire { sent = sent.suffix(Self.mostSent - 1) + [(sequence, now.nanoseconds)] }
+        // Without a majority of answers until then, the node asks again, or ends its candidacy.
         askAt = now.nanoseconds.adding(timing.step)
         effects.append(.ask(purpose, sequence: sequence, fence: fence))
-        if configuration.electors.contains(node) {
-            count(vote(for: node, purpose, fence, at: now), of: node, at: now)
-        }
+        if isVoter { count(vote(for: node, purpose, fence, at: now), of: node, for: requests.count - 1, at: now) }
         // The next request must have a higher number, even if this node does not vote.
         hear(fence, at: now)
     }
@@ -181,15 +188,21 @@ extension FlagState {
         case .acquire, .renew:
             if request != nil {
                 // Of two nodes that ask at the same time, the less preferred one gives way.
-                if heldFence == nil, precedes(other, node) { withdraw(at: now, &random) }
+                if heldFence == nil, precedes(other, node) {
+                    noteSetback(.preferred(other))
+                    withdraw(at: now, &random)
+                }
             } else if heldFence == nil, let returned, returned.until > now.nanoseconds {
                 // A promise that a voter still keeps for this node would stand in the other node's way.
                 effects.append(.ask(.release, sequence: takeSequence(), fence: returned.fence))
             }
+            if purpose == .renew, request == nil { (answerTime, sent) = (0, []) }
+            if purpose == .acquire { leaveTime(to: other, at: now) }
             return isVoter ? vote(for: other, purpose, fence, at: now) : nil
         case .release:
             guard free(fence, of: other, at: now), isCandidate, heldFence == nil, request == nil else { return nil }
             askAt = now.nanoseconds.adding(turn(&random))
+            leaveTime(to: other, at: now)
         case .offer:
             guard rank(other) != nil, isCandidate, isReady || !isVoter, heldFence == nil, request == nil else {
                 return nil
@@ -199,6 +212,12 @@ extension FlagState {
             askAt = now.nanoseconds.adding(timing.step / 20)
         }
         return nil
+    }
+
+    /// Where answers are slow, lets a preferred candidate finish. Otherwise each would outbid the other for ever.
+    private mutating func leaveTime(to other: Int32, at now: Instant) {
+        guard isSlow, heldFence == nil, request == nil, isReady, precedes(other, node) else { return }
+        askAt = Swift.max(askAt, now.nanoseconds.adding(Swift.min(candidacyTime, timing.promise)))
     }
 
     private mutating func vote(
@@ -228,90 +247,8 @@ extension FlagState {
         guard let vote, vote.holder == holder, vote.fence <= fence else { return false }
         self.vote = nil
         hear(fence, at: now)
-        effects.append(.store)
+        effects.append(.storeLater)
         return true
-    }
-
-    // MARK: Answers of voters
-
-    /// - Parameter quorums: the quorums that the voter names; nil if it does not know about changes of voters.
-    package mutating func takeAnswer(
-        _ outcome: GossipMessage.LeaseOutcome, _ highestFence: UInt64, quorums: [Quorum]? = nil, sequence: Int32,
-        from voter: Int32,
-        at now: Instant, random: inout SeededRandom
-    ) {
-        expire(at: now, &random)
-        guard isLent, sequence == self.sequence || sequence == electorate?.poll, addressees.contains(voter) else {
-            return
-        }
-        hear(highestFence, at: now)
-        if let quorums {
-            electorate?.address(quorums)
-        } else if let caution = electorate?.caution, caution.voters.contains(voter), electorate?.add([caution]) == true
-        {
-            effects.append(.store)
-        }
-        guard sequence == self.sequence else {
-            if let quorums { electorate?.takePollAnswer(quorums, isReady: outcome != .notReady, from: voter) }
-            return
-        }
-        if isVoter, !isReady {
-            learned.insert(voter)
-            electorate?.add(quorums ?? [])
-            if quorums != nil, outcome != .notReady { hasLearnedQuorums = true }
-            guard hasLearnedEnough else { return }
-            isReady = true
-            effects.append(.store)
-            askAt = now.nanoseconds.adding(turn(&random))
-            return
-        }
-        if outcome == .granted, request?.grants.contains(voter) == false { request?.quorums += quorums ?? [] }
-        count(outcome, of: voter, at: now)
-        let possible = configuration.electors.count { request?.refusals.contains($0) != true }
-        guard heldFence == nil, let request else { return }
-        if outcome == .refused, highestFence >= request.fence, !precedes(voter, node), failures % 4 < 3 {
-            // The voter has heard of a higher number. The node asks again at once, with one that is higher still.
-            withdraw(at: now, &random)
-            askAt = now.nanoseconds
-        } else if possible < configuration.majority {
-            withdraw(at: now, &random)
-        }
-    }
-
-    private var hasLearnedEnough: Bool {
-        guard let electorate else { return learned.count + 1 >= configuration.majority }
-        // Voters that have all just started cannot know what the silent ones rely on (GS-57).
-        return (hasLearnedQuorums ? electorate.own : electorate.caution).isMet(by: learned.union([node]))
-    }
-
-    private func isGranted(_ request: Request) -> Bool {
-        guard let electorate else { return request.grants.count >= configuration.majority }
-        func isMet(_ quorum: Quorum) -> Bool { quorum.isMet(by: request.grants) }
-        return isMet(electorate.own) && electorate.earlier.allSatisfy(isMet) && request.quorums.allSatisfy(isMet)
-    }
-
-    /// Whether a node can own the flag and is preferred to another one.
-    private func precedes(_ first: Int32, _ second: Int32) -> Bool {
-        guard let rank = rank(first) else { return false }
-        return rank < self.rank(second) ?? .max
-    }
-
-    private mutating func count(_ outcome: GossipMessage.LeaseOutcome, of voter: Int32, at now: Instant) {
-        guard outcome == .granted else {
-            request?.refusals.insert(voter)
-            return
-        }
-        request?.grants.insert(voter)
-        guard let request, isGranted(request) else { return }
-        let until = request.sentAt.adding(timing.ownership)
-        self.request = nil
-        guard until > now.nanoseconds else { return }
-        heldUntil = Swift.max(heldUntil ?? until, until)
-        askAt = request.sentAt.adding(timing.renewal)
-        guard heldFence == nil else { return }
-        heldFence = request.fence
-        failures = 0
-        effects += [.store, .acquired(fence: request.fence)]
     }
 
     /// Prepares this node to vote after a restart without stored data (GS-35). The node waits until all leases that it
@@ -323,7 +260,8 @@ extension FlagState {
             return
         }
         effects.append(.ask(.ask, sequence: takeSequence(), fence: 0))
+        firstQuestion = firstQuestion ?? sequence
         askAt = now.nanoseconds.adding(timing.step)
-        if configuration.majority == 1 { isReady = true }
+        if configuration.electors == [node] { isReady = true }
     }
 }

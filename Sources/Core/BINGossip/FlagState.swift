@@ -21,8 +21,19 @@ package struct FlagState: Sendable {
 
     /// Whether this node takes the flag if no other node owns it.
     var isCandidate = true
-    /// This node's pending request for a lease on the flag, or for the renewal of its lease.
-    var request: Request?
+    /// This node's pending requests for a lease on the flag, or for its renewal, oldest first. All have the same fencing
+    /// number.
+    var requests: [Request] = []
+    /// When this node first asked with that number, in nanoseconds.
+    var candidacyStart: Int64 = 0
+    /// The latest requests of candidacies, also of those that have ended.
+    var sent: [(sequence: Int32, at: Int64)] = []
+    /// The longest time that an answer to one of them has taken since the flag last had an owner (GS-60).
+    var answerTime: Int64 = 0
+    /// The voters whose answers have come too late since the last setback.
+    var lateVoters: Set<Int32> = []
+    /// The latest lease that expired, or the latest candidacy that failed.
+    package internal(set) var setback: LeaseSetback?
     /// The time at which this node requests or renews the lease, in nanoseconds.
     var askAt: Int64
     /// The fencing number that this node returned last, and the time until which a voter that missed this can keep its
@@ -43,7 +54,9 @@ package struct FlagState: Sendable {
     package internal(set) var isReady: Bool
     /// The time before which this node must not vote after it lost its data in a restart, in nanoseconds.
     var silentUntil: Int64
-    /// The voters that answered questions about earlier grants.
+    /// The number of the first question about earlier grants.
+    var firstQuestion: Int32?
+    /// The voters that answered these questions.
     var learned: Set<Int32> = []
     /// Whether one of these voters was ready, and so knows all quorums in force.
     var hasLearnedQuorums = false
@@ -54,10 +67,11 @@ package struct FlagState: Sendable {
     package var effects: [LeaseEffect] = []
 
     struct Request: Hashable, Sendable {
+        var sequence: Int32
         var fence: UInt64
         var sentAt: Int64
         var grants: Set<Int32> = []
-        var refusals: Set<Int32> = []
+        var refusals: [Int32: GossipMessage.LeaseOutcome] = [:]
         /// The quorums that the granting voters named.
         var quorums: [Quorum] = []
     }
@@ -102,7 +116,10 @@ package struct FlagState: Sendable {
         return (configuration.name, highestFence, vote?.holder ?? 0)
     }
 
-    var isVoter: Bool { isLent && configuration.electors.contains(node) }
+    var request: Request? { requests.last }
+
+    /// Whether this node answers requests. While voters change, others may need a node that its own list has lost (GS-55).
+    var isVoter: Bool { isLent && (configuration.followsVoters || configuration.electors.contains(node)) }
 
     /// The nodes to which requests go.
     package var addressees: [Int32] { electorate?.addressees ?? Array(configuration.electors.prefix(32)) }
@@ -144,7 +161,7 @@ package struct FlagState: Sendable {
     mutating func forgetImplausibleFence(at now: Instant) {
         guard !FlagState.isPlausible(highestFence, at: now) else { return }
         (highestFence, vote, isReady, learned) = (0, nil, false, [])
-        hasLearnedQuorums = false
+        (hasLearnedQuorums, firstQuestion) = (false, nil)
         silentUntil = timing.end(ofLeasesAt: now.nanoseconds)
     }
 }

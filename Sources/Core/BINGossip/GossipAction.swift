@@ -11,6 +11,21 @@ public enum GossipAction: Sendable {
     case event(GossipEvent)
 }
 
+extension GossipAction {
+    /// The flag whose memory must be on disk before the action. A request needs none, because its lease begins with an event.
+    package var flag: WireName? {
+        switch self {
+        case .event(.acquired(let flag, _)), .event(.lost(let flag, _)): return flag
+        case .send(let packet):
+            guard case .leaseAnswer(let sequence, _, let flag, _) = packet.message else { return nil }
+            // Quorums follow the name (GS-56).
+            guard sequence < 0, let end = flag.bytes.lastIndex(of: 0) else { return flag }
+            return WireName(bytes: Array(flag.bytes[..<end]))
+        case .event, .store: return nil
+        }
+    }
+}
+
 /// A packet to send, and its destination.
 public struct GossipPacket: Sendable {
     public enum Target: Hashable, Sendable {

@@ -178,6 +178,8 @@ public struct FlagConfiguration: Hashable, Sendable {
     public var isExternal = false
     /// Whether operators may change ``voters`` one node at a time (GS-55).
     package var followsVoters = false
+    /// Whether only candidates take the flag with ``Policy/available``, too.
+    package var heedsCandidates = false
 
     public init(_ name: WireName, preferred: [Int32], policy: Policy = .available) {
         self.name = name

@@ -44,7 +44,7 @@ extension GossipMember {
 
     /// Returns the table index of a packet's sender. Returns nil if the sender is not a member, or if the packet did
     /// not come from the address in the member's URL.
-    private func member(_ origin: Origin) -> Int? {
+    func member(_ origin: Origin) -> Int? {
         table.slot(of: origin.node).flatMap { slot in
             table.records[slot].value(GossipKey.url) != nil && isAtHome(origin.source, slot) ? slot : nil
         }
@@ -229,6 +229,9 @@ extension GossipMember {
         for update in delta.updates {
             if merge(update) {
                 changes += 1
+                if update.entries.contains(where: { $0.key == GossipKey.table }) {
+                    followTable(of: update.knowledge.node)
+                }
             } else if reply.updates.count < 32, table.slot(of: update.knowledge.node) == nil,
                 let verdict = verdict(on: update.knowledge)
             {

@@ -22,7 +22,7 @@ extension GossipMember {
     /// Whether this node is ready to vote on all flags that list it as a voter.
     package var votesOnAll: Bool {
         flags.allSatisfy { flag in
-            flag.isReady || !flag.isVoter
+            flag.isReady || !flag.isVoter || !flag.configuration.electors.contains(flag.node)
         }
     }
 

@@ -12,7 +12,8 @@ extension GossipMember {
         flags[index].effects = []
         for effect in effects {
             switch effect {
-            case .store: mustStore = true
+            case .store: requireStore(for: index)
+            case .storeLater: mustStore = true
             case .ask(let purpose, let sequence, let fence):
                 for voter in flags[index].addressees {
                     sendLeaseRequest(purpose, index, sequence, fence, to: voter)
@@ -23,6 +24,11 @@ extension GossipMember {
             }
         }
         return result
+    }
+
+    mutating func requireStore(for index: Int) {
+        mustStore = true
+        unstored.insert(flags[index].configuration.name)
     }
 
     private mutating func sendLeaseRequest(
@@ -97,11 +103,14 @@ extension GossipMember {
     /// Returns whether any node has asked for a flag, as far as this node knows.
     package func wasRequested(_ flag: WireName) -> Bool { index(of: flag).map { flags[$0].highestFence > 0 } ?? false }
 
-    /// Returns how long this node still owns a flag without a renewal; nil if it has no lease.
+    /// Returns how long this node still owns a flag without a renewal; nil if it does not own it. An ownership without a
+    /// lease always has a whole one left.
     package func remainingLease(on flag: WireName, at now: Instant) -> Duration? {
-        guard let until = index(of: flag).flatMap({ flags[$0].heldUntil }), until > now.nanoseconds else { return nil }
-        return .nanoseconds(until - now.nanoseconds)
+        guard let index = index(of: flag), flags[index].owned(at: now) != nil else { return nil }
+        return flags[index].heldUntil.map { .nanoseconds($0 - now.nanoseconds) } ?? configuration.timing.lease
     }
+
+    package func setback(of flag: WireName) -> LeaseSetback? { index(of: flag).flatMap { flags[$0].setback } }
 
     /// Gives up a flag with the policy `quorum`, or one whose owner is chosen outside the gossip.
     /// - Parameter successor: the node that should take the flag; nil for the most preferred candidate.

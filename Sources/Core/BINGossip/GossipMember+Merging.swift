@@ -147,7 +147,7 @@ extension GossipMember {
         return true
     }
 
-    private func fits(_ entries: [StateEntry]) -> Bool {
+    func fits(_ entries: [StateEntry]) -> Bool {
         guard entries.count <= configuration.limits.keys else { return false }
         var size = 0
         for entry in entries {

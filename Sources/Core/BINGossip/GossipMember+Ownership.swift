@@ -73,7 +73,12 @@ extension GossipMember {
             }
             return
         }
-        let isFirst = state.configuration.preferred.first(where: isPresent) == configuration.node
+        let first = state.configuration.preferred.first {
+            isPresent($0)
+                && !(state.configuration.heedsCandidates
+                    && value(GossipKey.unavailable(state.configuration.name), of: $0) != nil)
+        }
+        let isFirst = first == configuration.node
         guard isReady(at: now), isFirst, bestClaim(state) == nil else {
             flags[index].bestSince = nil
             return
@@ -143,8 +148,9 @@ extension GossipMember {
     /// Tells other nodes and the caller that this node now owns a flag.
     mutating func announce(_ index: Int, _ fence: UInt64) {
         flags[index].hear(fence, at: now)
-        // The fencing number must be on disk, so that this node does not use it again after a restart.
-        mustStore = true
+        // The fencing number must be on disk, so that it is not used again after a restart. That of a lease is on those of the
+        // voters.
+        if !flags[index].isLent { requireStore(for: index) }
         let name = flags[index].configuration.name
         // If this node's shared state is full, the node still owns the flag, but others do not see it.
         try? change(GossipKey.own(name), to: [UInt8](littleEndian: fence), at: now)

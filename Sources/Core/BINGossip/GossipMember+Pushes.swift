@@ -20,11 +20,13 @@ extension GossipMember {
     /// How many pushes of one member's changes may follow each other without a pause.
     static let pushBurst: Int64 = 5
 
-    private var pushDelay: Int64 { configuration.timing.pushDelay.wholeNanoseconds }
+    var pushDelay: Int64 { configuration.timing.pushDelay.wholeNanoseconds }
     private var pushInterval: Int64 { configuration.timing.pushInterval.wholeNanoseconds }
 
     /// When this node must push next, in nanoseconds; `.max` if no change waits.
-    package var nextPush: Int64 {
+    package var nextPush: Int64 { Swift.min(nextPushOfStates, tables.pushAt) }
+
+    private var nextPushOfStates: Int64 {
         let due = pushes.reduce(Int64.max) { $1.known == nil ? $0 : Swift.min($0, $1.due) }
         return Swift.max(due, pushedBytesUntil.subtractingClamped(1_000_000_000))
     }
@@ -39,7 +41,7 @@ extension GossipMember {
                 schedulePush(after: known, in: known.node == configuration.node ? pushDelay : 0)
             }
         }
-        if nextPush <= now.nanoseconds { push() }
+        if nextPushOfStates <= now.nanoseconds { push() }
     }
 
     /// - Parameters:

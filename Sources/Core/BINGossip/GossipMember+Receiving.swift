@@ -43,6 +43,7 @@ extension GossipMember {
         switch message {
         case .summary(let ranges): takeSummary(ranges, origin)
         case .digest(let ranges, let members): takeDigest(ranges: ranges, members: members, origin)
+        case .delta(let delta) where delta.isOfTables: takeTables(delta, origin)
         case .delta(let delta): takeDelta(delta, origin)
         case .heartbeatRequest(let request): take(request, origin)
         case .heartbeat(let heartbeat): take(heartbeat, origin)

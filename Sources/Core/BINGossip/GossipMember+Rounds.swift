@@ -7,6 +7,7 @@ extension GossipMember {
         exchangesLeft = configuration.limits.burst
         followClock()
         expireTombstones()
+        tendTables()
         if roundsDone % 32 == 0 { forgetOld() }
         if let peer = nearPeer() {
             partner = table.records[peer].node

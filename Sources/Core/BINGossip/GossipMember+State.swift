@@ -5,12 +5,16 @@ extension GossipMember {
     /// Sets a key in this node's shared state. A nil value deletes the key.
     public mutating func set(_ key: [UInt8], to value: [UInt8]?, at now: Instant) throws(GossipStateError) {
         self.now = now
+        try checkChange(of: key)
+        try change(key, to: value, at: now)
+        pushChanges()
+    }
+
+    func checkChange(of key: [UInt8]) throws(GossipStateError) {
         guard !hasLeft else { throw .hasLeft }
         guard !key.isEmpty, key.count <= configuration.limits.keyBytes, !key.starts(with: GossipKey.ownPrefix),
             key != GossipKey.url
         else { throw .badKey }
-        try change(key, to: value, at: now)
-        pushChanges()
     }
 
     public mutating func set(_ load: NodeLoad, at now: Instant) throws(GossipStateError) {
@@ -35,12 +39,19 @@ extension GossipMember {
         }
         let entry = StateEntry(key: key, version: own.version + 1, value: value)
         entries.append(entry)
-        let size = entries.reduce(0) { $0 + $1.size }
-        guard entries.count <= configuration.limits.keys, size <= configuration.limits.stateBytes else { throw .full }
+        var floor = own.floor
+        // The oldest deletions make room (GS-11).
+        while !fits(entries) {
+            guard let oldest = entries.firstIndex(where: { $0.value == nil }) else { throw .full }
+            floor = entries.remove(at: oldest).version
+        }
         table.update(GossipMember.ownSlot) {
             $0.entries = entries
             $0.version = entry.version
+            $0.floor = floor
         }
+        // Each key has one deletion at most, however often it is set again.
+        ownTombstones.removeAll { old in !entries.contains { $0.version == old.version } }
         if value == nil { ownTombstones.append((entry.version, now.nanoseconds)) }
     }
 

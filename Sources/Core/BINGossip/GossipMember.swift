@@ -47,6 +47,7 @@ public struct GossipMember: MemberStateMachine {
     let intervalSeconds: Double
 
     var flags: [FlagState]
+    var tables = KeyTables()
     /// The deletions of this node's keys: the version of each, and its time in nanoseconds.
     var ownTombstones: [(version: Int32, at: Int64)] = []
 
@@ -54,6 +55,9 @@ public struct GossipMember: MemberStateMachine {
     var storedAt: Int64 = .min
     var membersChanged = true
     var mustStore = true
+    /// The flags whose votes and events must wait for the next ``GossipAction/store(_:)``; nil stands for everything. A caller
+    /// that removes them here need not hold back other actions (``StoreGate``).
+    package var unstored: Set<WireName?> = [nil]
 
     var conflicts = 0
     var roundsDone: UInt64 = 0
@@ -165,6 +169,7 @@ public struct GossipMember: MemberStateMachine {
     /// Pushes changes, and requests that the caller write this node's data to disk, if that is due.
     mutating func finish() {
         pushChanges()
+        pushTable()
         let isDue = membersChanged && (storedAt == .min || now.nanoseconds >= storedAt.adding(storeInterval))
         // A vote must be on disk before this node sends it.
         if mustStore || isDue { store() }
@@ -203,6 +208,7 @@ public struct GossipMember: MemberStateMachine {
             $0.standing = Standing(.alive, incarnation: 0)
         }
         mustStore = true
+        unstored.insert(nil)
     }
 
     mutating func takeSequence() -> Int32 {

@@ -39,8 +39,9 @@ extension GossipMessage {
             let message = try read(GossipDelta.self)
             var delta = Delta()
             delta.hasMore = message.hasMore != 0
-            for update in message.news { delta.updates.append(try MemberUpdate(update, bytes)) }
-            for want in message.wants { delta.wants.append(try Knowledge(want)) }
+            let isTable = (message.news.first?.knowledge ?? message.wants.first).map { $0.node < 0 } ?? false
+            for update in message.news { delta.updates.append(try MemberUpdate(update, bytes, isTable: isTable)) }
+            for want in message.wants { delta.wants.append(try Knowledge(want, isTable: isTable)) }
             self = .delta(delta)
         case .heartbeatRequest:
             let message = try read(HeartbeatRequest.self)
@@ -98,8 +99,9 @@ func copy(_ text: Text, _ bytes: RawSpan) throws(GossipRefusal) -> [UInt8] {
 }
 
 extension Knowledge {
-    init(_ fields: GossipKnowledge) throws(GossipRefusal) {
-        guard fields.node > 0, fields.generation >= 0, fields.version >= 0, fields.incarnation >= 0,
+    init(_ fields: GossipKnowledge, isTable: Bool = false) throws(GossipRefusal) {
+        guard isTable ? fields.node < 0 : fields.node > 0, fields.generation >= 0, fields.version >= 0,
+            fields.incarnation >= 0,
             fields.incarnation <= Standing.maximumIncarnation, let status = MemberStatus(rawValue: fields.status)
         else { throw .implausible }
         self.init(
@@ -109,9 +111,10 @@ extension Knowledge {
 }
 
 extension MemberUpdate {
-    init(_ fields: GossipNews, _ bytes: RawSpan) throws(GossipRefusal) {
-        let knowledge = try Knowledge(fields.knowledge)
-        guard fields.base >= 0, fields.base <= knowledge.version, fields.floor >= 0, fields.floor <= knowledge.version
+    init(_ fields: GossipNews, _ bytes: RawSpan, isTable: Bool = false) throws(GossipRefusal) {
+        let knowledge = try Knowledge(fields.knowledge, isTable: isTable)
+        guard fields.base >= 0, fields.base <= knowledge.version, fields.floor >= 0,
+            isTable || fields.floor <= knowledge.version
         else { throw .implausible }
         var entries: [StateEntry] = []
         var last = fields.base

@@ -25,6 +25,9 @@ package enum GossipMessage: Sendable {
         var hasMore = false
         var updates: [MemberUpdate] = []
         var wants: [Knowledge] = []
+
+        /// Whether the message is about tables, which have the negative ids of their nodes (GS-62).
+        var isOfTables: Bool { (updates.first?.knowledge ?? wants.first).map { $0.node < 0 } ?? false }
     }
 
     package enum LeasePurpose: Int32, Sendable { case ask = 0, acquire = 1, release = 2, renew = 3, offer = 4 }

@@ -19,7 +19,7 @@ public struct NodeLoad: Hashable, Sendable {
     public var bytes: [UInt8] { Array("\(dialogs) \(transactions)".utf8) }
 
     /// The load score. One transaction counts as ten dialogs.
-    var weight: UInt64 { UInt64(dialogs) + 10 * UInt64(transactions) }
+    package var weight: UInt64 { UInt64(dialogs) + 10 * UInt64(transactions) }
 }
 
 extension GossipMember {

@@ -22,6 +22,9 @@ public enum GossipKey {
     /// The prefix of keys such as `own/FLAG`, which announce an owned flag. The value is the fencing number.
     static let ownPrefix = Array("own/".utf8)
 
+    /// The key by which a node announces the version of its table (GS-61).
+    package static let table = ownPrefix + Array("/table".utf8)
+
     static func own(_ flag: WireName) -> [UInt8] { ownPrefix + flag.bytes }
     /// The key by which a node announces that it does not take a flag. The value is empty.
     package static func unavailable(_ flag: WireName) -> [UInt8] { Array("off/".utf8) + flag.bytes }

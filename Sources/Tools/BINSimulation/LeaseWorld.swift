@@ -18,10 +18,23 @@ struct LeaseWorld {
         var scheduledTick: Int64 = .max
         /// The speed of the node's clock, relative to simulated time.
         var clockRate = 1.0
+        /// The duration of a write to the disk, and the additional delay of each packet from or to the node.
+        var writeTime: Int64 = 0
+        var distance: Int64 = 0
+        var gate = StoreGate<Held>()
+        /// The lease whose work has begun.
+        var working: UInt64?
     }
 
-    indirect enum Event {
+    /// An action that waits for the disk.
+    enum Held: Sendable {
+        case answer(Event, to: Int)
+        case acquired(fence: UInt64)
+    }
+
+    indirect enum Event: Sendable {
         case tick(Int, runs: Int32)
+        case written(Int, runs: Int32, (flag: WireName, highestFence: UInt64, holder: Int32)?, [Quorum])
         /// An event that waited for a paused node. It is lost if the node restarted in the meantime.
         case postponed(Event, Int, runs: Int32)
         case request(GossipMessage.LeasePurpose, sequence: Int32, fence: UInt64, from: Int, to: Int)
@@ -29,14 +42,14 @@ struct LeaseWorld {
     }
 
     static let second: Int64 = 1_000_000_000
-    private static let flag: WireName = "tag"
+    static let flag: WireName = "tag"
 
     var nodes: [Node] = []
     var configuration: FlagConfiguration
     private let timing: LeaseTiming
     var network = SimulatedNetwork()
     var random: SeededRandom
-    private var queue = EventQueue<Event>()
+    var queue = EventQueue<Event>()
     var time: Int64 = 0
     /// Until when messages can arrive that the network delayed by seconds.
     private var lateMessagesEnd: Int64 = 0
@@ -44,12 +57,16 @@ struct LeaseWorld {
     /// Whether a voter has lost its disk. A later owner can then have a lower number than an earlier one (GS-35).
     var hasLostDisk = false
     /// When a node last owned the flag, and then lost it.
-    private var lostAt: Int64 = 0
+    var lostAt: Int64 = 0
     /// Whether no node has a disk.
     var isForgetful = false
+    /// Whether nodes that a list has lost go on running, as when a plan gets sites.
+    var keepsFormerVoters = false
     var violations: [String] = []
+    let isSlow: Bool
 
-    init(seed: UInt64) {
+    init(seed: UInt64, isSlow: Bool) {
+        self.isSlow = isSlow
         random = SeededRandom(seed: seed)
         let count = 3 + random.below(3)
         let all = (1...Int32(count)).shuffled(using: &random)
@@ -65,14 +82,16 @@ struct LeaseWorld {
     }
 
     mutating func run() -> [String] {
+        slowDown()
         for index in nodes.indices { start(index) }
         for _ in 0..<8 {
-            let phase = random.below(2) == 0 ? LeaseScenario.ownershipBound : Int64(random.below(3_000_000_000))
+            let phase = random.below(2) == 0 ? ownershipBound : Int64(random.below(3_000_000_000))
             run(until: time + phase)
-            guard violations.isEmpty else { break }
-            if phase == LeaseScenario.ownershipBound { checkOwnership() }
+            guard violations.isEmpty else { return violations }
+            if phase == ownershipBound { checkOwnership() }
             disturb()
         }
+        endFaults()
         return violations
     }
 
@@ -107,18 +126,31 @@ struct LeaseWorld {
             // Only one voter at a time may lose its disk, because the others must know the highest fencing number.
             let isLost =
                 random.below(4) == 0 && !configuration.followsVoters
-                && nodes.allSatisfy { $0.state?.isReady ?? ($0.disk != nil) }
+                && nodes.allSatisfy { $0.state?.isReady != false && $0.disk != nil }
             if isLost { (nodes[index].disk, hasLostDisk) = (nil, true) }
             start(index)
         }
     }
 
+    /// Checks that the flag gets an owner once all faults have ended, and keeps it. Disks and distances stay as they are.
+    private mutating func endFaults() {
+        network = SimulatedNetwork()
+        for index in nodes.indices where nodes[index].state == nil { start(index) }
+        let end = Swift.max(time + SimulatedNetwork.longestDelay, nodes.map(\.pausedUntil).max() ?? 0)
+        run(until: end + ownershipBound)
+        let owners = nodes.indices.compactMap(owner)
+        run(until: time + LeaseScenario.lease)
+        if violations.isEmpty, owners.isEmpty || owners != nodes.indices.compactMap(owner) {
+            violations.append("no lasting owner after the faults, at \(time)")
+        }
+    }
+
     private mutating func checkOwnership() {
         // An owner can lose its lease by chance, if several messages in a row are lost. Another one follows soon.
-        guard max(lostAt, lateMessagesEnd) <= time - LeaseScenario.ownershipBound else { return }
+        guard max(lostAt, lateMessagesEnd) <= time - ownershipBound else { return }
         guard network.loss < 0.1, network.straggling == 0, !network.isOneWay else { return }
         let working = nodes.indices.filter {
-            nodes[$0].state != nil && nodes[$0].pausedUntil <= time - LeaseScenario.ownershipBound
+            nodes[$0].state != nil && nodes[$0].pausedUntil <= time - ownershipBound
         }
         for side in UInt8(0)...1 {
             let group = working.filter { network.sides.isEmpty ? side == 0 : network.sides[$0] == side }
@@ -138,7 +170,9 @@ struct LeaseWorld {
             unixSeconds: 1_790_000_000 + time / Self.second)
     }
 
-    func owner(_ index: Int) -> UInt64? { nodes[index].state?.owned(at: now(index)) }
+    func owner(_ index: Int) -> UInt64? {
+        nodes[index].state?.owned(at: now(index)).flatMap { $0 == nodes[index].working ? $0 : nil }
+    }
 
     mutating func start(_ index: Int) {
         guard !nodes[index].isAbsent else { return }
@@ -147,11 +181,13 @@ struct LeaseWorld {
         nodes[index].runs += 1
         nodes[index].pausedUntil = 0
         nodes[index].scheduledTick = .max
+        nodes[index].gate = StoreGate()
         nodes[index].state = FlagState(
             configuration, node: Int32(index + 1), timing: timing, memory: nodes[index].disk,
             quorums: nodes[index].storedQuorums,
             startedAt: now(index).nanoseconds, random: &random)
-        act(index) { _, _, _ in }
+        let isCandidate = configuration.voters.contains(Int32(index + 1))
+        act(index) { $0.setCandidate(isCandidate, at: $1, random: &$2) }
     }
 
     private mutating func act(_ index: Int, _ body: (inout FlagState, Instant, inout SeededRandom) -> Void) {
@@ -167,13 +203,12 @@ struct LeaseWorld {
     }
 
     private mutating func perform(_ effects: [LeaseEffect], of index: Int) {
-        if effects.contains(.store), !isForgetful {
-            nodes[index].disk = nodes[index].state?.memory
-            nodes[index].storedQuorums = nodes[index].state?.electorate?.all ?? []
+        if !isForgetful, effects.contains(.store) || effects.contains(.storeLater) {
+            store(index, isBinding: effects.contains(.store))
         }
         for effect in effects {
             switch effect {
-            case .store: break
+            case .store, .storeLater: break
             case .lost: lostAt = time
             case .ask(let purpose, let sequence, let fence):
                 for voter in (nodes[index].state?.addressees ?? []).map({ Int($0) - 1 }).sorted() where voter != index {
@@ -186,12 +221,21 @@ struct LeaseWorld {
                 if to != index {
                     send(.request(.offer, sequence: 0, fence: fence, from: index, to: to), from: index, to: to)
                 }
-            case .acquired(let fence):
-                if hasLostDisk ? fences.contains(fence) : fence <= fences.last ?? 0 {
-                    violations.append("node \(index + 1) has fencing number \(fence), after \(fences.last ?? 0)")
-                }
-                fences.append(fence)
+            case .acquired(let fence): pass(.acquired(fence: fence), of: index)
             }
+        }
+    }
+
+    mutating func perform(_ action: Held, of index: Int) {
+        switch action {
+        case .answer(let event, let destination): send(event, from: index, to: destination)
+        case .acquired(let fence):
+            guard nodes[index].state?.owned(at: now(index)) == fence else { return }
+            if hasLostDisk ? fences.contains(fence) : fence <= fences.last ?? 0 {
+                violations.append("node \(index + 1) has fencing number \(fence), after \(fences.last ?? 0)")
+            }
+            fences.append(fence)
+            nodes[index].working = fence
         }
     }
 
@@ -201,7 +245,7 @@ struct LeaseWorld {
             violations.append("node \(index + 1) owns the flag again with \(fence), at \(time)")
         }
         for other in nodes.indices where other != index {
-            if let second = owner(other) {
+            if let second = nodes[other].state?.owned(at: now(other)) {
                 violations.append(
                     "nodes \(index + 1) and \(other + 1) own the flag, \(fence) and \(second), at \(time)")
             }
@@ -210,7 +254,7 @@ struct LeaseWorld {
 
     private mutating func send(_ event: Event, from source: Int, to destination: Int) {
         for delay in network.datagram(from: source, to: destination, using: &random) {
-            queue.add(event, at: time + delay)
+            queue.add(event, at: time + delay + Swift.max(nodes[source].distance, nodes[destination].distance))
         }
     }
 
@@ -233,6 +277,10 @@ struct LeaseWorld {
             }
             switch event {
             case .postponed: break
+            case .written(let index, let runs, let memory, let quorums):
+                guard nodes[index].runs == runs, nodes[index].state != nil, !waits(event, index) else { continue }
+                (nodes[index].disk, nodes[index].storedQuorums) = (memory, quorums)
+                endWrite(index)
             case .tick(let index, let runs):
                 guard nodes[index].runs == runs, nodes[index].scheduledTick == time else { continue }
                 if waits(event, index) {
@@ -253,7 +301,7 @@ struct LeaseWorld {
                 let answer = Event.answer(
                     outcome, highestFence: state.highestFence, state.electorate?.all, sequence: sequence, from: to,
                     to: from)
-                send(answer, from: to, to: from)
+                pass(.answer(answer, to: from), of: to)
             case .answer(let outcome, let highestFence, let quorums, let sequence, let from, let to):
                 if waits(event, to) { continue }
                 act(to) {

@@ -21,6 +21,38 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func `leases: with slow disks and distant nodes, an election ends`(changesVoters: Bool) {
+        for seed in 1...UInt64(40) {
+            #expect(LeaseScenario(seed: seed, changesVoters: changesVoters, isSlow: true).run() == [], "seed \(seed)")
+        }
+    }
+
+    @Test func `a failed candidacy names the voters, and a late answer lengthens the next one`() throws {
+        var voter = Voter()
+        voter.tick()
+        let first = voter.state.sequence
+        voter.answer(.notReady, to: first, from: 2)
+        voter.seconds += 1
+        voter.tick()
+        #expect(voter.state.setback?.reason == "node 1 did not answer, and node 2 had just started without a memory")
+        voter.seconds += 3
+        voter.answer(.granted, to: first, from: 1)
+        #expect(voter.state.owned(at: voter.now) == nil, "that vote was returned")
+        voter.tick()
+        let second = voter.state.sequence
+        for _ in 0..<4 {
+            voter.seconds += 1
+            voter.tick()
+        }
+        voter.answer(.granted, to: second, from: 1)
+        #expect(voter.state.owned(at: voter.now) != nil)
+        voter.seconds += 5
+        #expect(voter.state.owned(at: voter.now) == nil, "the lease counts from the request that was granted")
+        voter.tick()
+        #expect(voter.state.setback?.wasOwner == true && voter.state.setback?.cause == .paused)
+    }
+
     /// A voter of the flag `vip`, whose clock is set by the test.
     private struct Voter {
         var state: FlagState
@@ -36,6 +68,12 @@ import Testing
         }
 
         var now: Instant { Instant(nanoseconds: seconds * 1_000_000_000, unixSeconds: 1_790_000_000) }
+
+        mutating func tick() { state.tick(at: now, generation: 1, random: &random) }
+
+        mutating func answer(_ outcome: GossipMessage.LeaseOutcome, to sequence: Int32, from node: Int32) {
+            state.takeAnswer(outcome, 0, sequence: sequence, from: node, at: now, random: &random)
+        }
 
         /// Removes the effects, and returns the fencing numbers of the releases among them.
         mutating func releases() -> [UInt64] {

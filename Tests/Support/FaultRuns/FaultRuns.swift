@@ -4,7 +4,7 @@ import LibC
 /// Runs simulated clusters with faults, and ends with an error if one breaks a rule.
 ///
 ///     fault-runs 2000            whole gossip clusters
-///     fault-runs leases 1000000  only the leases of one flag
+///     fault-runs leases 1000000  only the leases of one flag; each second run has slow disks or distant nodes
 ///     fault-runs voters 1000000  the same, while the voters change
 ///     fault-runs healing 100000  servers with agents that heal
 ///
@@ -28,7 +28,7 @@ import LibC
                     (start...min(runs, start + batch - 1)).compactMap { seed in
                         let violations =
                             runsLeases
-                            ? LeaseScenario(seed: seed, changesVoters: changesVoters).run()
+                            ? LeaseScenario(seed: seed, changesVoters: changesVoters, isSlow: seed % 2 == 0).run()
                             : heals ? HealingScenario(seed: seed).run() : GossipScenario(seed: seed).run().violations
                         return violations.isEmpty ? nil : "seed \(seed): \(violations.joined(separator: "; "))"
                     }

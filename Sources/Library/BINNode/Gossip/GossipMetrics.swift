@@ -7,6 +7,8 @@ final class GossipMetrics: Sendable {
     private let counters: CounterTable
     private let members: [Gauge]
     private let owned: Gauge
+    private let writeTime: Timer
+    private let slowWrites: Counter
 
     init(cluster: Int32) {
         counters = CounterTable(cluster: cluster)
@@ -14,6 +16,13 @@ final class GossipMetrics: Sendable {
             Gauge(label: "bin_gossip_members", dimensions: [("cluster", "\(cluster)"), ("status", $0)])
         }
         owned = Gauge(label: "bin_gossip_flags_owned", dimensions: [("cluster", "\(cluster)")])
+        writeTime = Timer(label: "bin_gossip_memory_write", dimensions: [("cluster", "\(cluster)")])
+        slowWrites = Counter(label: "bin_gossip_slow_writes", dimensions: [("cluster", "\(cluster)")])
+    }
+
+    func noteWrite(taking time: Duration, isSlow: Bool) {
+        writeTime.recordNanoseconds(time.wholeNanoseconds)
+        if isSlow { slowWrites.increment() }
     }
 
     func note(_ packet: GossipTraffic) {

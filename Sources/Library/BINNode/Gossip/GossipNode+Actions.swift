@@ -4,13 +4,12 @@ package import BINTransport
 import BINWire
 import Logging
 import NIOCore
-import NIOPosix
 
-/// The actions that the ``BINGossip/GossipMember`` requested in one call.
-struct GossipStep {
-    var actions: [GossipAction]
+/// An action that the ``BINGossip/GossipMember`` requested.
+struct GossipStep: Sendable {
+    var action: GossipAction
     var time: Instant
-    /// The connection for answers; nil if no received packet caused the actions.
+    /// The connection for answers; nil if no received packet caused the action.
     var connection: PacketConnection?
 }
 
@@ -21,78 +20,39 @@ struct ResolvedHost {
 }
 
 extension GossipNode {
-    /// The maximum number of steps in ``waiting``. If it is full, further steps only report their events.
-    private static var waitingLimit: Int { 4096 }
-
     /// Returns the actions that the member requested, and removes them from the member.
     func takeActions() -> [GossipAction] { exchange(&member.actions, with: []) }
 
-    /// Performs the requested actions, or adds them to ``waiting`` if the memory file must be written first.
+    /// Performs the requested actions, except for those that must wait for the memory file.
     package func perform(at now: Instant, answering connection: PacketConnection?) {
         awaitPush()
-        guard !member.actions.isEmpty else { return }
-        let step = GossipStep(actions: takeActions(), time: now, connection: connection)
-        let needsDisk = memory != nil && step.actions.contains { if case .store = $0 { true } else { false } }
-        guard isStoring || needsDisk else {
-            for action in step.actions { perform(action, of: step) }
-            return
-        }
-        if waiting.count < Self.waitingLimit {
-            waiting.append(step)
-        } else {
-            for case .event(let event) in step.actions { take(event, step.time) }
-        }
-        if !isStoring {
-            isStoring = true
-            tasks.start { await self.performWaiting() }
+        tellTableChanges()
+        for action in takeActions() {
+            let step = GossipStep(action: action, time: now, connection: connection)
+            if !holds(step) { perform(step) }
         }
     }
 
     /// Ticks as soon as a push is due. ``keepTime()`` alone can be 100 ms late.
     private func awaitPush() {
         let due = member.nextPush
-        guard !isPushAwaited, due < .max else { return }
-        isPushAwaited = true
+        guard due < awaitedPush else { return }
+        awaitedPush = due
         tasks.start { await self.push(at: due) }
     }
 
     private func push(at due: Int64) async {
         try? await Task.sleep(until: clock.moment(due), clock: .continuous)
-        isPushAwaited = false
-        if !isStopped { act { $0.tick(at: $1) } }
+        guard awaitedPush == due, !isStopped else { return }
+        awaitedPush = .max
+        act { $0.tick(at: $1) }
     }
 
-    private func perform(_ action: GossipAction, of step: GossipStep) {
-        switch action {
-        case .store: break
+    func perform(_ step: GossipStep) {
+        switch step.action {
+        case .store(let bytes): remember(bytes)
         case .send(let packet): tasks.start { await self.transmit(packet, answering: step.connection) }
         case .event(let event): take(event, step.time)
-        }
-    }
-
-    /// Performs the waiting steps in order. Meanwhile, the member continues to receive packets.
-    private func performWaiting() async {
-        while !waiting.isEmpty {
-            let step = waiting.removeFirst()
-            for action in step.actions {
-                if case .store(let bytes) = action { await store(bytes) } else { perform(action, of: step) }
-            }
-        }
-        isStoring = false
-    }
-
-    /// Writes the memory file. If that fails, ``isMemoryStale`` is true until the next successful write.
-    func store(_ bytes: [UInt8]) async {
-        guard let memory else { return }
-        do {
-            try await NIOThreadPool.singleton.runIfActive { try memory.write(bytes) }
-            if isMemoryStale { configuration.logger.notice("the memory file can be written again") }
-            isMemoryStale = false
-        } catch {
-            if !isMemoryStale {
-                configuration.logger.error("cannot write the memory file", metadata: ["reason": "\(error)"])
-            }
-            isMemoryStale = true
         }
     }
 
@@ -101,7 +61,7 @@ extension GossipNode {
     /// Sends a packet. Ignores errors, because a later gossip round makes up for lost packets (GS-4).
     func transmit(_ packet: GossipPacket, answering connection: PacketConnection?) async {
         // A lease must be in the memory file before it is sent. Otherwise, a restarted node would forget it (GS-34).
-        if isMemoryStale, packet.isLease { return }
+        if disk.failure != nil, packet.isLease { return }
         do throws(WireError) {
             for bytes in try encode(packet) { await transmit(bytes, of: packet, answering: connection) }
         } catch {
@@ -201,9 +161,16 @@ extension GossipNode {
         hub.post(GossipNodeEvent(time: time, event: event))
     }
 
+    private func tellTableChanges() {
+        for (node, key) in member.takeTableChanges() where tableChanges.hasReaders {
+            let value = member.sharedKeys(of: node, named: key, at: clock.now).last?.value
+            tableChanges.post(GossipStateChange(node: node, key: key, value: value))
+        }
+    }
+
     func tellChanges(of node: Int32, _ keys: [[UInt8]]) {
         guard changes.hasReaders else { return }
-        for key in keys {
+        for key in keys where key != GossipKey.table {
             changes.post(GossipStateChange(node: node, key: key, value: member.value(key, of: node)))
         }
     }

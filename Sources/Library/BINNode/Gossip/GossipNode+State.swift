@@ -59,6 +59,34 @@ extension GossipNode {
         tellChanges(of: configuration.member.node, [key])
     }
 
+    /// Sets a key of a user, in the state or in the table of this node. A nil value deletes the key.
+    /// - Parameter replaces: whether the change also ends the values of other nodes.
+    package func share(_ key: [UInt8], _ value: [UInt8]?, lifetime: Duration? = nil, replaces: Bool)
+        throws(GossipStateError)
+    {
+        let node = configuration.member.node
+        let before = member.value(key, of: node)
+        try act { member, now throws(GossipStateError) in
+            try member.share(key, value, lifetime: lifetime, replaces: replaces, at: now)
+        }
+        if member.value(key, of: node) != nil || before != nil && value == nil, !replaces {
+            tellChanges(of: node, [key])
+        }
+    }
+
+    /// Returns a new stream of later changes in the tables of all members. They are not part of ``stateChanges()``.
+    package nonisolated func changesOfTables() -> AsyncStream<GossipStateChange> { tableChanges.stream() }
+
+    /// Answers a short question about the member.
+    package func read<Answer: Sendable>(_ question: @Sendable (GossipMember, Instant) -> Answer) -> Answer {
+        question(member, clock.now)
+    }
+
+    /// A copy of the member for long questions, which must not delay its leases.
+    package var snapshot: (member: GossipMember, now: Instant) { (member, clock.now) }
+
+    package nonisolated var settings: GossipConfiguration { configuration.member }
+
     /// Announces the load of this node to all members. Call this only after large changes, not every second.
     public func set(_ load: NodeLoad) throws(GossipStateError) {
         try act { member, now throws(GossipStateError) in try member.set(load, at: now) }
@@ -80,7 +108,9 @@ extension GossipNode {
     // MARK: Flag ownership
 
     /// Returns the fencing number if this node owns the flag now, otherwise nil (GS-32).
-    public func owns(_ flag: WireName) -> UInt64? { member.owns(flag, at: clock.now) }
+    public func owns(_ flag: WireName) -> UInt64? {
+        member.owns(flag, at: clock.now).flatMap { unusable.contains($0) ? nil : $0 }
+    }
 
     /// Returns the owner of a flag, as far as this node knows; nil if it has no owner.
     public func owner(of flag: WireName) -> (node: Int32, fence: UInt64)? { member.owner(of: flag) }
@@ -170,6 +200,8 @@ public struct GossipStateChange: Hashable, Sendable {
     public var key: [UInt8]
     /// The new value of the key; nil if the key was deleted.
     public var value: [UInt8]?
+
+    package init(node: Int32, key: [UInt8], value: [UInt8]?) { (self.node, self.key, self.value) = (node, key, value) }
 }
 
 /// A change in the ownership of a flag by this node.

@@ -87,6 +87,7 @@ public actor GossipNode: Service, MemberNode {
     let tasks = NodeTasks()
     let hub = NodeEvents<GossipNodeEvent>()
     let changes = NodeEvents<GossipStateChange>()
+    let tableChanges = NodeEvents<GossipStateChange>()
     let traffic = NodeEvents<GossipTraffic>()
     let metrics: GossipMetrics
     let memory: GossipMemoryFile?
@@ -101,13 +102,14 @@ public actor GossipNode: Service, MemberNode {
     var refusalsReported: [GossipRefusal: Instant] = [:]
     var datagrams: UDPTransport?
     var resolved: [BINEndpoint: ResolvedHost] = [:]
-    /// Steps that wait until the memory file has been written for an earlier step.
-    var waiting: [GossipStep] = []
-    var isStoring = false
-    /// Whether the last attempt to write the memory file failed.
-    var isMemoryStale = false
-    /// Whether a task waits until the next push is due.
-    var isPushAwaited = false
+    var gate = StoreGate<GossipStep>()
+    /// The latest content of the memory file, which may not be on disk yet.
+    var remembered: [UInt8] = []
+    /// The fencing numbers of the flags that this node has got, but may use only after the next write.
+    var unusable: Set<UInt64> = []
+    package internal(set) var disk = DiskState()
+    /// The time for which a task waits in order to push changes, in nanoseconds.
+    var awaitedPush = Int64.max
     package var isStopped = false
     private let handed: AsyncStream<(Delivery, PacketConnection)>
     private let hand: AsyncStream<(Delivery, PacketConnection)>.Continuation
@@ -202,13 +204,13 @@ public actor GossipNode: Service, MemberNode {
         isStopped = true
         // Waits up to 2 s for a running write of the memory file. If it is still running then, the file is not written
         // again, because two writes must not overlap.
-        for _ in 0..<400 where isStoring { try? await Task.sleep(for: .milliseconds(5)) }
+        for _ in 0..<400 where gate.isWriting { try? await Task.sleep(for: .milliseconds(5)) }
         if configuration.leavesAtEnd {
             let now = clock.now
             member.leave(at: now)
             for action in takeActions() {
                 switch action {
-                case .store(let bytes): if !isStoring { await store(bytes) }
+                case .store(let bytes): if !gate.isWriting { await store(bytes) }
                 case .send(let packet): await transmit(packet, answering: nil)
                 case .event(let event): take(event, now)
                 }
@@ -216,6 +218,7 @@ public actor GossipNode: Service, MemberNode {
         }
         hub.finish()
         changes.finish()
+        tableChanges.finish()
         traffic.finish()
         connections.close()
         datagrams?.close()
