@@ -81,6 +81,18 @@ tests:
           - exp_labels: {severity: critical, cluster: 1, tag: twice}
             exp_annotations: {summary: "2 servers have the tag twice."}
 
+  - name: trunks that are not registered
+    interval: 5s
+    input_series:
+      - {series: 'bin_failover_trunks_faulty{instance="a", cluster="1", tag="trunks"}', values: "1x60"}
+      - {series: 'bin_failover_trunks_faulty{instance="b", cluster="1", tag="trunks"}', values: "1x3 0x57"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BINTrunksNotRegistered
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, cluster: "1", tag: trunks}
+            exp_annotations: {summary: "Trunks of the tag trunks are not registered. See 'opensips-bin failover status' on a."}
+
   - name: a failover node without a majority, a tag without a lease, and plans that differ
     interval: 15s
     input_series:

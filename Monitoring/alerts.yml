@@ -85,6 +85,13 @@ groups:
         annotations:
           summary: "Plans differ, or a server fails its checks. See 'opensips-bin failover status' on {{ $labels.instance }}."
 
+      - alert: BINTrunksNotRegistered
+        expr: bin_failover_trunks_faulty == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Trunks of the tag {{ $labels.tag }} are not registered. See 'opensips-bin failover status' on {{ $labels.instance }}."
+
       - alert: BINServerNotReady
         expr: bin_failover_server_ready == 0
         for: 1m

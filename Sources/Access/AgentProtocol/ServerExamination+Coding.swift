@@ -26,6 +26,7 @@ extension ServerExamination {
             "absent": .texts(absentModules.sorted()), "lists": .sorted(lists),
             "settings": settings.map { Self.json($0.withoutSecrets) } ?? .null,
             "settingsObstacle": .string(settingsObstacle),
+            "trunks": .sorted(unregisteredTrunks.mapValues { .string($0) }),
         ]
     }
 
@@ -35,6 +36,7 @@ extension ServerExamination {
         (number, age) = (object["number"]?.int32 ?? 0, object["age"]?.int32)
         memory = Memory(total: sizes.first?.integer, free: sizes.last?.integer)
         syncReports = Self.members(object["syncs"]).compactMapValues(\.string)
+        unregisteredTrunks = Self.members(object["trunks"]).compactMapValues(\.string)
         absentModules = Set(Self.texts(object["absent"]))
         lists = Self.members(object["lists"]).mapValues { item in
             var reading = ListReading(obstacle: item["obstacle"]?.string)

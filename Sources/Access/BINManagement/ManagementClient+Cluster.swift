@@ -44,6 +44,11 @@ extension ManagementClient {
         return names
     }
 
+    /// Returns the names of all commands; none if the server does not tell.
+    package func commandNames(within timeout: Duration) async throws(ManagementError) -> Set<String> {
+        Set((try await resultIfAny(of: .commands, within: timeout)?.array ?? []).compactMap(\.string))
+    }
+
     /// Returns the clusters of the server, by id; nil if the module `clusterer` is not loaded.
     package func clusters(within timeout: Duration) async throws(ManagementError) -> [Int32: ClusterListing]? {
         let nodes = try await reply(to: .nodes, within: timeout)

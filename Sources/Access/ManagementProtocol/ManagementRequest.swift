@@ -73,6 +73,40 @@ package struct ManagementRequest: Sendable {
     package static let profiles = Self("list_all_profiles", "dialog:list_all_profiles")
     package static let pipes = Self("rl_list", "ratelimit:list", list: "Pipes")
 
+    package static let load = Self(
+        "get_statistics", "statistics:get", ["statistics": ["active_dialogs", "early_dialogs", "inuse_transactions"]])
+    package static let trunks = Self("reg_list", "uac_registrant:list", list: "Records")
+    package static let events = Self("events_list", "evi:list")
+    /// A command that shows whether `cachedb_local` is loaded. It is never sent.
+    package static let localCache = Self("cache_remove_chunk", "cachedb_local:remove_chunk")
+
+    package enum TrunkVerb: String, Sendable { case enable, disable, reload }
+
+    package static func trunk(_ verb: TrunkVerb, _ name: Trunk.Name) -> Self {
+        Self(
+            "reg_\(verb)", "uac_registrant:\(verb)",
+            ["aor": .string(name.aor), "contact": .string(name.contact), "registrar": .string(name.registrar)])
+    }
+
+    /// - Parameter cache: the id of a cache, such as `local`.
+    package init(_ command: CacheFeed.Command, cache: String, prefix: String) {
+        let key = JSONValue.string(prefix + String(decoding: command.key, as: UTF8.self))
+        switch command {
+        case .store(_, let value, let seconds):
+            let text = JSONValue.string(String(decoding: value, as: UTF8.self))
+            self.init(
+                "cache_store", "cache:store",
+                ["system": .string(cache), "attr": key, "value": text, "expire": .of(seconds)])
+        case .remove: self.init("cache_remove", "cache:remove", ["system": .string(cache), "attr": key])
+        }
+    }
+
+    package static func subscribe(to event: String, at socket: String, seconds: Int) -> Self {
+        Self(
+            "event_subscribe", "evi:subscribe",
+            ["event": .string(event), "socket": .string(socket), "expire": .of(seconds)])
+    }
+
     package static func syncReports(of capability: String) -> Self {
         Self(
             "sr_list_reports", "status_report:reports",

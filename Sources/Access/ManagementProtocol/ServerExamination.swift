@@ -31,6 +31,8 @@ package struct ServerExamination: Equatable, Sendable {
     package var absentModules: Set<String> = []
     /// The lists, by name.
     package var lists: [String: ListReading] = [:]
+    /// For each active tag such as `vip/1`, its trunks that are not registered, as a phrase.
+    package var unregisteredTrunks: [String: String] = [:]
     package var settings: ServerSettings?
     /// Why the settings are unknown, as a phrase after "because".
     package var settingsObstacle = "its configuration file is unknown"

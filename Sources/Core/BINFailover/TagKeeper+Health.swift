@@ -25,10 +25,20 @@ extension TagKeeper {
         tick(at: now)
     }
 
+    /// The work that depends on a tag.
+    package enum Work: Sendable { case command, trunks }
+
     /// Call this when the work of a tag has failed repeatedly, and when it then succeeds.
-    package mutating func setWork(of tag: WireName, hasFailed: Bool, at now: Instant) {
+    package mutating func setWork(_ work: Work = .command, of tag: WireName, hasFailed: Bool, at now: Instant) {
         guard let index = index(of: tag) else { return }
-        tags[index].failedUntil = hasFailed ? now.advanced(by: timing.penalty) : nil
+        var penalty = timing.penalty
+        if work == .trunks {
+            // A provider that is down fails on all servers. The tag must not keep moving between them.
+            if !hasFailed { tags[index].trunkFailures = 0 }
+            if hasFailed, tags[index].failedUntil[work] == nil { tags[index].trunkFailures += 1 }
+            penalty *= 1 << Swift.min(Swift.max(tags[index].trunkFailures - 1, 0), 4)
+        }
+        tags[index].failedUntil[work] = hasFailed ? now.advanced(by: penalty) : nil
         update(at: now)
     }
 
@@ -44,12 +54,12 @@ extension TagKeeper {
             tags.map { tag in
                 let state: TagReport.State =
                     tag.isStuck ? .stuck : tag.isActive.map { $0 ? .active : .backup } ?? .unknown
-                return (tag.name, TagReport.Entry(state: state, isSound: health.isSound && tag.failedUntil == nil))
+                return (tag.name, TagReport.Entry(state: state, isSound: health.isSound && tag.failedUntil.isEmpty))
             })
     }
 
     /// Whether the server leaves a tag to a sound one. If no server is sound, the owner keeps the tag.
     func yields(_ index: Int) -> Bool {
-        (!health.failed.isEmpty || tags[index].failedUntil != nil) && tags[index].peers.hasAlternative
+        (!health.failed.isEmpty || !tags[index].failedUntil.isEmpty) && tags[index].peers.hasAlternative
     }
 }

@@ -46,6 +46,8 @@ extension TagKeeper {
 
     mutating func handOver(_ index: Int, to successor: Int32?, at now: Instant) {
         guard tags[index].handover == nil else { return }
+        tags[index].handoverReason =
+            successor.map { "it was moved to node \($0)" } ?? obstacle(index) ?? "its server refuses the tag"
         let isWorking = tags[index].startedLease != nil && timing.work > .zero
         tags[index].handover = Handover(
             successor: successor, until: now.advanced(by: timing.handover),
@@ -71,7 +73,7 @@ extension TagKeeper {
         health.judge(grace: timing.lease * 6 / 10, at: now)
         for index in tags.indices {
             if tags[index].reservedUntil.map({ $0 <= now }) == true { tags[index].reservedUntil = nil }
-            if tags[index].failedUntil.map({ $0 <= now }) == true { tags[index].failedUntil = nil }
+            tags[index].failedUntil = tags[index].failedUntil.filter { $0.value > now }
             continueAdoption(index, at: now)
             if tags[index].isOffered != isCandidate(index) { offer(index) }
             if isWanted(index), !canKeepTags || yields(index) { handOver(index, to: nil, at: now) }

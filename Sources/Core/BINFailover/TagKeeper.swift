@@ -73,8 +73,12 @@ public struct TagKeeper: Sendable {
         package internal(set) var isStuck = false
         /// The tag of the server that this name resembles, if the server does not have this one.
         package internal(set) var lookalike: String?
-        /// Until when the work of the tag counts as failed on this server.
-        var failedUntil: Instant?
+        /// Until when each kind of work of the tag counts as failed on this server.
+        var failedUntil: [Work: Instant] = [:]
+        /// How often the server has left the tag to another one because of its trunks, since they last worked.
+        var trunkFailures = 0
+        /// Why the node last gave up the lease, as a phrase after "because".
+        package internal(set) var handoverReason: String?
         var adoption: Adoption?
         /// During an adoption, the time from which the voters that have just started can vote; nil afterwards.
         var votersReadyAt: Instant?
@@ -228,7 +232,7 @@ public struct TagKeeper: Sendable {
     public mutating func move(_ tag: WireName, to successor: Int32, at now: Instant) {
         guard let index = index(of: tag) else { return }
         tags[index].reservedUntil = successor == node ? nil : now.advanced(by: timing.reservation)
-        if successor == node { tags[index].failedUntil = nil }
+        if successor == node { tags[index].failedUntil = [:] }
         offer(index)
         if successor != node, tags[index].lease != nil { handOver(index, to: successor, at: now) }
         update(at: now)

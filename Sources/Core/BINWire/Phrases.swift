@@ -3,6 +3,11 @@ extension [String] {
     package var listed: String {
         count < 2 ? joined() : dropLast().joined(separator: ", ") + " and " + self[count - 1]
     }
+
+    /// Returns the first elements as a list in a sentence, such as `a, b and 3 more`.
+    package func listed(atMost limit: Int) -> String {
+        (count > limit ? [String](prefix(limit)) + ["\(count - limit) more"] : self).listed
+    }
 }
 
 extension Int {

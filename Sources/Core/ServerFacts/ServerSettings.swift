@@ -101,6 +101,11 @@ package struct ServerSettings: Equatable, Sendable {
         }
     }
 
+    /// Whether the server is known to register no trunk that has a sharing tag.
+    package var ignoresTagsOfTrunks: Bool {
+        !isNewer && loads("uac_registrant") && value("uac_registrant.enable_clustering", default: "0") == "0"
+    }
+
     /// The collections of the cache that are shared.
     package var sharedCollections: [String]? { items(of: "cachedb_local.cache_collections", suffix: "/r") }
 

@@ -90,7 +90,7 @@ package struct SharedList: Sendable {
     static let entities = SharedList(
         name: "calls of the B2BUA", command: ("b2be_list", "b2b_entities:list"), path: [], key: ["callid"],
         effect: "These calls end if their node fails.", condition: ("state", ["4", "5", "6"]), grows: true)
-    static let trunks = SharedList(
+    package static let trunks = SharedList(
         name: "trunks", command: ("reg_list", "uac_registrant:list"), path: ["Records"], key: ["AOR", "registrar"],
         fields: ["shtag"], effect: "When its sharing tag moves, such a trunk registers twice, or not at all.",
         condition: ("shtag", []), remedy: "Compare the tables registrant and enable_clustering, and run reg_reload.")

@@ -125,12 +125,17 @@ struct EtcdClient {
 
     private static func post(_ path: String, _ body: [UInt8], to server: HTTPCall) async throws -> JSONValue {
         let (status, answer) = try await server.ask(.POST, path, body: body)
+        if String(decoding: answer.prefix(500), as: UTF8.self).contains("CommonName") {
+            throw EtcdError.refused(
+                "with logins, its gateway refuses a client certificate that has a Common Name: issue one without a CN")
+        }
         guard let value = try? JSONParser.parse(answer) else {
             throw EtcdError.refused("no JSON, but '\(String(decoding: answer.prefix(120), as: UTF8.self).printable)'")
         }
         guard status == .ok, value["error"] == nil else {
             let reason = value["error"]?.string ?? value["error"]?["message"]?.string ?? value["message"]?.string
-            throw EtcdError.refused(reason ?? "status \(status.code)")
+            let advice = reason?.contains("not enabled") == true ? "; leave the user out of the URL, or enable it" : ""
+            throw EtcdError.refused((reason ?? "status \(status.code)") + advice)
         }
         return value
     }

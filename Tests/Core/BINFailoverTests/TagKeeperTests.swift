@@ -252,6 +252,20 @@ extension Bench {
         #expect(bench.act { $0.move("vip", to: 1, at: $1) } == [.setCandidate("vip", true)])
     }
 
+    @Test func `a server whose trunks fail again stays away for twice as long, and says why`() {
+        var bench = Bench.active()
+        _ = bench.see { $0.hasAlternative = true }
+        for minutes: Int64 in [5, 10] {
+            _ = bench.act { $0.setWork(.trunks, of: "vip", hasFailed: true, at: $1) }
+            _ = bench.act { $0.setWork(.command, of: "vip", hasFailed: false, at: $1) }
+            _ = bench.look(after: minutes * 60_000 - 1000)
+            #expect(bench.keeper.obstacle(to: "vip") == "all trunks of its server fail")
+            _ = bench.look(after: 1000)
+            #expect(bench.keeper.obstacle(to: "vip") == nil)
+        }
+        #expect(bench.keeper.tags[0].handoverReason == "all trunks of its server fail")
+    }
+
     @Test func `a server that answers SIP keeps its tag while management is busy`() {
         var bench = Bench.active()
         _ = bench.act { $0.checked(.sip, passed: true, at: $1) }

@@ -106,6 +106,17 @@ import Testing
         #expect(rules(cluster) == ["\(severity) tag-active-nowhere"])
     }
 
+    @Test(arguments: [1, 2] as [Int32])
+    func `trunks that are not registered count only on the owner of their tag`(faulty: Int32) {
+        let cluster = cluster { node, _, report, examination in
+            report.tags = ["trunks/1": node == 1]
+            if node == faulty {
+                examination.unregisteredTrunks = ["trunks/1": "1 of 1 trunks: sip:a@example.com (refused)"]
+            }
+        }
+        #expect(rules(cluster) == (faulty == 1 ? ["critical unregistered-trunks"] : []))
+    }
+
     @Test func `a row that differs only once is neither a finding nor, at first, a proof`() {
         for rounds in [1, 3] {
             let cluster = cluster(rounds: rounds) { node, round, _, examination in

@@ -15,8 +15,7 @@ extension Server {
         -> ServerExamination
     {
         var result = ServerExamination()
-        let commands = Set(
-            (try await client.resultIfAny(of: .commands, within: timeout)?.array ?? []).compactMap(\.string))
+        let commands = try await client.commandNames(within: timeout)
         func ask(_ request: ManagementRequest) async throws(ManagementError) -> JSONValue? {
             request.isAmong(commands) ? try await client.resultIfAny(of: request, within: timeout) : nil
         }
@@ -30,9 +29,7 @@ extension Server {
         {
             result.connections = try await client.remoteEndpoints(within: timeout)
         }
-        let (arguments, processes) = (ServerArgumentList(try await ask(.arguments)), try await ask(.processes))
-        let file = ConfigurationFile(of: self, arguments, process: processes?["Processes"]?.array?.first?["PID"]?.int32)
-        switch await file.read(age: result.age) {
+        switch try await settings(age: result.age, commands, within: timeout) {
         case .success(let settings): result.settings = settings
         case .failure(let failure): result.settingsObstacle = failure.description
         }
@@ -47,11 +44,24 @@ extension Server {
                 let obstacle =
                     ManagementRequest(list).isAmong(commands)
                     ? Self.obstacle(to: list, result.memory, statistics) : "the server lacks \(list.command.former)"
-                result.lists[list.name] =
-                    obstacle == nil ? try await read(list, result, within: timeout) : ListReading(obstacle: obstacle)
+                let reading =
+                    obstacle == nil ? try await read(list, &result, within: timeout) : ListReading(obstacle: obstacle)
+                result.lists[list.name] = reading
             }
         }
         return result
+    }
+
+    /// Reads the configuration file of the server. A failure is a phrase after "because".
+    func settings(age: Int32?, _ commands: Set<String>, within timeout: Duration) async throws(ManagementError)
+        -> Result<ServerSettings, ServerFailure>
+    {
+        func ask(_ request: ManagementRequest) async throws(ManagementError) -> JSONValue? {
+            request.isAmong(commands) ? try await client.resultIfAny(of: request, within: timeout) : nil
+        }
+        let (arguments, processes) = (ServerArgumentList(try await ask(.arguments)), try await ask(.processes))
+        let file = ConfigurationFile(of: self, arguments, process: processes?["Processes"]?.array?.first?["PID"]?.int32)
+        return await file.read(age: age)
     }
 
     private static func obstacle(
@@ -65,7 +75,7 @@ extension Server {
         return isLong ? "the server is so large that the list could delay it" : nil
     }
 
-    private func read(_ list: SharedList, _ known: ServerExamination, within timeout: Duration)
+    private func read(_ list: SharedList, _ known: inout ServerExamination, within timeout: Duration)
         async throws(ManagementError) -> ListReading
     {
         var reading = ListReading()
@@ -80,6 +90,11 @@ extension Server {
             do throws(ManagementError) {
                 guard let result = try await client.lookUp(ManagementRequest(list, in: scope), within: timeout) else {
                     continue
+                }
+                if list.name == SharedList.trunks.name {
+                    let trunks = result["Records"]?.array?.compactMap(Trunk.init) ?? []
+                    known.unregisteredTrunks = Trunk.summaries(
+                        of: trunks.filter { clusters[$0.cluster]?.tags[$0.tag] == true })
                 }
                 reading.add(result, of: list, in: list.scope == .profiles || scope == "default" ? nil : scope)
             } catch {

@@ -41,7 +41,7 @@ public struct DiagnosticRule: Sendable {
         .syncDropsCalls,
         .prematureAoRRemoval, .foreignChanges, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
         .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .emptySeed, .differentData,
-        .differentRows,
+        .differentRows, .unregisteredTrunks,
         .replicationError,
     ]
 

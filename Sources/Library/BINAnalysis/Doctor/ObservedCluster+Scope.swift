@@ -172,10 +172,3 @@ extension ObservedCluster {
         return "\(links.count == 1 ? "link" : "links") \(shown)"
     }
 }
-
-extension [String] {
-    /// Returns the first elements as a list in a sentence, such as `a, b and 3 more`.
-    func listed(atMost limit: Int) -> String {
-        (count > limit ? [String](prefix(limit)) + ["\(count - limit) more"] : self).listed
-    }
-}

@@ -53,7 +53,7 @@ public actor FailoverNode: Service {
     public nonisolated let cluster: ClusterNode
 
     let configuration: Configuration
-    private let server: any ServerManagement
+    let server: any ServerManagement
     let clock = NodeClock()
     private let hub = NodeEvents<FailoverEvent>()
     private let gossipEvents: AsyncStream<GossipNodeEvent>
@@ -61,7 +61,7 @@ public actor FailoverNode: Service {
     private let actions: AsyncStream<TagAction>
     private let queue: AsyncStream<TagAction>.Continuation
     let startedAt: Instant
-    private let metrics: FailoverMetrics
+    let metrics: FailoverMetrics
     var keeper: TagKeeper
     private var unsynced: [String] = []
     /// The time of the latest order to move each tag.
@@ -70,6 +70,9 @@ public actor FailoverNode: Service {
     var storedOrders: Set<Order> = []
     /// The problems that were logged, as long as they last.
     var loggedProblems: Set<String> = []
+    var reasons = TagReasons()
+    /// The trunks that are not registered, for each tag of this server that has any, as a phrase.
+    var trunkFaults: [WireName: String] = [:]
     private var hasBegun = false
     private var syncAskedAt: Instant?
     private var lastFailure: ManagementError?
@@ -110,7 +113,7 @@ public actor FailoverNode: Service {
 
     /// Call this when the work of a tag has failed repeatedly, and when it then succeeds.
     package func setWork(of tag: WireName, hasFailed: Bool) {
-        act { $0.setWork(of: tag, hasFailed: hasFailed, at: $1) }
+        act { $0.setWork(.command, of: tag, hasFailed: hasFailed, at: $1) }
     }
 
     /// Returns whether the work of a tag was adopted. Waits until the server has said whether it has the tag.
@@ -148,6 +151,7 @@ public actor FailoverNode: Service {
             group.addTask { await self.keepTime() }
             group.addTask { await self.probeSIP() }
             group.addTask { await self.runChecks() }
+            group.addTask { await self.keepTrunks() }
             try? await gracefulShutdown()
             // After a cancellation, no task could carry out the actions.
             if !Task.isCancelled { await handOverAll() }
@@ -179,7 +183,9 @@ public actor FailoverNode: Service {
             case .acquired(let tag, let fence):
                 guard await gossip.owns(tag) == fence else { continue }
                 act { $0.acquired(tag, fence: fence, at: $1) }
-            case .lost(let tag, _): act { $0.lost(tag, at: $1) }
+            case .lost(let tag, let reason):
+                act { $0.lost(tag, at: $1) }
+                await noteLoss(of: tag, reason)
             default: break
             }
         }
@@ -190,6 +196,7 @@ public actor FailoverNode: Service {
             act { $0.tick(at: $1) }
             await checkLeases()
             await exchangeReports()
+            await announceReasons()
             await handBack()
             try? await Task.sleep(for: .milliseconds(50))
         }

@@ -25,10 +25,11 @@ extension GossipNode {
             }
             view.isIdle = servers.allSatisfy { reports[$0]?[flag.name]?.state == .backup }
             view.wasRequested = member.wasRequested(flag.name)
-            view.lacksMajority = flag.electors.count { $0 == configuration.member.node || isAlive($0) } < flag.majority
+            let voters = flag.electors.count { $0 == configuration.member.node || isAlive($0) }
+            view.lacksMajority = flag.policy == .quorum && voters < flag.majority
             return (flag.name, view)
         }
     }
 
-    private func isAlive(_ node: Int32) -> Bool { info(of: node)?.status == .alive }
+    private func isAlive(_ node: Int32) -> Bool { member.isAlive(node) }
 }

@@ -12,6 +12,7 @@ import NIOHTTP1
 /// | `GET /failover` | an object with the tags and their owners, the nodes and their servers, `problems` and `notes` |
 /// | `PUT /tags/TAG` | moves a tag to the node whose ID is the request body |
 /// | `PUT /drained/NODE` | withdraws a server from all tags; `DELETE /drained/NODE` ends that |
+/// | `/members`, `/owners`, `/state`, `/events` | as for a ``GossipSite`` |
 /// | `GET /metrics` | the metrics in the text format of Prometheus |
 /// | `GET /healthz` | status 200 if this node votes, its server can have tags, and there are no problems; otherwise 503 |
 ///
@@ -79,9 +80,12 @@ public struct FailoverSite: Sendable {
             let found = await clusters(cluster) { $0.preferred.contains(id) }
             guard !found.isEmpty else { return .text(.notFound, "there is no server \(name)") }
             return await order(.drain(id, request.method == .PUT), in: found.map(\.cluster))
+        case (_, let path) where GossipSite.serves(path) && clusters.count == 1:
+            if let refusal = access.refusal(of: request) { return refusal }
+            return await GossipSite(beside: clusters[0].gossip).respond(request)
         default:
             return .text(
-                .notFound, "unknown path; this server has /failover, /tags, /drained, /metrics and /healthz")
+                .notFound, "unknown path; this server has /failover, /tags, /drained, /state, /metrics and /healthz")
         }
     }
 

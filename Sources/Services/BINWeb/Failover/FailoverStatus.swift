@@ -13,6 +13,8 @@ struct FailoverStatus: Sendable {
         var owner: (node: Int32, fence: UInt64)?
         /// The states on the servers whose nodes are alive.
         var states: [Int32: TagReport.Entry]
+        /// The quorums that a lease needs now, the configured one first; none without leases.
+        var quorums: [Quorum]
 
         var activeOn: [Int32] { states.filter(\.value.isActive).keys.sorted() }
     }
@@ -21,21 +23,25 @@ struct FailoverStatus: Sendable {
     private var tags: [Tag] = []
     private let members: [GossipMember.Info]
     private let drains: [Int32: Order]
-    private var quorums: Set<Quorum> = []
+    private let node: Int32
+    private var remarks: [Int32: TagRemarks] = [:]
     private var planProblems: [String] = []
     /// The reasons why this node cannot do its part, as sentences.
     private(set) var ownProblems: [String] = []
 
     init(_ source: FailoverSite.Cluster) async {
-        cluster = source.id
+        (cluster, node) = (source.id, source.gossip.settings.node)
         members = await source.gossip.members
         drains = await source.gossip.drains
         var reports: [Int32: TagReport] = [:]
         for member in members { reports[member.node] = await source.gossip.tagReport(of: member.node) }
         for (flag, owner) in await source.gossip.owners {
-            tags.append(Tag(flag: flag, owner: owner, states: reports.compactMapValues { $0[flag.name] }))
-            quorums.formUnion(await source.gossip.quorums(of: flag.name))
+            tags.append(
+                Tag(
+                    flag: flag, owner: owner, states: reports.compactMapValues { $0[flag.name] },
+                    quorums: await source.gossip.quorums(of: flag.name)))
         }
+        for member in members { remarks[member.node] = member.value(TagRemarks.key).map(TagRemarks.init(value:)) }
         if await !source.gossip.votes {
             ownProblems.append("this node does not vote yet: it has just started, or waits for other nodes")
         }
@@ -47,9 +53,18 @@ struct FailoverStatus: Sendable {
 
     private var voters: [Int32] { Set(tags.flatMap(\.flag.electors)).sorted() }
 
-    private var hasMajority: Bool {
-        let alive = Set(members.filter { $0.status == .alive }.map(\.node))
-        return quorums.allSatisfy { $0.isMet(by: alive) }
+    private func isAlive(_ node: Int32) -> Bool { members.contains { $0.node == node && $0.status == .alive } }
+
+    private func hasMajority(for tag: Tag) -> Bool {
+        tag.quorums.allSatisfy { $0.isMet(by: Set($0.voters.filter(isAlive))) }
+    }
+
+    /// Whether this node sees a majority for the tags of its own sites.
+    private var hasMajority: Bool { tags.allSatisfy { !$0.flag.electors.contains(node) || hasMajority(for: $0) } }
+
+    /// Whether a tag belongs to another site, whose state this node cannot see.
+    private func isOutOfSight(_ tag: Tag) -> Bool {
+        !tag.flag.electors.contains(node) && tag.owner == nil && !hasMajority(for: tag)
     }
 
     /// Returns why a server certainly cannot have tags; nil if it may.
@@ -66,30 +81,40 @@ struct FailoverStatus: Sendable {
 
     /// The reasons why a tag may not have exactly one owner, as sentences.
     var problems: [String] {
-        let ofTags = tags.compactMap { tag -> String? in
+        let ofTags = tags.filter { !isOutOfSight($0) }.compactMap { tag -> String? in
             let name = "the tag \(tag.flag.name)"
             if let stuck = tag.states.filter({ $0.value.state == .stuck }).keys.min() {
                 return "server \(stuck) does not give up \(name): stop or restart that server"
             }
             if tag.activeOn.count > 1 { return "\(name) is active on the servers \(Self.list(tag.activeOn))" }
-            guard let owner = tag.owner?.node else {
-                let unknown = tag.flag.preferred.filter { tag.states[$0]?.state ?? .unknown == .unknown }
-                let cause =
-                    hasMajority && !unknown.isEmpty
-                    ? "; an adoption would wait for the servers \(Self.list(unknown))" : ""
-                return "\(name) has no owner\(cause)"
+            guard let owner = tag.owner?.node else { return "\(name) has no owner" + causes(tag) }
+            if tag.states[owner]?.state == .backup { return "\(name) is not active on its owner, server \(owner)" }
+            return remarks[owner]?[.trunks, tag.flag.name].map {
+                "\(name) is on server \(owner), which has not registered \($0.text)"
             }
-            return tag.states[owner]?.state == .backup ? "\(name) is not active on its owner, server \(owner)" : nil
         }
         return (hasMajority ? [] : ["this node does not see a majority of the nodes"]) + planProblems + ofTags
     }
 
+    /// Returns why each server does not take a tag, as the rest of a sentence.
+    private func causes(_ tag: Tag) -> String {
+        let causes = tag.flag.preferred.compactMap { server -> String? in
+            let absence = hasMajority(for: tag) ? "its failover process is not heard" : nil
+            let reason =
+                isAlive(server) ? remarks[server]?[.cannot, tag.flag.name]?.text ?? obstacle(for: server) : absence
+            return reason.map { "; server \(server) does not take it, because \($0)" }
+        }
+        return causes.joined()
+    }
+
     /// The states that need attention although each tag has its owner, as sentences.
     var notes: [String] {
-        let own = Quorum(majorityOf: voters)
-        var notes = quorums.filter { $0 != own }.map {
+        var notes = Set(tags.flatMap { $0.quorums.dropFirst() }).map {
             "a change is not complete: a lease also needs \($0.needed) of the nodes \(Self.list($0.voters))"
         }.sorted()
+        notes += tags.filter(isOutOfSight).map {
+            "the owner of \($0.flag.name) is unknown, because this node does not see most nodes of its site"
+        }
         let plans = Dictionary(grouping: members.filter { $0.status == .alive }) { $0.value(FailoverSite.planKey) }
         if case let known = plans.compactMap({ plan, members in
             plan.map { (text: String(decoding: $0, as: UTF8.self), nodes: members.map(\.node)) }
@@ -100,12 +125,13 @@ struct FailoverStatus: Sendable {
         let unsound = Set(tags.flatMap { $0.states.filter { !$0.value.isSound }.keys }).filter {
             obstacle(for: $0) == nil
         }.sorted()
-        return notes + unsound.map { "server \($0) fails its SIP probe, its check or the command 'started'" }
+        return notes
+            + unsound.map { "server \($0) fails its SIP probe, its check, the command 'started' or its trunks" }
     }
 
     /// The first reason why a tag may not move after the next failure; nil without such a reason.
     var doubt: String? {
-        let silent = voters.first { voter in !members.contains { $0.node == voter && $0.status == .alive } }
+        let silent = voters.first { !isAlive($0) }
         return silent.map { "the voter \($0) is not heard" } ?? (ownProblems + problems + notes).first
     }
 
@@ -118,8 +144,18 @@ struct FailoverStatus: Sendable {
                 ("owner", tag.owner.map { .of($0.node) } ?? .null),
                 ("fence", tag.owner.map { .string("\($0.fence)") } ?? .null),
                 ("preference", .array(tag.flag.preferred.map { .of($0) })),
-                ("activeOn", .array(tag.activeOn.map { .of($0) })),
+                ("activeOn", .array(tag.activeOn.map { .of($0) })), ("policy", .string(tag.flag.policy.rawValue)),
+                ("voters", .array(tag.flag.electors.sorted().map { .of($0) })), ("losses", .array(losses(of: tag))),
             ])
+        }
+    }
+
+    /// The latest loss of a tag on each server, the most recent first.
+    private func losses(of tag: Tag) -> [JSONValue] {
+        let all = tag.flag.preferred.compactMap { server in remarks[server]?[.lost, tag.flag.name].map { (server, $0) }
+        }
+        return all.sorted { $0.1.time > $1.1.time }.map {
+            ["node": .of($0), "time": .of($1.time), "reason": .string($1.text)]
         }
     }
 

@@ -1,0 +1,79 @@
+package import BINMessages
+
+/// Follows the trunks of one tag while a server owns it (FO-13). This is a state machine without I/O.
+///
+/// A server registers the trunks of a new tag only at its next timer, by default up to 100 seconds later.
+package struct TrunkWatch: Sendable {
+    package enum Action: Hashable, Sendable {
+        /// Make the server register a trunk now.
+        case register(Trunk.Name)
+        /// Make a trunk idle that has failed before this ownership. The server would wait for a whole lifetime.
+        case reload(Trunk.Name)
+    }
+
+    private struct Record {
+        var sentAt: String
+        /// When the latest REGISTER was first seen.
+        var since: Instant
+        /// When this node last made the server register the trunk.
+        var startedAt: Instant?
+        /// Whether an attempt has ended during this ownership.
+        var hasTried = false
+    }
+
+    /// How long a provider may take to answer, and the least time between two actions for one trunk.
+    private static let timeout = Duration.seconds(15)
+
+    private var records: [Trunk.Name: Record] = [:]
+    /// The trunks that are not registered, as a phrase; nil if all are, or are about to be.
+    package private(set) var faults: String?
+    /// True if all trunks have failed, false if one is registered, otherwise nil.
+    package private(set) var hasFailed: Bool?
+
+    package init() {}
+
+    /// Takes a reading of the trunks of the tag.
+    /// - Parameter ignoresTags: whether the server is known to lack `enable_clustering`. It would never renew a registration.
+    package mutating func read(_ trunks: [Trunk], ignoresTags: Bool, at now: Instant) -> [Action] {
+        var (actions, judged, former) = ([Action](), [(trunk: Trunk, fault: String?)](), records)
+        records = [:]
+        for trunk in trunks where trunk.isEnabled && records[trunk.name] == nil {
+            var record = former.removeValue(forKey: trunk.name) ?? Record(sentAt: trunk.sentAt, since: now)
+            if record.sentAt != trunk.sentAt { (record.sentAt, record.since) = (trunk.sentAt, now) }
+            let action = ignoresTags ? nil : Self.action(for: trunk, &record, at: now)
+            if let action {
+                actions.append(action)
+                (record.since, record.hasTried) = (now, true)
+                if case .register = action { record.startedAt = now }
+            }
+            judged.append((trunk, action == nil ? Self.fault(of: trunk, record, at: now) : nil))
+            records[trunk.name] = record
+        }
+        faults = Trunk.summary(of: judged)
+        let works = judged.contains { $0.trunk.state == .registered && $0.fault == nil }
+        hasFailed = works ? false : !judged.isEmpty && judged.allSatisfy { $0.fault != nil } ? true : nil
+        return actions
+    }
+
+    private static func action(for trunk: Trunk, _ record: inout Record, at now: Instant) -> Action? {
+        switch trunk.state {
+        case .registered: record.hasTried = true
+        // A short loss of the tag, or a reload, makes a trunk idle again.
+        case .idle where record.startedAt.map { $0.advanced(by: timeout) <= now } ?? true: return .register(trunk.name)
+        // Further attempts are left to the server, because providers block those who repeat a wrong password.
+        case .failed where !record.hasTried: return .reload(trunk.name)
+        case .idle, .failed, .asking: break
+        }
+        return nil
+    }
+
+    private static func fault(of trunk: Trunk, _ record: Record, at now: Instant) -> String? {
+        let isOverdue = record.since.advanced(by: timeout) <= now
+        switch trunk.state {
+        case .asking: return isOverdue ? "no answer" : nil
+        case .registered:
+            return record.since.advanced(by: .seconds(trunk.expires) + timeout) <= now ? "not renewed" : nil
+        case .idle, .failed: return trunk.fault
+        }
+    }
+}

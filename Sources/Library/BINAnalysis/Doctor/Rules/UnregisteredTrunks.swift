@@ -1,0 +1,37 @@
+import BINCapture
+import BINWire
+import ManagementProtocol
+import ServerFacts
+
+extension DiagnosticRule {
+    static let unregisteredTrunks = DiagnosticRule(
+        "unregistered-trunks",
+        explanation: """
+            A server has a sharing tag, but has not registered trunks of uac_registrant that have this tag.
+
+            No other server registers them, so calls from the provider fail. Without enable_clustering, no server ever does. \
+            After a tag has moved, the server waits for its next timer, and after a failure for a whole lifetime.
+
+            Set enable_clustering, and let failover move the tag: it registers the trunks at once. Otherwise check the \
+            credentials, and the way to the provider.
+            """
+    ) { cluster in
+        cluster.live.examined.sorted { $0.key < $1.key }.flatMap { id, server in
+            server.latest.unregisteredTrunks.sorted { $0.key < $1.key }.compactMap { name, faults -> Finding? in
+                guard cluster.live.servers[id]?.tags[name] == true, let slash = name.lastIndex(of: "/"),
+                    cluster.id.map({ name.hasSuffix("/\($0)") }) ?? true
+                else { return nil }
+                let tag = String(name[..<slash])
+                return Finding(
+                    "unregistered-trunks", .critical, Finding.Place(node: id, tag: tag), since: nil,
+                    summary:
+                        "\(cluster.name(id).capitalizedFirst) has the tag \(tag), but has not registered its trunks.",
+                    effect: "Calls from the provider do not arrive.",
+                    evidence: [Finding.Evidence(server.time, nil, "not registered: \(faults)")],
+                    remedy: server.latest.settings?.ignoresTagsOfTrunks == true
+                        ? "\(Trunk.remedyForIgnoredTags.capitalizedFirst)."
+                        : "Check enable_clustering of uac_registrant, the credentials, and the way to the provider.")
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+import BINFailover
+import BINManagement
+import BINMessages
+import BINWire
+import Logging
+import ManagementProtocol
+
+// The owner of a tag registers its trunks at once, and watches them (FO-13).
+
+extension FailoverNode {
+    /// The facts about one process of the server.
+    private struct Registrar {
+        let start: String?
+        let canHaveTrunks: Bool
+        var ignoresTags: Bool?
+    }
+
+    private static let timeout = Duration.seconds(5)
+
+    /// The lease on each tag that is active on the server.
+    private var working: [WireName: UInt64] {
+        var leases: [WireName: UInt64] = [:]
+        for tag in keeper.tags where tag.isActive == true { leases[tag.name] = tag.lease }
+        return leases
+    }
+
+    func keepTrunks() async {
+        guard let client = server as? ManagementClient else { return }
+        var (registrar, watches) = (Registrar?.none, [UInt64: TrunkWatch]())
+        while !Task.isCancelled {
+            let (leases, start) = (working, ContinuousClock.now)
+            watches = watches.filter { leases.values.contains($0.key) }
+            for tag in trunkFaults.keys where leases[tag] == nil { noteTrunks(of: tag, nil) }
+            var pause = Duration.seconds(2)
+            if !leases.isEmpty, let (trunks, ignoresTags) = try? await readTrunks(client, &registrar) {
+                // A long list is read less often.
+                pause = trunks.isEmpty ? .seconds(10) : max(pause, min((.now - start) * 20, .seconds(30)))
+                for (tag, lease) in leases {
+                    let own = trunks.filter { $0.cluster == configuration.cluster && $0.tag == "\(tag)" }
+                    let actions = watches[lease, default: TrunkWatch()].read(
+                        own, ignoresTags: ignoresTags, at: clock.now)
+                    for action in actions where working[tag] == lease { await perform(action, client) }
+                    if !actions.isEmpty { pause = .milliseconds(200) }
+                    guard let watch = watches[lease], working[tag] == lease else { continue }
+                    let remedy = ignoresTags ? "; \(Trunk.remedyForIgnoredTags)" : ""
+                    noteTrunks(of: tag, watch.faults.map { $0 + remedy })
+                    if let hasFailed = watch.hasFailed {
+                        act { $0.setWork(.trunks, of: tag, hasFailed: hasFailed, at: $1) }
+                    }
+                }
+            }
+            let end = ContinuousClock.now + pause
+            while .now < end, working == leases, (try? await Task.sleep(for: .milliseconds(50))) != nil {}
+        }
+    }
+
+    private func readTrunks(_ client: ManagementClient, _ known: inout Registrar?) async throws -> ([Trunk], Bool) {
+        let start = try await client.start(within: Self.timeout)
+        if known == nil || known?.start != start {
+            known = Registrar(start: start, canHaveTrunks: try await client.canHaveTrunks(within: Self.timeout))
+        }
+        guard known?.canHaveTrunks == true else { return ([], false) }
+        let trunks = try await client.trunks(within: Self.timeout)
+        if known?.ignoresTags == nil, !trunks.isEmpty {
+            let ignoresTags = await client.ignoresTagsOfTrunks(within: Self.timeout)
+            known?.ignoresTags = ignoresTags
+        }
+        return (trunks, known?.ignoresTags == true)
+    }
+
+    /// No command registers a trunk, but the server does so for one that is switched off and on.
+    private func perform(_ action: TrunkWatch.Action, _ client: ManagementClient) async {
+        if case .reload(let trunk) = action { try? await client.change(trunk, .reload, within: Self.timeout) }
+        guard case .register(let trunk) = action, !Task.isCancelled else { return }
+        // This task is unstructured, because the server stores the switch: it must be undone even during a shutdown.
+        await Task {
+            try? await client.change(trunk, .disable, within: Self.timeout)
+            for _ in 0..<3 {
+                if (try? await client.change(trunk, .enable, within: Self.timeout)) != nil { return }
+                try? await Task.sleep(for: .seconds(1))
+            }
+            configuration.logger.error("the trunk \(trunk.aor.printable) may have stayed switched off: run reg_enable")
+        }.value
+    }
+
+    private func noteTrunks(of tag: WireName, _ faults: String?) {
+        if let faults, trunkFaults[tag] == nil {
+            configuration.logger.warning("\(tag): the server has not registered \(faults)")
+        }
+        trunkFaults[tag] = faults
+        metrics.noteTrunks(of: tag, areFaulty: faults != nil)
+    }
+}

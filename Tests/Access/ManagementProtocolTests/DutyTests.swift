@@ -1,0 +1,78 @@
+import BINFormats
+import BINMessages
+import ManagementProtocol
+import Testing
+
+private func moment(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000, unixSeconds: 0) }
+
+@Suite struct TrunkWatchTests {
+    private func trunk(_ user: String, _ state: String, isEnabled: Bool = true) throws -> Trunk {
+        try #require(
+            Trunk([
+                "AOR": .string("sip:\(user)@example.com"), "shtag": "trunks", "cluster_id": 1, "expires": 60,
+                "state": .string(state + "_STATE"), "enabled": .string(isEnabled ? "yes" : "no"),
+            ]))
+    }
+
+    @Test func `a new owner starts idle and failed trunks, but none that an operator has switched off`() throws {
+        var watch = TrunkWatch()
+        let (idle, failed) = (try trunk("a", "NOT_REGISTERED"), try trunk("b", "REGISTER_TIMEOUT"))
+        let all = [idle, failed, try trunk("c", "NOT_REGISTERED", isEnabled: false), try trunk("d", "REGISTERED")]
+        #expect(watch.read(all, ignoresTags: false, at: moment(0)) == [.register(idle.name), .reload(failed.name)])
+        #expect(watch.faults == nil && watch.hasFailed == false)
+        #expect(
+            watch.read([try trunk("b", "NOT_REGISTERED")], ignoresTags: false, at: moment(1)) == [
+                .register(failed.name)
+            ])
+        #expect(watch.read([failed], ignoresTags: false, at: moment(40)) == [], "the server repeats it")
+        #expect(watch.faults == "1 of 1 trunks: sip:b@example.com (no answer)" && watch.hasFailed == true)
+    }
+
+    @Test(arguments: [("REGISTERING", 15), ("REGISTERED", 75)] as [(String, Int64)])
+    func `a state that lasts too long is a fault`(state: String, seconds: Int64) throws {
+        var watch = TrunkWatch()
+        for time in [0, seconds - 1, seconds] {
+            #expect(watch.read([try trunk("a", state)], ignoresTags: false, at: moment(time)) == [])
+            #expect((watch.hasFailed == true) == (time == seconds))
+        }
+    }
+
+    @Test func `a server that would never renew a registration is not made to begin one`() throws {
+        var watch = TrunkWatch()
+        #expect(watch.read([try trunk("a", "NOT_REGISTERED")], ignoresTags: true, at: moment(0)) == [])
+        #expect(watch.faults?.contains("not tried") == true)
+    }
+}
+
+@Suite struct ScriptStateTests {
+    private func write(_ parameters: String) throws(ScriptWrite.Refusal) -> ScriptWrite {
+        try ScriptWrite(datagram: Array(#"{"jsonrpc":"2.0","method":"E_SHARED_STATE","params":{\#(parameters)}}"#.utf8))
+    }
+
+    @Test func `an event sets or deletes a key, with numbers or texts`() throws {
+        let set = try write(#""key":"a\"b","value":7,"lifetime":"60""#)
+        #expect(set.key == "a\"b" && set.value == "7" && set.lifetime == .seconds(60))
+        #expect(try write(#""key":"a","value":"","lifetime":0"#).value == nil)
+        #expect(throws: ScriptWrite.Refusal.malformed) { try write(#""key":"a","lifetime":-1"#) }
+        #expect(throws: ScriptWrite.Refusal.tooLong) {
+            try write(#""key":"a","value":"\#(String(repeating: "x", count: 513))""#)
+        }
+    }
+
+    @Test func `a value is stored again before it expires, but never beyond its own lifetime`() {
+        var feed = CacheFeed(lifetime: 15)
+        feed.set([1], to: CacheFeed.Value([2], until: moment(12)))
+        #expect(feed.nextChange(at: moment(0)) == .store(key: [1], value: [2], seconds: 13))
+        #expect(feed.nextRepetition(at: moment(4)) == nil)
+        #expect(feed.nextRepetition(at: moment(5)) == .store(key: [1], value: [2], seconds: 8))
+        #expect(feed.nextRepetition(at: moment(12)) == .remove(key: [1]) && feed.count == 0)
+    }
+
+    @Test func `many keys live longer, so that the server gets at most 200 of them per second`() {
+        var feed = CacheFeed(lifetime: 15)
+        for number in 0..<10_000 { feed.set(Array("\(number)".utf8), to: CacheFeed.Value([1])) }
+        while feed.nextChange(at: moment(0)) != nil {}
+        #expect(feed.lifetime == 150 && feed.nextRepetition(at: moment(49)) == nil)
+        #expect(feed.nextRepetition(at: moment(50)) != nil && !feed.isOverdue(at: moment(99)))
+    }
+}
