@@ -8,6 +8,7 @@ cluster: 1
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
 #mirror: /var/lib/opensips-bin/mirror.db
+#state: on                          # shared values for the routing script
 #tags:                              # the same on all hosts; 'opensips-bin agent check' says what they need
 #  - {name: vip, preference: [1, 2, 3]}
 

@@ -26,8 +26,8 @@ package struct GossipClient: Sendable {
     }
 
     /// Sets a key in the shared state of the member, or deletes it if `value` is nil.
-    package func set(_ key: String, to value: String?) async throws {
-        try await change("/state/\(RequestTarget.encode(key))", to: value)
+    package func set(_ key: String, to value: String?, lifetime: Int32? = nil) async throws {
+        try await change("/state/\(RequestTarget.encode(key))" + (lifetime.map { "?lifetime=\($0)" } ?? ""), to: value)
     }
 
     /// Sends a PUT request with `value`, or a DELETE request if `value` is nil.

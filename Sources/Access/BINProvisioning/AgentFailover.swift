@@ -41,10 +41,11 @@ package struct AgentFailover: Sendable {
     ///   - tags: the entries of the key `tags` that have a preference.
     ///   - settings: the value of the key `failover`.
     init(tags: [YAMLValue], settings: YAMLValue?, in stated: Int32?) throws(ProvisioningError) {
-        enum Key: String, CaseIterable { case witnesses, lease, check, lastResort = "last-resort", sip }
+        enum Key: String, CaseIterable { case witnesses, sites, lease, check, lastResort = "last-resort", sip }
         try settings?.forEach(Key.self, of: "failover") { (key, value) throws(ProvisioningError) in
             switch key {
             case .witnesses: _ = try value.list { (item) throws(ProvisioningError) in try addWitness(item) }
+            case .sites: common.sites = try value.sites()
             case .lease: common.lease = try value.seconds(FailoverPlan.leases)
             case .check: common.check = try value.text()
             case .lastResort: common.lastResort = try value.text()
@@ -54,6 +55,7 @@ package struct AgentFailover: Sendable {
         cluster = tags.lazy.compactMap { $0["name"]?.clusterOfTag }.first ?? stated
         for item in tags { common.tags.append(try FailoverPlan.Tag(item, in: cluster ?? 1)) }
         try common.validateTags(among: servers)
+        voters += Set(common.sites.flatMap(\.nodes)).subtracting(all).sorted()
         guard all.count <= FailoverPlan.mostNodes else {
             throw ProvisioningError("more than \(FailoverPlan.mostNodes) nodes vote")
         }

@@ -11,6 +11,11 @@ package struct AgentSettings: Hashable, Sendable {
     package var url: BINEndpoint?
     /// The addresses of agents that the server's list of nodes does not lead to.
     package var neighbours: [BINEndpoint] = []
+    /// The names by which questions about the shared state select this node.
+    package var site: String?
+    package var groups: [String] = []
+    /// The address to which the scripts of other servers send requests for this one.
+    package var sip: HostAndPort?
 
     /// The node as which the agent joins its server; nil for the one that the server lists.
     package var row: LoopbackRow.Choice?
@@ -22,7 +27,7 @@ package struct AgentSettings: Hashable, Sendable {
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
         enum Key: String, CaseIterable {
-            case http, listen, neighbours, row
+            case http, listen, neighbours, row, site, groups, sip
             case keyFile = "key-file"
             case tokenFile = "token-file"
         }
@@ -40,6 +45,9 @@ package struct AgentSettings: Hashable, Sendable {
                     throw value.error("row needs an id and a loopback address, such as 9=bin:127.0.0.1:5566, or none")
                 }
                 row = .stated(stated)
+            case .sip: sip = try value.sipAddress()
+            case .site: site = value.isNull ? nil : try value.label()
+            case .groups: groups = try value.list { (item) throws(ProvisioningError) in try item.label() }
             case .listen: url = try value.url()
             case .neighbours: neighbours = try value.list { (item) throws(ProvisioningError) in try item.url() }
             case .keyFile: keyFile = value.isNull ? nil : try value.text()

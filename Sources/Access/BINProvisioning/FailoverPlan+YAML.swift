@@ -15,7 +15,7 @@ extension FailoverPlan {
     }
 
     private enum Key: String, CaseIterable {
-        case version, cluster, lease, release, check, lastResort = "last-resort", tags, nodes
+        case version, cluster, lease, release, check, lastResort = "last-resort", tags, nodes, sites, state
     }
 
     package init(yaml bytes: [UInt8]) throws(ProvisioningError) {
@@ -30,6 +30,8 @@ extension FailoverPlan {
             case .check: check = try value.text()
             case .lastResort: lastResort = try value.text()
             case .tags: listedTags = value
+            case .sites: sites = try value.sites()
+            case .state: state = try StateSettings(value)
             case .nodes: nodes = try value.list { (item) throws(ProvisioningError) in try Node(item) }
             }
         }
@@ -59,6 +61,7 @@ extension FailoverPlan {
         {
             throw ProvisioningError("the member \(server.member) needs an id that no node has")
         }
+        try validateSites()
         try validateTags(among: Set(nodes.filter { $0.server != nil }.map(\.id)))
     }
 
@@ -81,12 +84,13 @@ extension FailoverPlan {
 }
 
 extension FailoverPlan.Tag {
-    private enum Key: String, CaseIterable { case name, preference, backAfter = "back-after", started, ended }
+    private enum Key: String, CaseIterable { case name, preference, backAfter = "back-after", started, ended, policy }
 
     init(_ item: YAMLValue, in cluster: Int32) throws(ProvisioningError) {
         var name: WireName?
         var preference: [Int32] = []
         var handBack: Duration?
+        var policy = FlagConfiguration.Policy.quorum
         var commands: (started: String?, ended: String?)
         try item.forEach(Key.self, of: "a tag") { (key, value) throws(ProvisioningError) in
             switch key {
@@ -95,11 +99,17 @@ extension FailoverPlan.Tag {
             case .backAfter: handBack = try value.seconds(0...86_400)
             case .started: commands.started = try value.text()
             case .ended: commands.ended = try value.text()
+            case .policy:
+                guard let named = FlagConfiguration.Policy(rawValue: try value.text().lowercased()) else {
+                    throw value.error("policy is quorum or available")
+                }
+                policy = named
             }
         }
         guard let name, name.bytes.count <= 64 else { throw item.error("a tag needs a name of at most 64 bytes") }
         self.init(
-            name: name, preference: preference, handBack: handBack, started: commands.started, ended: commands.ended)
+            name: name, preference: preference, handBack: handBack, started: commands.started, ended: commands.ended,
+            policy: policy)
     }
 }
 

@@ -28,6 +28,7 @@ package struct FailoverPlan: Sendable {
         package var started: String?
         /// The shell command that runs after the server has lost the tag.
         package var ended: String?
+        package var policy = FlagConfiguration.Policy.quorum
     }
 
     package struct Node: Sendable {
@@ -69,6 +70,9 @@ package struct FailoverPlan: Sendable {
     package var lastResort: String?
     package var tags: [Tag] = []
     package var nodes: [Node] = []
+    package var sites: [Site] = []
+    /// Nil unless the routing scripts get the shared state.
+    package var state: StateSettings?
 
     package static let defaultPort = 5560
     static let mostNodes = 32
@@ -88,11 +92,13 @@ package struct FailoverPlan: Sendable {
         var member = GossipConfiguration(cluster: cluster, node: node.id, url: node.gossip)
         member.neighbours = nodes.map(\.gossip).filter { $0 != node.gossip }
         member.flags = tags.map { tag in
-            var flag = FlagConfiguration(tag.name, preferred: tag.preference, policy: .quorum)
-            flag.voters = nodes.map(\.id)
-            flag.followsVoters = true
+            var flag = FlagConfiguration(tag.name, preferred: tag.preference, policy: tag.policy)
+            flag.voters = voters(of: tag)
+            (flag.followsVoters, flag.heedsCandidates) = (true, true)
             return flag
         }
+        member.groups = sites.filter { $0.nodes.contains(node.id) }.map(\.name)
+        member.site = member.groups.first ?? ""
         // Rounds carry only the orders of operators and the state of the nodes. Leases have their own messages.
         member.timing = GossipTiming(interval: lease / 4)
         member.timing.lease = lease

@@ -23,6 +23,7 @@ extension Provisioning {
         enum Key: String, CaseIterable {
             case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
             case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover, heal
+            case state
             case sipAddress = "sip-address"
             case pingRetries = "ping-retries"
             case bridgesIn = "bridges-in"
@@ -52,7 +53,7 @@ extension Provisioning {
             case .tags:
                 for item in try value.list({ (item) throws(ProvisioningError) in item }) {
                     let isMoved = item.keys.contains {
-                        $0.nearest(in: ["preference", "back-after", "started", "ended"]) != nil
+                        $0.nearest(in: ["preference", "back-after", "started", "ended", "policy"]) != nil
                     }
                     if isMoved { moved.tags.append(item) } else { tags.append(try TagConfiguration(item)) }
                 }
@@ -76,6 +77,7 @@ extension Provisioning {
                 let tagged = try value.list { (item) throws(ProvisioningError) in try item.taggedSocket() }
                 sockets = Dictionary(tagged) { first, _ in first }
             case .agent: agent = try AgentSettings(value)
+            case .state: state = try StateSettings(value)
             case .heal: heal = try HealSettings(value)
             case .mirror: mirror = value.isNull ? nil : try value.text()
             case .relays: relays = try value.list(NodeConfiguration.init)

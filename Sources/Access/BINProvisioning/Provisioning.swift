@@ -51,6 +51,8 @@ package struct Provisioning: Sendable {
     package var agent = AgentSettings()
     package var failover = AgentFailover()
     package var heal = HealSettings()
+    /// Nil unless the routing script of the agent's server gets the shared state.
+    package var state: StateSettings?
     /// The store that an agent keeps equal to its server.
     package var mirror: String?
 

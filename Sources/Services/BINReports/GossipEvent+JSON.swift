@@ -1,6 +1,7 @@
 import BINFormats
 package import BINGossip
 import BINMessages
+package import BINNode
 
 extension GossipEvent {
     package var report: EventReport {
@@ -62,5 +63,14 @@ extension FlagLossReason {
         case .leaving: ("this node leaves", "leaving", nil)
         case .clockCorrected: ("the clock of this node was wrong", "clock_corrected", nil)
         }
+    }
+}
+
+extension GossipStateChange {
+    package var report: EventReport {
+        let text = value.map { "= \(String(decoding: $0, as: UTF8.self))" } ?? "is deleted"
+        return EventReport(
+            "node \(node): \(String(decoding: key, as: UTF8.self)) \(text)", "state",
+            [("node", .of(node)), ("key", .of(bytes: key)), ("value", value.map { .of(bytes: $0) } ?? .null)])
     }
 }

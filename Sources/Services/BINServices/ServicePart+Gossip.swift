@@ -24,9 +24,11 @@ extension ServicePart {
                 if output.isClosed { return }
             }
         }
+        let changes = node.changesOfTables()
+        let tables = Job.once { for await change in changes { output.show(change.report) } }
         let running = Listening(service: run.map { Job($0) } ?? node, failure: "cannot listen at \(member.url)")
         return ServicePart(
-            services: [reports, running] + (etcd.map { [$0] } ?? []),
+            services: [reports, tables, running] + (etcd.map { [$0] } ?? []),
             site: GossipSite(node, member, metrics: metrics).respond, reloads: reload.map { [$0] } ?? [])
     }
 
@@ -37,12 +39,8 @@ extension ServicePart {
         guard case .stateChanged(let id, let keys) = event else { return output.show(event.report) }
         let descriptions = [GossipKey.url, GossipKey.site, GossipKey.rack, GossipKey.groups]
         for key in keys where isAll || !(descriptions.contains(key) || key.starts(with: "own/".utf8)) {
-            let value = await node.value(key, of: id)
-            let text = value.map { "= \(String(decoding: $0, as: UTF8.self))" } ?? "is deleted"
-            output.show(
-                EventReport(
-                    "node \(id): \(String(decoding: key, as: UTF8.self)) \(text)", "state",
-                    [("node", .of(id)), ("key", .of(bytes: key)), ("value", value.map { .of(bytes: $0) } ?? .null)]))
+            guard key != GossipKey.table else { continue }
+            output.show(GossipStateChange(node: id, key: key, value: await node.value(key, of: id)).report)
         }
     }
 }

@@ -13,15 +13,20 @@ import NIOHTTP1
 /// | request | response |
 /// |---|---|
 /// | `GET /` | the web page |
-/// | `GET /members`, `/owners`, `/state` | a JSON object; `/state?node=N&key=K` returns only the matching keys |
-/// | `PUT /state/KEY` | sets a key in the shared state of this node to the request body; `DELETE /state/KEY` deletes it |
+/// | `GET /members`, `/owners`, `/state` | a JSON object; `/state?key=K` returns only that key |
+/// | `GET /state/KEY` | the bare value; status 404 without one, and 410 if only nodes that are down have one |
+/// | `PUT /state/KEY` | sets a key of this node to the request body, for `?lifetime=SECONDS`; `DELETE /state/KEY` deletes it |
 /// | `GET /events` | a stream of server-sent events; `?packets=1` adds sent and received packets |
 /// | `GET /metrics` | the metrics in the text format of Prometheus |
 /// | `GET /healthz` | status 200 if the node has the state of the cluster or is its first member, otherwise 503 |
+///
+/// `?node=N`, `?site=NAME` and `?group=NAME` limit `/members`, `/state` and `GET /state/KEY` to some members.
 public struct GossipSite: Sendable {
     let node: GossipNode
     private let configuration: GossipConfiguration
     private let metrics: PrometheusRegistry?
+    /// Whether a change of a key also ends the values of other nodes, and leaves the keys of agents and failover alone.
+    package var replaces = false
 
     public init(_ node: GossipNode, _ configuration: GossipConfiguration, metrics: PrometheusRegistry? = nil) {
         self.node = node
@@ -29,19 +34,37 @@ public struct GossipSite: Sendable {
         self.metrics = metrics
     }
 
+    /// Returns the site of a member that another service runs.
+    package init(beside node: GossipNode) {
+        self.init(node, node.settings)
+        replaces = true
+    }
+
+    /// Returns whether agents and failover leave a path to this site.
+    package static func serves(_ path: String) -> Bool {
+        ["/members", "/owners", "/state", "/events"].contains(path) || path.hasPrefix("/state/")
+    }
+
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
+        let wanted = request.value("node")
+        guard wanted == nil || wanted.flatMap({ Int32($0) }) != nil else {
+            return .text(.badRequest, "node must be a number")
+        }
+        let selection = MemberSelection(
+            node: wanted.flatMap { Int32($0) }, site: request.value("site"), group: request.value("group"))
         if request.path.hasPrefix("/state/") {
-            return await change(Array(request.path.utf8.dropFirst("/state/".utf8.count)), request)
+            let key = Array(request.path.utf8.dropFirst("/state/".utf8.count))
+            return request.method == .GET ? await value(of: key, selection) : await change(key, request)
         }
         guard request.method == .GET else { return .onlyGET }
         switch request.path {
         case "/":
             return HTTPResponse(
                 status: .ok, type: "text/html; charset=utf-8", body: .bytes(PackageResources.GossipPage_html))
-        case "/members": return await members()
+        case "/members": return await members(selection)
         case "/owners": return .json(await owners())
-        case "/state": return await state(request)
+        case "/state": return await state(request.value("key").map { Array($0.utf8) }, selection)
         case "/events": return events(withPackets: request.value("packets") == "1")
         case "/metrics":
             guard let metrics else { return .text(.notFound, "this node has no metrics") }
@@ -55,11 +78,13 @@ public struct GossipSite: Sendable {
         }
     }
 
-    private func members() async -> HTTPResponse {
+    private func members(_ selection: MemberSelection) async -> HTTPResponse {
         let members = await node.members
-        let nodes = members.map(\.node)
-        let known = Set(nodes)
-        let observed = GossipObservation.all(in: members).filter { !known.contains($0.node) }
+        let nodes = await node.read { member, _ in member.nodes(in: selection) }
+        let known = Set(members.map(\.node))
+        let observed = GossipObservation.all(in: members).filter {
+            !known.contains($0.node) && $0.node == selection.node ?? $0.node && selection.site ?? selection.group == nil
+        }
         let values: [(name: String, value: JSONValue)] = [
             ("cluster", .of(configuration.cluster)), ("node", .of(configuration.node)),
             ("generation", .of(await node.generation)), ("joined", .bool(await node.hasJoined)),
@@ -88,6 +113,10 @@ public struct GossipSite: Sendable {
             ("rack", .of(bytes: member.value(GossipKey.rack) ?? [])), ("generation", .of(member.generation)),
             ("incarnation", .of(member.incarnation)), ("version", .of(member.version)),
             ("phi", member.phi.map { .number("\(($0 * 100).rounded() / 100)") } ?? .null),
+            (
+                "groups",
+                .array((member.value(GossipKey.groups) ?? []).split(separator: 32).map { .of(bytes: Array($0)) })
+            ),
             ("self", .bool(member.node == configuration.node)), ("observed", .bool(false)),
         ])
     }
@@ -104,53 +133,11 @@ public struct GossipSite: Sendable {
         return JSONValue.object([("node", .of(configuration.node)), ("flags", .array(flags))]).text
     }
 
-    private func state(_ request: HTTPRequest) async -> HTTPResponse {
-        let wanted = request.value("node")
-        guard wanted == nil || wanted.flatMap({ Int32($0) }) != nil else {
-            return .text(.badRequest, "node must be a number")
-        }
-        let key = request.value("key").map { Array($0.utf8) }
-        let nodes = await node.members.map(\.node).filter { wanted == nil || Int32(wanted ?? "") == $0 }
-        // Reads the state of one member at a time, because all states together can take hundreds of megabytes.
-        return .json([], "state") { append in
-            for id in nodes {
-                let state = await node.info(of: id)?.state ?? []
-                for entry in state.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) })
-                where key == nil || key == entry.key {
-                    try await append(
-                        .object([
-                            ("node", .of(id)), ("key", .of(bytes: entry.key)), ("value", .of(bytes: entry.value)),
-                        ]))
-                }
-            }
-        }
-    }
-
-    private func change(_ key: [UInt8], _ request: HTTPRequest) async -> HTTPResponse {
-        // Browsers do not let pages of other sites send PUT and DELETE requests, so such pages cannot change the state.
-        guard request.method == .PUT || request.method == .DELETE else {
-            return .text(.methodNotAllowed, "PUT sets the key, DELETE deletes it")
-        }
-        do throws(GossipStateError) {
-            try await node.set(key, to: request.method == .PUT ? request.body : nil)
-        } catch {
-            switch error {
-            case .badKey:
-                return .text(.badRequest, "the key is empty, longer than 128 bytes, or one that gossip uses itself")
-            case .full:
-                return .text(
-                    .insufficientStorage, "a node has at most 128 keys and 16,384 bytes, including deleted keys")
-            case .hasLeft: return .text(.serviceUnavailable, "the node has left the gossip")
-            }
-        }
-        return .text(.ok, "ok")
-    }
-
     private func events(withPackets: Bool) -> HTTPResponse {
         let node = node
         let pieces = AsyncStream<ByteBuffer>(bufferingPolicy: .bufferingOldest(1024)) { continuation in
             let events = node.events()
-            let changes = node.stateChanges()
+            let changes = [node.stateChanges(), node.changesOfTables()]
             let packets = withPackets ? node.packets() : nil
             let task = Task {
                 continuation.yield(ByteBuffer(string: ": events of node \(configuration.node)\n\n"))
@@ -164,14 +151,9 @@ public struct GossipSite: Sendable {
                         // The loop above ends when the node stops.
                         continuation.finish()
                     }
-                    group.addTask {
-                        for await change in changes {
-                            continuation.send(
-                                "state",
-                                [
-                                    ("node", .of(change.node)), ("key", .of(bytes: change.key)),
-                                    ("value", change.value.map { .of(bytes: $0) } ?? .null),
-                                ], nil)
+                    for stream in changes {
+                        group.addTask {
+                            for await change in stream { continuation.send("state", change.report.values, nil) }
                         }
                     }
                     if let packets {

@@ -38,6 +38,41 @@ import Testing
         #expect(gossip.timing.lease == .milliseconds(500) && gossip.neighbours.count == 2)
     }
 
+    @Test func `a tag needs only the majority of the site that has its servers`() throws {
+        let tags = "tags: [{name: a, preference: [1]}, {name: b, preference: [1, 2], policy: available}]\n"
+        let sited = try plan(tags + "sites: {east: [1, 3], west: [2]}\nstate: on\n" + Self.nodes)
+        let gossip = sited.gossip(of: sited.nodes[0])
+        #expect(
+            gossip.flags.map(\.electors) == [[1, 3], [1, 2, 3]] && gossip.flags.map(\.policy) == [.quorum, .available])
+        #expect(gossip.site == "east" && sited.state?.cache == "local")
+        #expect(sited.weaknesses.first?.hasPrefix("two nodes of the site east need a witness") == true)
+        for wrong in ["sites: {east: [1, 9]}", "sites: {east: [1, 1]}", "sites: [1]", "state: {cache: 'a b'}"] {
+            #expect(throws: ProvisioningError.self) { try plan(tags + wrong + "\n" + Self.nodes) }
+        }
+    }
+
+    @Test func `a draft has ports of its cluster, its sites, and parameters for servers without a table`() throws {
+        var listing = ClusterListing(node: 1, tags: ["ping-east": false, "vip": false])
+        listing.isDynamic = true
+        var draft = FailoverPlan.Draft(cluster: 2, listing)
+        for id in Int32(1)...4 { draft.servers[id] = BINEndpoint(host: "10.0.0.\(id)", port: 5555) }
+        (draft.tags, draft.management) = (["ping-east", "vip"], "fifo:/run/mi?reply-dir=/run")
+        draft.sites = [("east", [1, 2], "10.0.0.5"), ("west", [3, 4], "10.0.0.6")]
+        let drafted = try plan(draft.text)
+        #expect(drafted.tags.map(drafted.voters) == [[1, 2, 5], [1, 2, 3, 4, 5, 6]])
+        #expect(drafted.nodes.allSatisfy { $0.gossip.port == 5660 && $0.server?.memberURL.port ?? 5656 == 5656 })
+        #expect(
+            draft.text.contains("cluster_id=2, node_id=11, url=bin:10.0.0.1:5656") && !draft.text.contains("INSERT"))
+    }
+
+    @Test func `the URL of a database is refused without its password`() {
+        let error = #expect(throws: ProvisioningError.self) {
+            try ProvisioningFile(path: "mysql://opensips:secret@localhost/opensips").read(
+                cluster: 1, node: 9, release: nil)
+        }
+        #expect(error?.description.contains("--mi") == true && error?.description.contains("secret") == false)
+    }
+
     @Test func `a tag may be written as on a server`() throws {
         #expect(try plan("tags: [{name: vip/7, preference: [1]}]\ncluster: 7\n" + Self.nodes).tags[0].name == "vip")
     }

@@ -28,6 +28,7 @@ final class AgentConsole: ConsoleModel {
         var mirror: MirrorService?
         var failover: FailoverSite?
         var healing: HealingService?
+        var scriptState: ScriptState?
         /// Why the server cannot get its tags, as a phrase after "because".
         var tagObstacle: String?
         /// Why the tags may not move after a failure, in the same form.
@@ -38,7 +39,7 @@ final class AgentConsole: ConsoleModel {
             let state = healing?.state.act { $0 }
             return [
                 ("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()), ("healing", state?.problem),
-                ("healing", state?.stopOfPeer),
+                ("healing", state?.stopOfPeer), ("shared state of the script", scriptState?.problem),
                 ("healing after a restart", state?.fileFailure.map { "its log is not saved: \($0)" }),
             ]
             .compactMap { part, reason in

@@ -46,8 +46,27 @@ extension AgentService {
                     hosts.others.jobs(over: link, port: seat.url.port), logger: configuration.logger)
             }
             if !seat.isWitness { services.append(reports) }
+            if let state = settings.state ?? plan?.state, !seat.isWitness {
+                services.append(scriptState(state, over: link.gossip, at: seat, model, output))
+            }
             services += try await failover(at: seat, over: link.gossip, model, metrics, access, output)
             try await ServiceRunner.run(services, logger: configuration.logger)
+        }
+    }
+
+    private func scriptState(
+        _ state: StateSettings, over gossip: GossipNode, at seat: Seat, _ model: AgentConsole, _ output: any EventOutput
+    ) -> some Service {
+        Stages<ManagementClient> {
+            while true {
+                if let client = try await model.hosts().own.server?.client { return client }
+                try await Task.sleep(for: .milliseconds(200))
+            }
+        } then: { client in
+            let address = try? seat.plan?.node(seat.node).server?.sip?.address
+            let service = ScriptState(state, gossip, client, address: settings.agent.sip ?? address, output)
+            model.parts.act { $0.scriptState = service }
+            try await service.run()
         }
     }
 
@@ -76,6 +95,8 @@ extension AgentService {
             configuration = try failoverService(of: seat.node).gossip(plan, plan.node(seat.node))
         }
         configuration.member.neighbours += settings.agent.neighbours.filter { $0 != seat.url }
+        configuration.member.site = settings.agent.site ?? configuration.member.site
+        configuration.member.groups += settings.agent.groups
         try prepareGossip?(&configuration)
         return configuration
     }

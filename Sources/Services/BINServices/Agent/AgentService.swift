@@ -119,6 +119,13 @@ package struct AgentService: Sendable {
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await failover?.respond(request)
                     ?? .text(.notFound, "this agent moves no tags; 'opensips-bin agent check' says why")
+            case let path where GossipSite.serves(path):
+                if let refusal = access.refusal(of: request) { return refusal }
+                guard let gossip = model.parts.act({ $0.gossip }) else {
+                    return .text(
+                        .serviceUnavailable, "this agent talks to no other; 'opensips-bin agent check' says why")
+                }
+                return await GossipSite(beside: gossip).respond(request)
             default: return await console.respond(request)
             }
         }

@@ -60,6 +60,9 @@ package struct FailoverService: Sendable {
             part.services.append(listening(member))
             if let action = reload(member) { part.reloads.append(action) }
             let server = isWitness ? nil : own.server
+            if let server, let state = plan.state {
+                part.services.append(ScriptState(state, member, server.client, address: server.sip?.address, output))
+            }
             let failover = try server.map { try assemble(plan, at: path, $0, member, output, into: &part.services) }
             clusters.append(.init(plan.cluster, member, failover))
         }
@@ -71,8 +74,7 @@ package struct FailoverService: Sendable {
 
     /// Tells the other nodes of a plan, and the operator of its weaknesses.
     func announce(_ plan: FailoverPlan, in gossip: GossipNode, _ output: any EventOutput) async throws {
-        let voters = plan.nodes.map(\.id).sorted().map(String.init).joined(separator: " ")
-        try await gossip.set(FailoverSite.planKey, to: Array("voters \(voters) and lease \(plan.lease)".utf8))
+        try await gossip.set(FailoverSite.planKey, to: Array(plan.summary.utf8.prefix(2000)))
         if etcd.calls.isEmpty { for weakness in plan.weaknesses { output.complain("warning: \(weakness)") } }
     }
 
@@ -122,7 +124,8 @@ package struct FailoverService: Sendable {
         ]
         if !etcd.calls.isEmpty {
             var configuration = EtcdOwnership.Configuration(
-                endpoints: etcd.calls, cluster: plan.cluster, node: node, flags: gossipMember(plan, own).flags)
+                endpoints: etcd.calls, cluster: plan.cluster, node: node,
+                flags: gossipMember(plan, own).flags.filter(\.isExternal))
             configuration.login = etcd.login
             // By default, etcd needs up to two seconds to elect a leader, and renews no lease meanwhile.
             configuration.timeToLive = max(4, Int(plan.lease.components.seconds))
@@ -149,7 +152,9 @@ package struct FailoverService: Sendable {
 
     private func gossipMember(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> GossipConfiguration {
         var member = plan.gossip(of: own)
-        for index in member.flags.indices { member.flags[index].isExternal = !etcd.calls.isEmpty }
+        for index in member.flags.indices where member.flags[index].policy == .quorum {
+            member.flags[index].isExternal = !etcd.calls.isEmpty
+        }
         return member
     }
 

@@ -1,5 +1,6 @@
 package import BINManagement
 import BINMember
+import BINMessages
 package import BINProvisioning
 import BINWire
 import ManagementProtocol
@@ -37,6 +38,26 @@ package struct PlanComparison: Sendable {
             + plan.differences(from: clusters, on: node) {
                 $0 == $1 || ($0.transport == $1.transport && addresses[$0] != nil && addresses[$0] == addresses[$1])
             }
+    }
+
+    /// Returns why the trunks of the plan's tags are not registered, or will not be, as sentences.
+    package func trunkFaults() async throws(ManagementError) -> [String] {
+        guard try await client.canHaveTrunks(within: .seconds(5)) else { return [] }
+        let trunks = try await client.trunks(within: .seconds(5))
+        let tags = plan.tags.filter { tag in
+            tag.preference.contains(node) && trunks.contains { $0.cluster == plan.cluster && $0.tag == "\(tag.name)" }
+        }
+        if !tags.isEmpty, await client.ignoresTagsOfTrunks(within: .seconds(5)) {
+            return ["the server registers no trunk that has a tag: \(Trunk.remedyForIgnoredTags)"]
+        }
+        let (states, faults) = (
+            try await client.tags(of: plan.cluster, within: .seconds(5)), Trunk.summaries(of: trunks)
+        )
+        return tags.filter { states[$0.name] == true }.compactMap { tag in
+            faults["\(tag.name)/\(plan.cluster)"].map {
+                "the server has the tag \(tag.name), but has not registered \($0)"
+            }
+        }
     }
 
     /// Warns of the differences, as soon as the server answers.

@@ -32,7 +32,7 @@ struct AgentRunCommand: AsyncParsableCommand {
             If the servers list one node at bin:127.0.0.1:PORT, each agent joins its own server as that node. It then needs \
             neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
 
-            The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'tags' and 'failover':
+            The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'tags' and 'failover':
 
             \(Self.example)
 

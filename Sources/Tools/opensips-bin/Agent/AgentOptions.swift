@@ -106,6 +106,8 @@ struct AgentOptions: ParsableArguments {
         } else if settings.url != nil || !settings.neighbours.isEmpty || !service.settings.failover.isEmpty {
             throw ValidationError(
                 "agents talk to each other, and move tags, only with a key: name its file with --key-file")
+        } else if service.settings.state != nil {
+            throw ValidationError("agents share state only with a key: name its file with --key-file")
         } else if service.settings.heal.mode != .off {
             throw ValidationError("agents heal only with a key: name its file with --key-file")
         }

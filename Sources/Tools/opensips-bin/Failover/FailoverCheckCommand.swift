@@ -11,7 +11,7 @@ struct FailoverCheckCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover check --plan failover.yaml --id 1
 
-            Run it on each server. It compares the id, the tags, the other servers and the members, and sends one OPTIONS request.
+            Run it on each server. It compares the id, the tags, the other servers and the members, looks at the trunks, and sends one OPTIONS request.
 
             Exit status: 0 the plan fits, 1 the server does not answer, 2 wrong usage or a mistake in the file, 3 they differ.
             """)
@@ -29,7 +29,8 @@ struct FailoverCheckCommand: AsyncParsableCommand {
         let server = try plan.node(node.id).server
         if let server {
             do {
-                differences += try await PlanComparison(plan: plan, node: node.id, client: server.client).differences()
+                let comparison = PlanComparison(plan: plan, node: node.id, client: server.client)
+                differences += try await comparison.differences() + comparison.trunkFaults()
             } catch {
                 throw CommandFailure("\(server.management): \(error)")
             }

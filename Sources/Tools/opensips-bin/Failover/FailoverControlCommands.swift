@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINCapture
 import BINFormats
 import BINHTTPClient
 import BINWire
@@ -10,10 +11,10 @@ struct FailoverStatusCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover status
 
-            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference and activeOn, and then the \
+            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference, activeOn, policy, voters and losses, and then the \
             nodes, with cluster, node, status, server and drained.
 
-            Exit status: 0 each tag has an owner, 1 the node does not answer, 2 wrong usage, 3 a tag has no owner or several, or the node sees no majority.
+            Exit status: 0 each tag has an owner, 1 the node does not answer, 2 wrong usage, 3 a tag has no owner or several, its trunks are not registered, or the node sees no majority.
             """)
 
     @OptionGroup var running: RunningFailoverArguments
@@ -42,9 +43,22 @@ struct FailoverStatusCommand: AsyncParsableCommand {
                 return [name(node, "node"), node.plain("status"), node["drained"] == .bool(true) ? "drained" : server]
             }
         }
+        if !json { printLosses(tags) }
         let problems = status["problems"]?.array ?? []
         for line in problems + (status["notes"]?.array ?? []) { Terminal.complain(line.string ?? "") }
         if !problems.isEmpty || tags.contains(where: { $0["owner"] == .null }) { throw ExitCode(3) }
+    }
+
+    private func printLosses(_ tags: [JSONValue]) {
+        let losses = tags.flatMap { tag in (tag["losses"]?.array ?? []).map { (tag: tag.plain("tag"), loss: $0) } }
+        guard !losses.isEmpty else { return }
+        Terminal.write("\n")
+        var printer = ResultPrinter(["tag", "lost by", "at", "because"], json: false)
+        for (tag, loss) in losses {
+            let time = CaptureTime(seconds: loss.plain("time")).map { WallClock.local.text($0) } ?? ""
+            printer.print([tag, loss.plain("node"), time, loss.plain("reason")], loss)
+        }
+        printer.finish()
     }
 }
 

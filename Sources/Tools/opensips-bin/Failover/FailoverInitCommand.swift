@@ -13,7 +13,7 @@ struct FailoverInitCommand: AsyncParsableCommand {
             sudo opensips-bin failover init --tag vip > failover.yaml
 
             The plan has this server, and the nodes to which it has a route. Each gets the management address of this one. A \
-            comment at the end has the rows that the table clusterer still needs.
+            comment at the end has the members that the servers must still list.
 
             Exit status: 0 printed, 1 the server does not answer, or has no tags or links, 2 wrong usage.
             """)
@@ -31,11 +31,35 @@ struct FailoverInitCommand: AsyncParsableCommand {
         help: "The address of a machine without a server that shall vote. Two servers need one.")
     var witnessIP: String?
 
+    @Option(
+        help: ArgumentHelp(
+            """
+            The servers of a site and the address of its witness, such as east=1,2,10.0.0.5; may be repeated. A tag whose \
+            name contains that of a site stays in it, and needs only its majority.
+            """, valueName: "name=id,id,ip"))
+    var site: [String] = []
+
     @Flag(help: "Print the plan as JSON, without the comment.")
     var json = false
 
     func validate() throws {
         guard servers.mi.count <= 1 else { throw ValidationError("one --mi is enough: the server lists the others") }
+        _ = try sites
+    }
+
+    private var sites: [(name: String, servers: [Int32], witness: String?)] {
+        get throws {
+            try site.map { text in
+                let parts = text.split(separator: "=", maxSplits: 1)
+                let words = parts.dropFirst().flatMap { $0.split { $0 == "," || $0 == " " } }
+                let (ids, hosts) = (words.compactMap { Int32($0) }, words.filter { Int32($0) == nil })
+                guard !ids.isEmpty, hosts.count < 2 else {
+                    throw ValidationError(
+                        "--site needs a name, servers and at most one witness, as in east=1,2,10.0.0.5")
+                }
+                return (String(parts[0]), ids, hosts.first.map(String.init))
+            }
+        }
     }
 
     func run() async throws {
@@ -57,8 +81,9 @@ struct FailoverInitCommand: AsyncParsableCommand {
             throw CommandFailure("the server has no tag \(unknown), but \(listing.tags.keys.sorted().listed)")
         }
         draft.servers = listing.peers.filter(\.value.isReachable).compactMapValues(\.url)
-        draft.servers[id] = try await ownURL(of: server, like: draft.servers.min { $0.key < $1.key }?.value)
+        draft.servers[id] = try await server.ownURL(like: draft.servers.min { $0.key < $1.key }?.value)
         (draft.management, draft.witness) = (server.client.address.setting, witnessIP)
+        draft.sites = try sites
         let plan = try validating { try FailoverPlan(yaml: Array(draft.text.utf8)) }
         Terminal.write(json ? plan.draftObject.text + "\n" : draft.text)
         for (other, peer) in listing.peers.sorted(by: { $0.key < $1.key })
@@ -69,18 +94,14 @@ struct FailoverInitCommand: AsyncParsableCommand {
             Terminal.complain("each node has the management address \(server.client): correct it for the other servers")
         }
         if tag.isEmpty, draft.tags.count > 1 { Terminal.complain("remove the tags that shall stay with one server") }
-        for weakness in plan.weaknesses { Terminal.complain("\(weakness); --witness-ip adds one") }
-    }
-
-    /// Returns the BIN address of a server. Only its connections show it, and those that it opens have other ports.
-    private func ownURL(of server: Server, like peer: BINEndpoint?) async throws -> BINEndpoint {
-        let ends = try await server.ask { try await $0.ownEndpoints(within: .seconds(10)) }
-        guard let peer,
-            let url = ends.min(by: {
-                ($0.port == peer.port ? 0 : $0.port, $0.host) < ($1.port == peer.port ? 0 : $1.port, $1.host)
-            })
-        else { throw CommandFailure("the server has no link to another node: start all servers first") }
-        return url
+        for tag in plan.tags where !site.isEmpty && plan.site(of: tag) == nil {
+            Terminal.complain("the tag \(tag.name) is in no site: to put it into one, shorten its preference")
+        }
+        if site.isEmpty, draft.servers.count > 3 {
+            Terminal.complain("a side of a split without most nodes has no tags; --site lets each site keep its own")
+        }
+        let remedy = site.isEmpty ? "--witness-ip adds one" : "add its address to --site"
+        for weakness in plan.weaknesses { Terminal.complain("\(weakness); \(remedy)") }
     }
 }
 
@@ -91,13 +112,14 @@ extension FailoverPlan {
             ["name": .string("\(tag.name)"), "preference": .array(tag.preference.map { .of($0) })]
         }
         let nodes = nodes.map { node -> JSONValue in
-            guard let server = node.server else { return ["id": .of(node.id), "ip": .string(node.gossip.host)] }
-            return [
-                "id": .of(node.id), "ip": .string(node.gossip.host), "bin": .string("\(server.url)"),
-                "mi": .string(server.management.setting), "member": .of(server.member),
-                "member-port": .of(server.memberURL.port),
-            ]
+            var keys: [(String, JSONValue)] = [("id", .of(node.id)), ("ip", .string(node.gossip.host))]
+            if node.gossip.port != Self.defaultPort { keys.append(("port", .of(node.gossip.port))) }
+            guard let server = node.server else { return .object(keys) }
+            keys += [("bin", .string("\(server.url)")), ("mi", .string(server.management.setting))]
+            return .object(keys + [("member", .of(server.member)), ("member-port", .of(server.memberURL.port))])
         }
-        return ["cluster": .of(cluster), "tags": .array(tags), "nodes": .array(nodes)]
+        let keys: [(String, JSONValue)] = [("cluster", .of(cluster)), ("tags", .array(tags)), ("nodes", .array(nodes))]
+        let sites = sites.map { ($0.name, JSONValue.array($0.nodes.map { .of($0) })) }
+        return .object(keys + (sites.isEmpty ? [] : [("sites", .object(sites))]))
     }
 }

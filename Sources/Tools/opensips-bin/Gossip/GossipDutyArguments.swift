@@ -7,13 +7,13 @@ import BINProvisioning
 import BINWire
 
 struct GossipDutyArguments: ParsableArguments {
-    @Option(help: "The site of this node. Gossip prefers nodes of the same site.")
+    @Option(help: "The site of this node. Most gossip stays within a site, and questions can select it.")
     var site = ""
 
     @Option(help: "The rack of this node at its site.")
     var rack = ""
 
-    @Option(help: "A group of this node; may be repeated.")
+    @Option(help: "A group of this node, which questions about members and keys can select; may be repeated.")
     var group: [String] = []
 
     @Option(

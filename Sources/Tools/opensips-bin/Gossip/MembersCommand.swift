@@ -10,7 +10,7 @@ struct MembersCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin gossip members --http 127.0.0.1:8081
 
-            With --json each line is an object with node, status (alive, suspected, down, left), url, site, rack, generation, \
+            With --json each line is an object with node, status (alive, suspected, down, left), url, site, rack, groups, generation, \
             incarnation, version, phi, self and observed. phi says how unlikely the present silence of the node is; it is null if \
             this member does not watch the node. observed is true for an OpenSIPS server that members see through the clusterer; \
             by lists these members.
@@ -18,18 +18,23 @@ struct MembersCommand: AsyncParsableCommand {
             Exit status: 0 printed, 1 the member does not answer, 2 wrong usage.
             """)
 
+    @OptionGroup var selection: SelectionArguments
+
     @OptionGroup var member: RunningMemberArguments
 
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
     func run() async throws {
-        let members = try await member.client.object("/members")["members"]?.array ?? []
-        printTable(members, ["node", "status", "url", "site", "version", "phi"], json: json) { member in
+        let members = try await member.client.object(selection.target("/members"))["members"]?.array ?? []
+        let hasGroups = members.contains { $0["groups"]?.array?.isEmpty == false }
+        let titles = ["node", "status", "url", "site", "version", "phi"] + (hasGroups ? ["groups"] : [])
+        printTable(members, titles, json: json) { member in
             [
                 member.plain("node") + (member["self"] == .bool(true) ? " (asked)" : ""),
                 member.plain("status") + (member["observed"] == .bool(true) ? ", observed" : ""),
             ] + ["url", "site", "version", "phi"].map { member.plain($0) }
+                + (hasGroups ? [(member["groups"]?.array ?? []).compactMap(\.string).joined(separator: ", ")] : [])
         }
     }
 }
@@ -73,11 +78,37 @@ struct RunningMemberArguments: ParsableArguments {
     @Option(help: "The timeout for an answer, in seconds.")
     var timeout = 5
 
+    @Option(help: "A file with the token of the agent or failover process.")
+    var tokenFile: String?
+
     func validate() throws {
         guard timeout > 0 else { throw ValidationError("--timeout must be above 0") }
     }
 
-    var client: GossipClient { GossipClient(HTTPCall(address, timeout: .seconds(timeout))) }
+    var client: GossipClient {
+        get throws {
+            var call = HTTPCall(address, timeout: .seconds(timeout))
+            call.authorization = try tokenFile.map { "Bearer " + (try token(in: $0)) }
+            return GossipClient(call)
+        }
+    }
+}
+
+/// The options that limit a question to some members.
+struct SelectionArguments: ParsableArguments {
+    @Option(help: "Only the members of this site.")
+    var site: String?
+
+    @Option(help: "Only the members of this group.")
+    var group: String?
+
+    /// Returns a path with a query.
+    func target(_ path: String, _ others: [(name: String, value: String?)] = []) -> String {
+        let query = (others + [("site", site), ("group", group)]).compactMap { name, value in
+            value.map { "\(name)=\(RequestTarget.encode($0))" }
+        }
+        return path + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
+    }
 }
 
 func printTable(_ objects: [JSONValue], _ titles: [String], json: Bool, row: (JSONValue) -> [String]) {

@@ -17,7 +17,8 @@ struct StateGetCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin gossip state get --http 127.0.0.1:8081
 
-            With --json each line is an object with node, key and value. Bytes that are not text are {"hex": …}.
+            With --json each line is an object with node, key, value, status (that of the node) and lifetime (the \
+            seconds that are left, or null). Bytes that are not text are {"hex": …}.
 
             Exit status: 0 printed, 1 the member does not answer, 2 wrong usage, 3 there is no such key.
             """)
@@ -32,6 +33,8 @@ struct StateGetCommand: AsyncParsableCommand {
     @Option(name: .customLong("of"), help: .hidden)
     private var formerNode: Int32?
 
+    @OptionGroup var selection: SelectionArguments
+
     @OptionGroup var member: RunningMemberArguments
 
     @Flag(help: "Print one JSON object per line.")
@@ -39,20 +42,27 @@ struct StateGetCommand: AsyncParsableCommand {
 
     func run() async throws {
         let node = node ?? formerNode
-        let query = [node.map { "node=\($0)" }, key.map { "key=\(RequestTarget.encode($0))" }].compactMap { $0 }
-        let path = "/state" + (query.isEmpty ? "" : "?" + query.joined(separator: "&"))
+        let path = selection.target("/state", [("node", node.map { "\($0)" }), ("key", key)])
         let entries = try await member.client.object(path)["state"]?.array ?? []
         if key != nil, node != nil, !json {
             for entry in entries { Terminal.write(value: Array(entry.plain("value").utf8)) }
+            if let mark = entries.first.flatMap(Self.mark) { Terminal.complain("the node is \(mark)") }
         } else {
             printTable(entries, ["node", "key", "value"], json: json) { entry in
-                ["node", "key", "value"].map { entry.plain($0) }
+                [
+                    entry.plain("node") + (Self.mark(entry).map { " (\($0))" } ?? ""), entry.plain("key"),
+                    entry.plain("value"),
+                ]
             }
         }
         if entries.isEmpty {
             Terminal.complain("the key does not exist")
             throw ExitCode(3)
         }
+    }
+
+    private static func mark(_ entry: JSONValue) -> String? {
+        ["down", "left"].contains(entry.plain("status")) ? "down" : nil
     }
 }
 
@@ -63,7 +73,7 @@ struct StateSetCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin gossip state set maintenance yes --http 127.0.0.1:8081
 
-            A node can have 128 keys of at most 128 bytes, and 16,384 bytes in total. Prints nothing; with --json an object with \
+            A node can have 10,000 keys of at most 128 bytes, and 4 MiB in total. Prints nothing; with --json an object with \
             key and value.
 
             Exit status: 0 set, 1 the member does not answer or refuses the change, 2 wrong usage.
@@ -75,13 +85,16 @@ struct StateSetCommand: AsyncParsableCommand {
     @Argument(help: "The value.")
     var value: String
 
+    @Option(help: "The seconds after which the key ends. Default: when the member does.")
+    var lifetime: Int32?
+
     @OptionGroup var member: RunningMemberArguments
 
     @Flag(help: "Print the change as a JSON object.")
     var json = false
 
     func run() async throws {
-        try await member.client.set(key, to: value)
+        try await member.client.set(key, to: value, lifetime: lifetime)
         if json { printChange(key, .string(value)) }
     }
 }

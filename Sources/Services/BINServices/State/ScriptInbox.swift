@@ -1,0 +1,54 @@
+import ManagementProtocol
+import Metrics
+import NIOCore
+import NIOPosix
+
+/// The port on loopback at which the events of a routing script arrive. A sender of UDP never waits for its reader.
+struct ScriptInbox: Sendable {
+    private let channel: any Channel
+    private let datagrams: AsyncStream<[UInt8]>
+
+    private final class Receiver: ChannelInboundHandler, Sendable {
+        typealias InboundIn = AddressedEnvelope<ByteBuffer>
+        let datagrams: AsyncStream<[UInt8]>.Continuation
+
+        init(_ datagrams: AsyncStream<[UInt8]>.Continuation) { self.datagrams = datagrams }
+
+        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+            let bytes = unwrapInboundIn(data).data.readableBytesView
+            guard bytes.count <= ScriptWrite.longestDatagram else { return ScriptInbox.count(.tooLong) }
+            if case .dropped = datagrams.yield(Array(bytes)) { ScriptInbox.count(.overrun) }
+        }
+    }
+
+    init() async throws {
+        let (stream, continuation) = AsyncStream.makeStream(of: [UInt8].self, bufferingPolicy: .bufferingOldest(4096))
+        datagrams = stream
+        channel = try await DatagramBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .channelOption(.socketOption(.so_rcvbuf), value: 4 << 20)
+            .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 1 << 14))
+            .channelInitializer { $0.pipeline.addHandler(Receiver(continuation)) }
+            .bind(host: "127.0.0.1", port: 0).get()
+    }
+
+    var port: Int { channel.localAddress?.port ?? 0 }
+
+    /// Passes on the changes until the task is cancelled, and counts those that are refused.
+    func run(_ take: (ScriptWrite) async throws(ScriptWrite.Refusal) -> Void) async {
+        defer { channel.close(promise: nil) }
+        let accepted = Counter(label: "bin_state_writes")
+        for refusal in ScriptWrite.Refusal.allCases { Self.count(refusal, by: 0) }
+        for await bytes in datagrams {
+            do throws(ScriptWrite.Refusal) {
+                try await take(ScriptWrite(datagram: bytes))
+                accepted.increment()
+            } catch {
+                Self.count(error)
+            }
+        }
+    }
+
+    private static func count(_ refusal: ScriptWrite.Refusal, by amount: Int = 1) {
+        Counter(label: "bin_state_writes_refused", dimensions: [("reason", refusal.rawValue)]).increment(by: amount)
+    }
+}
