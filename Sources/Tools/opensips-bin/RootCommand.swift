@@ -86,6 +86,10 @@ struct RootCommand: AsyncParsableCommand {
         }
         do {
             var command = try parseAsRoot(arguments)
+            if var joining = command as? any Joining {
+                try await joining.takeNodes()
+                command = joining
+            }
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else if let command = command as? any CapturesLocally {

@@ -7,7 +7,7 @@ import BINReplica
 import BINSources
 import BINWire
 
-struct DiffCommand: AsyncParsableCommand {
+struct DiffCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "diff",
         abstract: "Compare the contacts of live nodes.",

@@ -9,7 +9,7 @@ import BINSources
 import BINTransport
 import ClusterProtocol
 
-struct JoinCommand: AsyncParsableCommand {
+struct JoinCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "join",
         abstract: "Join a cluster as a member, and print what happens and what is replicated.",
@@ -56,6 +56,10 @@ struct JoinCommand: AsyncParsableCommand {
 
     @OptionGroup var membership: MembershipArguments
 
+    @OptionGroup(title: "Instead of --from") var servers: ServerArguments
+
+    static let joinStyle = JoinStyle.always
+
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
@@ -86,7 +90,7 @@ struct JoinCommand: AsyncParsableCommand {
     @OptionGroup(title: "GOSSIP") var gossip: GossipBesideArguments
 
     func validate() throws {
-        try validating { _ = try ClusterMember(member()) }
+        if !awaitsNodes { try validating { _ = try ClusterMember(member()) } }
         let served = ReplicaChunks.Subject.allCases.map(\.capability)
         for name in serve where !served.contains(name) {
             throw ValidationError("'\(name)' cannot be served; only \(served.joined(separator: " and ")) can")

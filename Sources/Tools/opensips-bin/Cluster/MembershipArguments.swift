@@ -36,7 +36,8 @@ struct MembershipArguments: ParsableArguments {
         name: .customLong("from"),
         help: ArgumentHelp(
             """
-            A node of the cluster, such as 1=bin:127.0.0.1:5555, or the id of one in the file; may be repeated.
+            A node of the cluster, such as 1=bin:127.0.0.1:5555, or the id of one in the file; may be repeated. Without it, \
+            --mi and --listen together take the nodes from that server.
             """, valueName: "id=url"))
     var neighbours: [String] = []
 

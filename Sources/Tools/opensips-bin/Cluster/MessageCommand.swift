@@ -9,7 +9,7 @@ struct MessageCommand: AsyncParsableCommand {
         subcommands: [MessageSendCommand.self])
 }
 
-struct MessageSendCommand: AsyncParsableCommand, JoinsBriefly {
+struct MessageSendCommand: Joining, JoinsBriefly {
     static let configuration = CommandConfiguration(
         commandName: "send",
         abstract: "Send a message to the script of a node, and print the reply.",
@@ -26,6 +26,10 @@ struct MessageSendCommand: AsyncParsableCommand, JoinsBriefly {
 
     @OptionGroup var membership: MembershipArguments
 
+    @OptionGroup(title: "Instead of --from") var servers: ServerArguments
+
+    static let joinStyle = JoinStyle.always
+
     @OptionGroup var waiting: TimeoutArguments
 
     @Flag(help: "Wait for the reply, at most --timeout seconds, and print it.")
@@ -34,7 +38,7 @@ struct MessageSendCommand: AsyncParsableCommand, JoinsBriefly {
     @Flag(help: "Print one JSON object: node, and reply (null without --wait).")
     var json = false
 
-    func validate() throws { _ = try session.target() }
+    func validate() throws { if !awaitsNodes { _ = try session.target() } }
 
     func run() async throws {
         let target = try session.target()

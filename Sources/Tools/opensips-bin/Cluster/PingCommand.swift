@@ -3,7 +3,7 @@ import BINFormats
 import BINNode
 import ClusterProtocol
 
-struct PingCommand: AsyncParsableCommand, JoinsBriefly {
+struct PingCommand: Joining, JoinsBriefly {
     static let configuration = CommandConfiguration(
         commandName: "ping",
         abstract: "Ping a node as a member of its cluster.",
@@ -15,6 +15,10 @@ struct PingCommand: AsyncParsableCommand, JoinsBriefly {
 
     @OptionGroup var membership: MembershipArguments
 
+    @OptionGroup(title: "Instead of --from") var servers: ServerArguments
+
+    static let joinStyle = JoinStyle.always
+
     @OptionGroup var waiting: TimeoutArguments
 
     @Option(help: "The number of PINGs, sent one per second.")
@@ -24,7 +28,7 @@ struct PingCommand: AsyncParsableCommand, JoinsBriefly {
     var json = false
 
     func validate() throws {
-        _ = try session.target()
+        if !awaitsNodes { _ = try session.target() }
         guard count > 0 else { throw ValidationError("--count must be a number above 0") }
     }
 

@@ -8,7 +8,7 @@ import BINServices
 import BINSources
 import BINWire
 
-struct RepairCommand: AsyncParsableCommand {
+struct RepairCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "repair",
         abstract: "Make servers equal again that had no agents during a split.",
@@ -34,6 +34,8 @@ struct RepairCommand: AsyncParsableCommand {
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup var membership: MembershipArguments
+
+    static let joinStyle = JoinStyle.alongside
 
     @OptionGroup var waiting: TimeoutArguments
 

@@ -117,7 +117,7 @@ struct TagListCommand: AsyncParsableCommand {
     }
 }
 
-struct TagActivateCommand: AsyncParsableCommand, JoinsBriefly {
+struct TagActivateCommand: Joining, JoinsBriefly {
     static let configuration = CommandConfiguration(
         commandName: "activate",
         abstract: "Activate a sharing tag here, and keep it until interrupted.",
@@ -137,6 +137,10 @@ struct TagActivateCommand: AsyncParsableCommand, JoinsBriefly {
 
     @OptionGroup var membership: MembershipArguments
 
+    @OptionGroup(title: "Instead of --from") var servers: ServerArguments
+
+    static let joinStyle = JoinStyle.always
+
     @OptionGroup var waiting: TimeoutArguments
 
     @Flag(help: "End as soon as the reachable nodes have confirmed.")
@@ -146,7 +150,7 @@ struct TagActivateCommand: AsyncParsableCommand, JoinsBriefly {
     var json = false
 
     func validate() throws {
-        _ = try session.target()
+        if !awaitsNodes { _ = try session.target() }
         guard !tag.isEmpty else { throw ValidationError("the name of the tag is missing") }
     }
 

@@ -5,7 +5,7 @@ import BINFormats
 import BINQuestions
 import BINWire
 
-struct TopologyCommand: AsyncParsableCommand {
+struct TopologyCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "topology",
         abstract: "Show the nodes of a cluster: their releases, links, capabilities and sharing tags.",

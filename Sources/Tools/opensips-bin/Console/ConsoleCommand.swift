@@ -6,7 +6,7 @@ import BINStore
 import BINWeb
 import BINWire
 
-struct ConsoleCommand: AsyncParsableCommand {
+struct ConsoleCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "console",
         abstract: "Show a cluster in the browser: nodes, links, findings, phones and calls, at any moment.",
@@ -46,6 +46,8 @@ struct ConsoleCommand: AsyncParsableCommand {
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup(title: "Joining") var membership: MembershipArguments
+
+    static let joinStyle = JoinStyle.alongside
 
     @Option(
         help: ArgumentHelp("The memory for the past of a live cluster, in MB (default: 1024).", valueName: "megabytes"))

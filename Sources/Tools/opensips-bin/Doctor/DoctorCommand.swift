@@ -11,7 +11,7 @@ import BINWire
 import ManagementProtocol
 import NIOPosix
 
-struct DoctorCommand: AsyncParsableCommand {
+struct DoctorCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
         abstract: "Find out what is wrong in a cluster, and how to repair it.",
@@ -66,6 +66,8 @@ struct DoctorCommand: AsyncParsableCommand {
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
     @OptionGroup(title: "Joining") var membership: MembershipArguments
+
+    static let joinStyle = JoinStyle.alongside
 
     @Option(
         help:

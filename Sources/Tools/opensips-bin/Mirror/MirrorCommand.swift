@@ -5,7 +5,7 @@ import BINServices
 import BINStore
 import BINWire
 
-struct MirrorCommand: AsyncParsableCommand {
+struct MirrorCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "mirror",
         abstract: "Keep a live copy of a cluster's contacts, dialogs and counters in SQLite or Redis.",

@@ -13,7 +13,7 @@ struct RelayCommand: AsyncParsableCommand {
         subcommands: [RelayRunCommand.self, RelayPlanCommand.self], defaultSubcommand: RelayRunCommand.self)
 }
 
-struct RelayRunCommand: AsyncParsableCommand {
+struct RelayRunCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "run",
         abstract: "Join a cluster and translate contacts between its releases, until the upgrade is complete.",
@@ -43,6 +43,10 @@ struct RelayRunCommand: AsyncParsableCommand {
 
     @OptionGroup var membership: MembershipArguments
 
+    @OptionGroup(title: "Instead of --from") var servers: ServerArguments
+
+    static let joinStyle = JoinStyle.always
+
     @Option(
         help: """
             The branch flags in the order of their bits, separated by commas. This is the order in which the configuration \
@@ -56,7 +60,7 @@ struct RelayRunCommand: AsyncParsableCommand {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    func validate() throws { try membership.check() }
+    func validate() throws { if !awaitsNodes { try membership.check() } }
 
     func run() async throws {
         var cluster = try membership.provisioning()

@@ -2,7 +2,7 @@ import ArgumentParser
 import BINReplica
 import BINSources
 
-struct ContactsCommand: AsyncParsableCommand {
+struct ContactsCommand: JoiningForRecords {
     static let configuration = CommandConfiguration(
         commandName: "contacts",
         abstract: "Print the contacts of a live node, a node in a capture, or a store.",
@@ -56,7 +56,7 @@ struct ContactsCommand: AsyncParsableCommand {
         ], details: ["socket", "user agent", "CSeq", "from node", "Call-ID"])
 }
 
-struct DialogsCommand: AsyncParsableCommand {
+struct DialogsCommand: JoiningForRecords {
     static let configuration = CommandConfiguration(
         commandName: "dialogs",
         abstract: "Print the dialogs of a live node, a node in a capture, or a store.",

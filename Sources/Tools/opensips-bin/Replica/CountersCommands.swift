@@ -7,7 +7,7 @@ import BINStore
 import BINWeb
 import ServerFacts
 
-struct ProfilesCommand: AsyncParsableCommand {
+struct ProfilesCommand: JoiningForRecords {
     static let configuration = CommandConfiguration(
         commandName: "profiles",
         abstract: "Print the number of calls by dialog profile: of a live cluster, a node in a capture, or a store.",
@@ -74,7 +74,7 @@ struct ProfilesCommand: AsyncParsableCommand {
     }
 }
 
-struct PipesCommand: AsyncParsableCommand {
+struct PipesCommand: JoiningForRecords {
     static let configuration = CommandConfiguration(
         commandName: "pipes",
         abstract: "Print rate-limit pipes with their counters: of a live cluster, a node in a capture, or a store.",

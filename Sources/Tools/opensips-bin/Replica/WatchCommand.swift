@@ -6,7 +6,7 @@ import BINReplica
 import BINStore
 import OpenSIPSBIN
 
-struct WatchCommand: AsyncParsableCommand {
+struct WatchCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "watch",
         abstract: "Print the contacts, calls and counters of a cluster, and then each change.",

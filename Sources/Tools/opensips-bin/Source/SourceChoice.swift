@@ -95,7 +95,8 @@ struct SourceChoice: Sendable {
     }
 
     private func checkNodesToCompare() throws {
-        guard try namedNodes < 2 else { return }
+        // With --listen, a server names the others.
+        guard try namedNodes < 2, !servers.isRequested || membership.listen == nil else { return }
         throw ValidationError(
             "two nodes are needed, or more: name each with --mi or --from, or list them in the configuration file")
     }
