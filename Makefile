@@ -108,6 +108,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 	@./Tests/LiveTests/verdicts.py $(OPENSIPS)
 	@./Tests/LiveTests/failover.py $(OPENSIPS)
+	@./Tests/LiveTests/recipes.py $(OPENSIPS)
 	@./Tests/LiveTests/bindings.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer

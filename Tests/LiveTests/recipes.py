@@ -1,0 +1,463 @@
+#!/usr/bin/env python3
+"""Runs the recipes of Guides/recipes.md with their own lines, and elections with slow disks and a distant witness.
+
+The arguments are those of live.py; the servers also need the modules of the recipes, and db_sqlite. Run it as root in a
+network of its own, with nft and cc.
+"""
+
+import contextlib
+import fcntl
+import heapq
+import itertools
+import json
+import os
+import re
+import select
+import signal
+import socket
+import sqlite3
+import statistics
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import urllib.request
+from pathlib import Path
+
+import library
+import live
+from live import Tool, address, url, wait
+
+GUIDE = (Path(__file__).resolve().parents[2] / "Guides/recipes.md").read_text()
+OUTSIDE = address(100)
+SLOW_DISK = """
+#include <sys/syscall.h>
+#include <unistd.h>
+int fsync(int file) { usleep(300000); return syscall(SYS_fsync, file); }
+"""
+ROUTES = """
+route {
+    if (is_method("REGISTER")) { REGISTER_ROUTE exit; }
+    SCRIPT
+    send_reply(200, "OK");
+}
+"""
+SCRIPT = """
+    if ($rU == "block") route(block);
+    if ($rU == "screen") route(screen);
+    if ($rU == "balance") route(balance);
+    if ($rU == "write") route(share, $hdr(Key), $hdr(Value), 0);
+    if ($rU == "read" && cache_fetch("local", "cluster/$hdr(Key)", $var(value))) append_to_reply("Value: $var(value)\\r\\n");
+    if ($rU == "hold") { t_newtran(); $du = "sip:%s:9"; t_relay(); exit; }
+""" % OUTSIDE
+
+
+def recipe(title, language):
+    section = GUIDE.split(f"## {title}\n")[1].split("\n## ")[0]
+    return "".join(re.findall(f"```{language}\n(.*?)```", section, re.S)).replace("10.0.0.", address(""))
+
+
+class Server(live.Server):
+    def configuration(self, seed):
+        modules = "proto_udp proto_bin httpd mi_http signaling sl tm rr sipmsgops clusterer usrloc registrar db_sqlite"
+        rows = {n: url(n) for n in self.peers if n != self.node} | {9: f"bin:127.0.0.1:{5565 + self.node}"}
+        parameters = [("httpd", "ip", address(self.node)), ("httpd", "port", 8888), ("usrloc", "nat_bflag", "NAT")]
+        parameters += [("usrloc", "working_mode_preset", "full-sharing-cluster"), ("usrloc", "location_cluster", 1)]
+        parameters += [("clusterer", "my_node_id", self.node), ("clusterer", "db_mode", 0)]
+        parameters += [("clusterer", "my_node_info", f"cluster_id=1, url={url(self.node)}" + ", flags=seed" * seed)]
+        parameters += [("clusterer", "neighbor_node_info", f"cluster_id=1, node_id={n}, url={rows[n]}") for n in rows]
+        lines = ["log_level=2", "stderror_enabled=yes", "syslog_enabled=no", "udp_workers=2", "tcp_workers=2"]
+        lines += [f"socket=udp:{address(self.node)}:5060 tag phones", f"socket={url(self.node)}"]
+        lines += [f'mpath="{self.checkout}/modules/"', *(f'loadmodule "{name}.so"' for name in modules.split())]
+        lines += [f"modparam({', '.join(map(json.dumps, parameter))})" for parameter in parameters]
+        routes = ROUTES.replace("REGISTER_ROUTE", "route(register);" * ("route[register]" in self.text))
+        return "\n".join([*lines, self.text, routes.replace("SCRIPT", SCRIPT * ("route[share]" in self.text))])
+
+    def tags(self):
+        listed = self.ask("clusterer_list_shtags") if self.process else []
+        return {tag["Tag"] for tag in listed if tag["State"] == "active"}
+
+
+class Outside:
+    """Phones and a provider. Answers each request, and notes its time, first line, To and sender."""
+
+    def __init__(self):
+        self.requests, self.deaf, self.serial = [], set(), itertools.count()
+        self.listener, self.client = (socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for _ in range(2))
+        self.listener.bind((OUTSIDE, 5060))
+        self.client.bind((OUTSIDE, 5062))
+        self.client.settimeout(5)
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        while True:
+            data, source = self.listener.recvfrom(65535)
+            lines, node = data.decode().split("\r\n"), int(source[0].split(".")[-1])
+            if node not in self.deaf and not lines[0].startswith("SIP/"):
+                user = re.search(r"\nTo: <?sip:([^@>]*)", data.decode())[1]
+                self.requests.append((time.time(), lines[0].split()[0], user, node))
+                kept = [line for line in lines if line.startswith(("Via", "From", "To", "Call-ID", "CSeq", "Contact"))]
+                self.listener.sendto("\r\n".join(["SIP/2.0 200 OK", *kept, "Content-Length: 0", "", ""]).encode(), source)
+
+    def senders(self, method, since):
+        """Returns the servers that have sent a request about each user."""
+        found = {}
+        for at, name, user, node in list(self.requests):
+            if name == method and at > since:
+                found.setdefault(user, set()).add(node)
+        return found
+
+    def send(self, node, user, *headers, method="OPTIONS"):
+        number, uri = next(self.serial), f"sip:{user}@test"
+        lines = [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {OUTSIDE}:5062;branch=z9hG4bK{number}", f"To: <{uri}>"]
+        lines += [f"From: <{uri}>;tag=1", f"Call-ID: {number}", f"CSeq: 1 {method}", *headers, "Content-Length: 0"]
+        self.client.sendto("\r\n".join([*lines, "", ""]).encode(), (address(node), 5060))
+        return number
+
+    def ask(self, node, user, *headers, **options):
+        number = self.send(node, user, *headers, **options)
+        while f"Call-ID: {number}\r" not in (answer := self.client.recv(65535).decode()):
+            pass
+        return answer
+
+    def read(self, node, key):
+        found = re.search(r"\nValue: (.*)\r", self.ask(node, "read", f"Key: {key}"))
+        return found and found[1]
+
+    def write(self, node, key, value):
+        self.ask(node, "write", f"Key: {key}", f"Value: {value}")
+
+
+class Cluster(live.Cluster):
+    outside = None
+
+    def __init__(self, checkout, directory):
+        super().__init__(checkout, directory)
+        self.checkout, self.servers, self.nodes = checkout, [], {}
+        Cluster.outside = Cluster.outside or Outside()
+
+    def begin(self, count, text):
+        """Starts servers, each with the lines that `text` returns for it."""
+        self.kill()
+        self.folder, self.nodes = Path(tempfile.mkdtemp(dir=self.directory)), {}
+        self.outside.deaf.clear()
+        (self.folder / "key").write_text(os.urandom(32).hex())
+        (self.folder / "key").chmod(0o600)
+        self.servers = [Server(self.checkout, self.directory, n) for n in range(1, count + 1)]
+        for server in self.servers:
+            server.peers, server.text = range(1, count + 1), text(server)
+            server.start()
+        for _ in range(4):
+            with contextlib.suppress(AssertionError):
+                return wait("the servers are linked", lambda: not self.unlinked(), 10)
+            for server, status in itertools.product(self.unlinked(), (0, 1)):
+                server.ask("clusterer_set_status", cluster_id=1, status=status)
+
+    def unlinked(self):
+        return [server for server in self.servers if any(server.link(n) != "Up" for n in server.peers if n != server.node)]
+
+    def agents(self, nodes, text):
+        for n in nodes:
+            file, own = self.folder / f"{n}.yaml", f'listen: "bin:{address(n)}:5581", http: {8080 + n}'
+            is_server = n <= len(self.servers)
+            server = f'mi: "http://{address(n)}:8888/mi"\n' * is_server
+            own += f', row: "9=bin:127.0.0.1:{5565 + n}"' * is_server
+            file.write_text(f"{text}{server}agent: {{{own}}}\n")
+            options = ["--config", file, "--key-file", self.folder / "key", "--state", self.folder / f"state{n}"]
+            self.nodes[n] = self.launch("agent", *options, *["--id", n] * (not is_server))
+
+    def launch(self, *arguments):
+        self.tools.append(Tool(self.directory, list(map(str, arguments))))
+        return self.tools[-1]
+
+    def say(self, *arguments):
+        tool = self.launch(*arguments)
+        return tool.finish(), tool.text(tool.output) + tool.text(tool.errors)
+
+    def status(self, node):
+        return self.say("failover", "status", "--http", 8080 + node)
+
+    def owners(self, tag):
+        return [server.node for server in self.servers if tag in server.tags()]
+
+    def die(self, node):
+        self.nodes[node].stop(signal.SIGKILL)
+        self.servers[node - 1].kill()
+
+    def describe(self):
+        return "; ".join(f"node {n}: {tool.text(tool.errors)[-300:]!r}" for n, tool in self.nodes.items())
+
+
+def with_trunks(server, expiry=3600):
+    """Returns the lines of the recipe, and gives the server five trunks."""
+    file = Path(server.directory, "trunks.db")
+    file.unlink(missing_ok=True)
+    with contextlib.closing(sqlite3.connect(file)) as database, database:
+        for name in ("standard", "registrant"):
+            database.executescript(Path(server.checkout, f"scripts/sqlite/{name}-create.sql").read_text())
+        rows = [(f"sip:{OUTSIDE}", f"sip:t{n}@{OUTSIDE}", f"sip:t{n}@{address(server.node)}", n == 4) for n in range(5)]
+        columns = "registrar, aor, binding_URI, state, expiry, cluster_shtag"
+        database.executemany(f"insert into registrant ({columns}) values (?, ?, ?, ?, {expiry}, 'trunks/1')", rows)
+    return recipe("Trunks", "opensips") + f'modparam("uac_registrant", "db_url", "sqlite://{file}")\n'
+
+
+def registered_by(cluster, node, since):
+    """The last trunk is switched off."""
+    return cluster.outside.senders("REGISTER", since) == {f"t{n}": {node} for n in range(4)}
+
+
+def trunks_follow_their_tag_at_once(cluster):
+    start = time.time()
+    cluster.begin(2, with_trunks)
+    cluster.agents((1, 2, 3), recipe("Trunks", "yaml"))
+    (old,) = wait("a server has the tag", lambda: cluster.owners("trunks"), 60)
+    wait("it registers", lambda: registered_by(cluster, old, start), 5)
+    wait("all is well", lambda: cluster.status(3)[0] == 0)
+    start = time.time()
+    cluster.die(old)
+    wait("the other server registers", lambda: registered_by(cluster, 3 - old, start), 5)
+
+
+def trunks_leave_a_server_that_the_provider_does_not_hear(cluster):
+    cluster.begin(2, with_trunks)
+    cluster.outside.deaf.update((1, 2))
+    cluster.agents((1, 2, 3), recipe("Trunks", "yaml"))
+    (old,) = wait("a server has the tag", lambda: cluster.owners("trunks"), 60)
+    start = time.time()
+    cluster.outside.deaf.remove(3 - old)
+    wait("the other server registers", lambda: registered_by(cluster, 3 - old, start), 25)
+    wait("status says why", lambda: "all trunks of its server fail" in cluster.status(3)[1])
+    wait("the first attempts end", lambda: "TIMEOUT" in str(cluster.servers[old - 1].ask("reg_list")), 30)
+    start = time.time()
+    cluster.outside.deaf.clear()
+    assert cluster.say("failover", "move", "trunks", old, "--http", 8083)[0] == 0
+    wait("the failed trunks are registered", lambda: registered_by(cluster, old, start), 5)
+
+
+def trunks_without_clustering_are_reported(cluster):
+    cluster.begin(2, lambda server: with_trunks(server).replace('"enable_clustering", 1', '"hash_size", 1'))
+    cluster.agents((1, 2, 3), recipe("Trunks", "yaml"))
+    wait("status says so", lambda: "enable_clustering" in cluster.status(3)[1], 60)
+    time.sleep(5)
+    (owner,) = wait("a server keeps the tag", lambda: cluster.owners("trunks"))
+    status, text = cluster.say("doctor", "--mi", f"{address(owner)}:8888", "--seconds", 5)
+    assert status == 3 and "unregistered-trunks" in text, text
+
+
+def cut(one, other):
+    sides = ["{" + ",".join(map(address, side)) + "}" for side in (one, other)]
+    return library.filtered("".join(f"ip saddr {a} ip daddr {b} drop;" for a, b in (sides, sides[::-1])))
+
+
+def begin_sites(cluster):
+    text = recipe("NAT pings per site", "opensips")
+    cluster.begin(4, lambda server: text.replace(', "east");', ', "west");') if server.node > 2 else text)
+
+
+def pingers(cluster):
+    start = time.time()
+    time.sleep(7)
+    return cluster.outside.senders("OPTIONS", start)
+
+
+def each_site_pings_its_phones_in_a_split(cluster):
+    begin_sites(cluster)
+    plan = recipe("NAT pings per site", "yaml")
+    cluster.agents(range(1, 7), plan.split("  sites:")[0])
+    wait("both tags have owners", lambda: cluster.owners("east") and cluster.owners("west"), 90)
+    for node in range(1, 7):
+        cluster.nodes[node].stop()
+        cluster.agents([node], plan)
+        wait("the node is back", lambda node=node: "east" in cluster.status(node)[1], 30)
+    wait("the change of the voters ends", lambda: all("opensips-bin:" not in cluster.status(n)[1] for n in (1, 3)), 30)
+    for node, user in ((1, "east"), (3, "west")):
+        cluster.outside.ask(node, user, f"Contact: <sip:{user}@{OUTSIDE}>", method="REGISTER")
+    (east,), (west,) = cluster.owners("east"), cluster.owners("west")
+    with cut((1, 2, 5), (3, 4, 6)):
+        time.sleep(8)
+        assert pingers(cluster) == {"east": {east}, "west": {west}}
+        cluster.die(east)
+        wait("the tag moves within its site", lambda: cluster.owners("east") == [3 - east], 6)
+        assert pingers(cluster) == {"east": {3 - east}, "west": {west}}
+
+
+def an_available_tag_has_an_owner_on_each_side(cluster):
+    cluster.begin(2, lambda server: 'modparam("clusterer", "sharing_tag", "pings/1=backup")')
+    cluster.agents((1, 2), "tags: [{name: pings, preference: [1, 2], policy: available}]\n")
+    wait("one server has the tag", lambda: len(cluster.owners("pings")) == 1 and cluster.status(1)[0] == 0, 60)
+    with cut([1], [2]):
+        wait("both have it", lambda: cluster.owners("pings") == [1, 2])
+    (owner,) = wait("one keeps it", lambda: len(now := cluster.owners("pings")) == 1 and cluster.status(1)[0] == 0 and now)
+    cluster.servers[owner - 1].kill()
+    wait("it leaves a server that is down", lambda: cluster.owners("pings") == [3 - owner], 10)
+
+
+def begin_scripts(cluster):
+    title = "Shared values in a routing script"
+    cluster.begin(2, lambda server: recipe(title, "opensips") + 'modparam("clusterer", "sharing_tag", "vip/1=backup")')
+    cluster.agents((1, 2), recipe(title, "yaml"))
+    outside = cluster.outside
+    wait("the nodes see each other", lambda: all(outside.read(n, f"node/{3 - n}/status") == "up" for n in (1, 2)), 60)
+    return outside
+
+
+def metric(node, name):
+    text = urllib.request.urlopen(f"http://127.0.0.1:{8080 + node}/metrics", timeout=10).read().decode()
+    return float(re.search(f"^{re.escape(name)} (.*)", text, re.M)[1])
+
+
+def scripts_share_a_block_list(cluster):
+    outside = begin_scripts(cluster)
+
+    def is_blocked(node):
+        return " 403 " in outside.ask(node, "screen")
+
+    outside.ask(1, "block")
+    wait("both servers refuse the address", lambda: is_blocked(1) and is_blocked(2), 3)
+    cluster.servers[1].kill()
+    cluster.servers[1].start()
+    wait("a restarted server does, too", lambda: is_blocked(2), 5)
+    assert cluster.say("gossip", "state", "delete", f"block/{OUTSIDE}", "--http", 8082)[0] == 0
+    wait("any node can lift the block", lambda: not is_blocked(1) and not is_blocked(2), 3)
+    outside.write(2, "own", "2")
+    outside.ask(1, "block")
+    wait("the address is blocked again", lambda: is_blocked(1) and is_blocked(2) and outside.read(1, "state/own"), 3)
+    cluster.nodes[1].process.send_signal(signal.SIGSTOP)
+    start = time.time()
+    for number in range(2000):
+        outside.write(1, f"k{number}", "while the agent hangs")
+    assert time.time() - start < 10, "the script waits for the agent"
+    wait("the values of a hanging agent end", lambda: not is_blocked(1) and not outside.read(1, "state/own"), 17)
+    wait("the other node drops them", lambda: not is_blocked(2) and outside.read(2, "node/1/status") == "down")
+    cluster.nodes[1].process.send_signal(signal.SIGCONT)
+    wait("all returns", lambda: is_blocked(1) and is_blocked(2) and outside.read(1, "state/own") == "2")
+
+
+def values_of_scripts_are_quick_and_stay_text(cluster):
+    outside, delays = begin_scripts(cluster), []
+    for number in range(200):
+        start = time.perf_counter()
+        outside.write(1 + number % 2, "k", number)
+        while outside.read(2 - number % 2, "state/k") != str(number):
+            assert time.perf_counter() - start < 5, "a value does not arrive"
+        delays.append((time.perf_counter() - start) * 1000)
+    print(f"    from script to script: median {statistics.median(delays):.1f} ms, longest {max(delays):.1f} ms")
+    texts = {'a"b\\c': '"},{"x":"$ru %s \\u0041 é', "failover/drain/1": "1 1", "load": "0 99", "x" * 128: "y" * 512}
+    for key, value in texts.items():
+        outside.write(1, key, value)
+        wait(f"{key} arrives", lambda key=key, value=value: outside.read(2, f"state/{key}") == value, 3)
+    assert outside.read(2, "node/1/load") == "0"
+    for key, value in (("x" * 129, "y"), ("long", "y" * 513), ("long", "y" * 30_000)):
+        outside.write(1, key, value)
+    wait("the long ones are counted", lambda: metric(1, 'bin_state_writes_refused_total{reason="too_long"}') == 3, 3)
+    for number in range(9990):
+        outside.write(1, f"many{number}", number)
+        if number % 500 == 0:
+            wait("the keys arrive", lambda number=number: outside.read(2, f"state/many{number}"))
+    wait("all have arrived", lambda: outside.read(2, "state/many9989") == "9989")
+    assert all(outside.read(2, f"state/many{number}") == str(number) for number in range(9990))
+
+
+def requests_go_to_the_least_loaded_node(cluster):
+    outside = begin_scripts(cluster)
+    cluster.servers[1].ask("clusterer_shtag_set_active", tag="vip/1")
+    wait("the owner of the tag is known", lambda: outside.read(1, "tag/vip") == "2", 3)
+    for node, count in ((1, 3), (2, 9)):
+        for _ in range(count):
+            outside.send(node, "hold")
+        target = f"Contact: <sip:balance@{address(3 - node)}:5060>"
+        wait("the loaded node redirects", lambda node=node, target=target: target in outside.ask(node, "balance"), 3)
+        wait("the other does not", lambda node=node: " 200 " in outside.ask(3 - node, "balance"), 3)
+    cluster.servers[0].kill()
+    wait("a server that is down gets none", lambda: " 200 " in outside.ask(2, "balance"), 5)
+
+
+@contextlib.contextmanager
+def distance(node, seconds):
+    """Delays the packets to and from a node, which pass a device of this process on their way through loopback."""
+    device = os.open("/dev/net/tun", os.O_RDWR)
+    fcntl.ioctl(device, 0x400454CA, struct.pack("16sH", b"far", 0x1001))
+    script = f"""ip link set far up; ip route add default dev far table 7; ip rule add pref 9 lookup local; ip rule del pref 0
+        ip rule add pref 1 iif lo from {address(node)} lookup 7; ip rule add pref 2 iif lo to {address(node)} lookup 7
+        for n in route_localnet accept_local; do echo 1 >/proc/sys/net/ipv4/conf/far/$n; done
+        for n in all far; do echo 0 >/proc/sys/net/ipv4/conf/$n/rp_filter; done"""
+    subprocess.run(["sh", "-ec", script], check=True)
+    waiting, done = [], threading.Event()
+
+    def carry():
+        while not done.is_set():
+            if select.select([device], [], [], 0.005)[0]:
+                heapq.heappush(waiting, (time.monotonic() + seconds, os.read(device, 65535)))
+            while waiting and waiting[0][0] <= time.monotonic():
+                os.write(device, heapq.heappop(waiting)[1])
+
+    thread = threading.Thread(target=carry)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
+        subprocess.run("ip rule add pref 0 lookup local; for n in 1 2 9; do ip rule del pref $n; done", shell=True)
+        os.close(device)
+
+
+def begin_election(cluster):
+    cluster.begin(2, lambda server: 'modparam("clusterer", "sharing_tag", "vip/1=backup")')
+    witness = f"failover: {{witnesses: [{{id: 3, ip: {address(3)}}}]}}\n"
+    cluster.agents((1, 2, 3), "tags: [{name: vip, preference: [1, 2]}]\n" + witness)
+    return wait("a server has the tag", lambda: cluster.owners("vip"), 60)[0]
+
+
+def take_over(cluster, old):
+    start = time.time()
+    cluster.die(old)
+    wait("the other server takes the tag", lambda: cluster.owners("vip") == [3 - old], 10)
+    print(f"    takeover after {time.time() - start:.1f} s")
+    for _ in range(50):
+        assert cluster.owners("vip") == [3 - old], "it does not keep the tag"
+        time.sleep(0.1)
+
+
+def an_election_ends_with_slow_disks(cluster):
+    library_file = Path(cluster.directory, "slow.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library_file, "-xc", "-"], input=SLOW_DISK, text=True, check=True)
+    os.environ["LD_PRELOAD"] = str(library_file)
+    try:
+        old = begin_election(cluster)
+    finally:
+        del os.environ["LD_PRELOAD"]
+    take_over(cluster, old)
+    assert metric(3, 'bin_gossip_slow_writes_total{cluster="1"}') > 0
+
+
+def an_election_ends_with_a_distant_witness_or_says_why_not(cluster):
+    with distance(3, 0.25):
+        old = begin_election(cluster)
+        take_over(cluster, old)
+    with distance(3, 1):
+        wait("status says why", lambda: "node 3 answered too late" in cluster.status(3 - old)[1].split("no owner")[-1])
+        assert cluster.status(3 - old)[0] == 3
+        assert "this node has lost vip, because" in cluster.nodes[3 - old].text(cluster.nodes[3 - old].errors)
+
+
+SCENARIOS = [
+    trunks_follow_their_tag_at_once,
+    trunks_leave_a_server_that_the_provider_does_not_hear,
+    trunks_without_clustering_are_reported,
+    each_site_pings_its_phones_in_a_split,
+    an_available_tag_has_an_owner_on_each_side,
+    scripts_share_a_block_list,
+    values_of_scripts_are_quick_and_stay_text,
+    requests_go_to_the_least_loaded_node,
+    an_election_ends_with_slow_disks,
+    an_election_ends_with_a_distant_witness_or_says_why_not,
+]
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("tests of the recipes skipped: they need root")
+    else:
+        sys.exit(live.main(Cluster, SCENARIOS))
