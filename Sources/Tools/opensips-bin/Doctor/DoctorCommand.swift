@@ -53,8 +53,8 @@ struct DoctorCommand: Joining {
 
     @Argument(
         help: ArgumentHelp(
-            "Captures, configurations and logs of servers, plain or compressed; '-' is standard input.",
-            valueName: "file"))
+            "Captures, and also configurations and logs of servers, plain or compressed; '-' is standard input.",
+            valueName: "capture"))
     var files: [String] = []
 
     @Option(

@@ -29,8 +29,11 @@ package struct LogReview: Sendable {
 
     /// The number of bytes of a line that are read. The journal puts many fields before its message.
     private static let lineLimit = 8192
-    private static let serverMarks = ["opensips", ":core:", ":tm:", ":usrloc:", ":dialog:", ":clusterer:"].compactMap(
-        SearchedText.init)
+    /// The name of the program counts only as syslog and the journal write it, because many other texts mention it.
+    private static let serverMarks = [
+        "opensips[", "opensips:", "opensips.service", "opensips\"", ":core:", ":tm:", ":usrloc:", ":dialog:",
+        ":clusterer:",
+    ].compactMap(SearchedText.init)
     private static let debugMarks = ["DBG:", "\"DBG\""].compactMap(SearchedText.init)
     /// Each message has one of these, so that other lines cost little.
     private static let hints = [
