@@ -1,3 +1,4 @@
+import BINTransport
 import BINWire
 import LibC
 import ManagementProtocol
@@ -7,7 +8,7 @@ import NIOCore
 
 extension Exchange {
     func perform(overUDP server: HostAndPort, _ work: BlockingWork) throws(ManagementError) {
-        guard let address = try? SocketAddress.makeAddressResolvingHost(server.host, port: server.port) else {
+        guard let address = try? SocketAddress.resolving(server.host, port: server.port) else {
             throw .silent("cannot resolve the name '\(server.host)'")
         }
         try perform(withDatagramsTo: address, work)

@@ -89,7 +89,7 @@ public final class TCPServer: Service {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try acceptor.accept(channel) }
             }
-            .bind(host: endpoint.host, port: endpoint.port)
+            .bind(to: .resolving(endpoint.host, port: endpoint.port))
             .get()
         guard let address = channel.localAddress else { throw ChannelError.inappropriateOperationForState }
         configuration.logger.info("listening", metadata: ["address": "\(address.logName)"])

@@ -76,7 +76,7 @@ public final class UDPTransport: Service {
         let packets = inbox ?? PacketInbox()
         let sender = DatagramSender(configuration, counters: counters)
         let channel = try await bootstrap(on: eventLoopGroup, configuration, packets, sender, counters)
-            .bind(host: endpoint.host, port: endpoint.port).get()
+            .bind(to: .resolving(endpoint.host, port: endpoint.port)).get()
         guard let address = channel.localAddress else { throw ChannelError.inappropriateOperationForState }
         sender.attach(channel)
         configuration.logger.info("listening", metadata: ["address": "\(address.logName)"])

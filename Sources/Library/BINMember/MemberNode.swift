@@ -113,7 +113,7 @@ extension BINEndpoint {
     package func resolve() async -> SocketAddress? {
         let (host, port) = (host, port)
         return try? await NIOThreadPool.singleton.runIfActive {
-            try SocketAddress.makeAddressResolvingHost(host, port: port)
+            try SocketAddress.resolving(host, port: port)
         }
     }
 }

@@ -12,7 +12,7 @@ final class DatagramRoute: DeliveryRoute {
 
     init(_ delivery: PacketDelivery.Configuration, framing: Framing) async throws {
         self.framing = framing
-        peer = try SocketAddress.makeAddressResolvingHost(delivery.target.host, port: delivery.target.port)
+        peer = try SocketAddress.resolving(delivery.target.host, port: delivery.target.port)
         var configuration = UDPTransport.Configuration()
         configuration.framing = framing
         configuration.logger = delivery.logger

@@ -1,3 +1,4 @@
+import BINTransport
 package import BINWire
 import NIOCore
 import NIOPosix
@@ -28,7 +29,8 @@ package struct SIPProbe: Sendable {
         guard let peer = await BINEndpoint(.udp, host: server.host, port: server.port).resolve(),
             let channel = try? await DatagramBootstrap(group: loop)
                 .channelInitializer({ $0.pipeline.addHandler(Receiver(answer)) })
-                .bind(host: await localHost(towards: peer, on: loop), port: 0).get(), let local = channel.localAddress
+                .bind(to: .resolving(await localHost(towards: peer, on: loop), port: 0)).get(),
+            let local = channel.localAddress
         else {
             answer.succeed(false)
             return false
