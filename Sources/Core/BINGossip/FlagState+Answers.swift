@@ -58,6 +58,9 @@ extension FlagState {
         } else if configuration.electors.count(where: { request.refusals[$0] == nil }) < configuration.majority {
             noteSetback(missingVotes)
             withdraw(at: now, &random)
+        } else if highestFence >= request.fence {
+            // This voter never grants the number, so a long candidacy could only block the others.
+            candidacyStart = .min
         }
     }
 

@@ -40,7 +40,7 @@ extension LeaseSetback.Answer {
         switch self {
         case .silent: "did not answer"
         case .late: "answered too late for the duration of a lease"
-        case .notReady: "had just started without a memory"
+        case .notReady: "did not vote yet after a first start"
         case .refused: "refused the vote"
         }
     }

@@ -6,10 +6,10 @@ import Testing
 @testable import BINGossip
 
 @Suite struct LeaseTests {
-    /// `make test-long` checks many more seeds, in an optimized build. In the last four, voters kept promises that had
-    /// been returned, or that were made to late requests.
+    /// `make test-long` checks many more seeds, in an optimized build. In the last five, voters kept promises that had
+    /// been returned, or that were made to late or outbid requests.
     @Test func `leases: in random runs, there are never two owners, and soon one`() {
-        for seed in Array(1...500) + [334_160, 385_946, 808_479, 381_058] {
+        for seed in Array(1...500) + [334_160, 385_946, 808_479, 381_058, 62_341] {
             #expect(LeaseScenario(seed: UInt64(seed)).run() == [], "seed \(seed)")
         }
     }
@@ -35,7 +35,7 @@ import Testing
         voter.answer(.notReady, to: first, from: 2)
         voter.seconds += 1
         voter.tick()
-        #expect(voter.state.setback?.reason == "node 1 did not answer, and node 2 had just started without a memory")
+        #expect(voter.state.setback?.reason == "node 1 did not answer, and node 2 did not vote yet after a first start")
         voter.seconds += 3
         voter.answer(.granted, to: first, from: 1)
         #expect(voter.state.owned(at: voter.now) == nil, "that vote was returned")
