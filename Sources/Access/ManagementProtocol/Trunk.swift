@@ -81,3 +81,25 @@ package struct Trunk: Hashable, Sendable {
         }
     }
 }
+
+// The file with the trunks that may be switched off (FO-13).
+extension Trunk.Name {
+    private static let header = "opensips-bin failover trunks 1"
+
+    package static func text(of names: [Trunk.Name]) -> [UInt8] {
+        let lines = names.map { JSONValue.array([.string($0.aor), .string($0.contact), .string($0.registrar)]).text }
+        return Array(([header] + lines + [""]).joined(separator: "\n").utf8)
+    }
+
+    /// Returns nil for another kind of file.
+    package static func list(in bytes: [UInt8]) -> [Trunk.Name]? {
+        let lines = bytes.split(separator: UInt8(ascii: "\n"))
+        guard lines.first?.elementsEqual(header.utf8) == true else { return nil }
+        return lines.dropFirst().prefix(Trunk.limit).compactMap { line in
+            guard let parts = (try? JSONParser.parse(Array(line)))?.array?.compactMap(\.string), parts.count == 3 else {
+                return nil
+            }
+            return Trunk.Name(aor: parts[0], contact: parts[1], registrar: parts[2])
+        }
+    }
+}

@@ -26,10 +26,13 @@ extension FailoverNode {
 
     func keepTrunks() async {
         guard let client = server as? ManagementClient else { return }
-        var (registrar, watches) = (Registrar?.none, [UInt64: TrunkWatch]())
+        // Different tags can have the same fencing number.
+        var (registrar, watches) = (Registrar?.none, [WireName: (lease: UInt64, watch: TrunkWatch)]())
+        var switcher = await TrunkSwitcher(client, file: configuration.trunkFile, logger: configuration.logger)
         while !Task.isCancelled {
             let (leases, start) = (working, ContinuousClock.now)
-            watches = watches.filter { leases.values.contains($0.key) }
+            watches = watches.filter { leases[$0.key] == $0.value.lease }
+            await switcher.finish()
             for tag in trunkFaults.keys where leases[tag] == nil { noteTrunks(of: tag, nil) }
             var pause = Duration.seconds(2)
             if !leases.isEmpty, let (trunks, ignoresTags) = try? await readTrunks(client, &registrar) {
@@ -37,11 +40,12 @@ extension FailoverNode {
                 pause = trunks.isEmpty ? .seconds(10) : max(pause, min((.now - start) * 20, .seconds(30)))
                 for (tag, lease) in leases {
                     let own = trunks.filter { $0.cluster == configuration.cluster && $0.tag == "\(tag)" }
-                    let actions = watches[lease, default: TrunkWatch()].read(
-                        own, ignoresTags: ignoresTags, at: clock.now)
-                    for action in actions where working[tag] == lease { await perform(action, client) }
+                    var watch = watches[tag]?.watch ?? TrunkWatch()
+                    let actions = watch.read(own, ignoresTags: ignoresTags, at: clock.now)
+                    watches[tag] = (lease, watch)
+                    await switcher.perform(actions) { await self.working[tag] == lease }
                     if !actions.isEmpty { pause = .milliseconds(200) }
-                    guard let watch = watches[lease], working[tag] == lease else { continue }
+                    guard working[tag] == lease else { continue }
                     let remedy = ignoresTags ? "; \(Trunk.remedyForIgnoredTags)" : ""
                     noteTrunks(of: tag, watch.faults.map { $0 + remedy })
                     if let hasFailed = watch.hasFailed {
@@ -66,21 +70,6 @@ extension FailoverNode {
             known?.ignoresTags = ignoresTags
         }
         return (trunks, known?.ignoresTags == true)
-    }
-
-    /// No command registers a trunk, but the server does so for one that is switched off and on.
-    private func perform(_ action: TrunkWatch.Action, _ client: ManagementClient) async {
-        if case .reload(let trunk) = action { try? await client.change(trunk, .reload, within: Self.timeout) }
-        guard case .register(let trunk) = action, !Task.isCancelled else { return }
-        // This task is unstructured, because the server stores the switch: it must be undone even during a shutdown.
-        await Task {
-            try? await client.change(trunk, .disable, within: Self.timeout)
-            for _ in 0..<3 {
-                if (try? await client.change(trunk, .enable, within: Self.timeout)) != nil { return }
-                try? await Task.sleep(for: .seconds(1))
-            }
-            configuration.logger.error("the trunk \(trunk.aor.printable) may have stayed switched off: run reg_enable")
-        }.value
     }
 
     private func noteTrunks(of tag: WireName, _ faults: String?) {

@@ -38,6 +38,8 @@ public actor FailoverNode: Service {
         package var adopts = false
         /// The file that keeps drained servers over a restart of all nodes.
         package var orderFile: String?
+        /// The file that lists trunks while they are switched off and on.
+        package var trunkFile: String?
 
         public init(cluster: Int32, server: Int32, tags: [WireName], lease: Duration) {
             self.cluster = cluster

@@ -22,7 +22,7 @@ extension GossipNode {
         if case .store = step.action { return false }
         let flag = step.action.flag
         guard gate.holds(flag) else { return false }
-        if case .event(.acquired(_, let fence)) = step.action { unusable.insert(fence) }
+        if case .event(.acquired(let flag, let fence)) = step.action { unusable[flag] = fence }
         if case .event = step.action, flag != nil {
             gate.hold(step, about: flag)
         } else if gate.count < Self.waitingLimit {
@@ -43,7 +43,9 @@ extension GossipNode {
         repeat {
             await store(remembered)
             for step in gate.endWrite() {
-                if case .event(.acquired(_, let fence)) = step.action { unusable.remove(fence) }
+                if case .event(.acquired(let flag, let fence)) = step.action, unusable[flag] == fence {
+                    unusable[flag] = nil
+                }
                 perform(step)
             }
         } while !isStopped && gate.beginWrite()

@@ -109,7 +109,7 @@ extension GossipNode {
 
     /// Returns the fencing number if this node owns the flag now, otherwise nil (GS-32).
     public func owns(_ flag: WireName) -> UInt64? {
-        member.owns(flag, at: clock.now).flatMap { unusable.contains($0) ? nil : $0 }
+        member.owns(flag, at: clock.now).flatMap { unusable[flag] == $0 ? nil : $0 }
     }
 
     /// Returns the owner of a flag, as far as this node knows; nil if it has no owner.

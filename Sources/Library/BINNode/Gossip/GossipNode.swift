@@ -105,8 +105,8 @@ public actor GossipNode: Service, MemberNode {
     var gate = StoreGate<GossipStep>()
     /// The latest content of the memory file, which may not be on disk yet.
     var remembered: [UInt8] = []
-    /// The fencing numbers of the flags that this node has got, but may use only after the next write.
-    var unusable: Set<UInt64> = []
+    /// The flags that this node has got, but may use only after a write, with their fencing numbers.
+    var unusable: [WireName: UInt64] = [:]
     package internal(set) var disk = DiskState()
     /// The time for which a task waits in order to push changes, in nanoseconds.
     var awaitedPush = Int64.max

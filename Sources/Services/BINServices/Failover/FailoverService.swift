@@ -112,7 +112,8 @@ package struct FailoverService: Sendable {
         if plan.check != nil { configuration.check = { await commands.check() } }
         if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
         configuration.adopts = adopts
-        configuration.orderFile = orderFile(plan, at: path, own)
+        configuration.orderFile = stateFile(plan, at: path, own).map { $0 + ".orders" }
+        configuration.trunkFile = stateFile(plan, at: path, own).map { $0 + ".trunks" }
         let client = server.client
         let failover = FailoverNode(configuration, gossip: gossip, cluster: cluster, server: client)
         let (comparison, events) = (PlanComparison(plan: plan, node: node, client: client), failover.events())
@@ -171,14 +172,14 @@ package struct FailoverService: Sendable {
         memoryFolder.map { "\($0)/\(name(plan, own))" }
     }
 
-    /// Returns the file for drained servers. Without a memory, it is among the user's states, and belongs to one plan file.
-    private func orderFile(_ plan: FailoverPlan, at path: String, _ own: FailoverPlan.Node) -> String? {
-        if let memory = memoryFile(plan, own) { return memory + ".orders" }
+    /// Returns the beginning of the paths of further files. Without a memory, it is among the user's states, and belongs to one plan file.
+    private func stateFile(_ plan: FailoverPlan, at path: String, _ own: FailoverPlan.Node) -> String? {
+        if let memory = memoryFile(plan, own) { return memory }
         let states = environmentVariable("XDG_STATE_HOME") ?? environmentVariable("HOME").map { "\($0)/.local/state" }
         var hash = FNVHash()
         let folder = path.hasPrefix("/") ? "" : (environmentVariable("PWD") ?? "") + "/"
         for byte in (folder + path).utf8 { hash.combine(UInt64(byte)) }
-        return states.map { "\($0)/opensips-bin/\(name(plan, own))-\(String(hash.value, radix: 16)).orders" }
+        return states.map { "\($0)/opensips-bin/\(name(plan, own))-\(String(hash.value, radix: 16))" }
     }
 
     private func name(_ plan: FailoverPlan, _ own: FailoverPlan.Node) -> String {

@@ -60,6 +60,13 @@ package struct PlanComparison: Sendable {
         }
     }
 
+    /// Returns why the routing script cannot get the shared state, as sentences.
+    package func scriptFaults() async throws(ManagementError) -> [String] {
+        guard let state = plan.state else { return [] }
+        let obstacle = ScriptState.obstacle(to: state, try await client.commandNames(within: .seconds(5)))
+        return obstacle.map { ["the script cannot read the shared state, because \($0)"] } ?? []
+    }
+
     /// Warns of the differences, as soon as the server answers.
     func report(to output: any EventOutput) async throws {
         var hasFailed = false
