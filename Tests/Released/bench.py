@@ -107,6 +107,8 @@ class Bench(contextlib.ExitStack):
                 ask("hset", key, *pair)
             for pair in value.get("zset", []):
                 ask("zadd", key, *reversed(pair))
+            if "string" in value:
+                ask("set", key, value["string"])
         return f"redis://127.0.0.1:{port}", ask
 
     def request(self, port, path, method="GET", body=None):

@@ -168,7 +168,7 @@ def gossip():
     output = bench.start(f"gossip --id 1 --listen bin:127.0.0.1:{free_port()} --flag duty=1 --json --http {port}")
     routes("gossip", port, "/state/key", "PUT", b"value")
     settle()
-    routes("gossip", port, "/ /members /owners /state /events /metrics /healthz")
+    routes("gossip", port, "/ /members /owners /state /state/key /events /metrics /healthz")
     for name in ("members", "owners", "state set key 1", "state get key", "state delete key"):
         command(f"gossip {name}", f"--http {port}")
     routes("gossip", port, "/state/key", "DELETE")
@@ -179,7 +179,7 @@ def failover():
     port, plan = free_port(), bench.folder / "failover.yaml"
     plan.write_text(re.sub("25560|5555|8888", lambda _: str(free_port()), plan.read_text()))
     output = bench.start(f"failover --plan {plan} --id 3 --witness --memory . --json --http {port}")
-    routes("failover", port, "/failover /metrics")
+    routes("failover", port, "/failover /metrics /members /owners /state")
     health("failover", port)
     command("failover status", f"--http {port}")
     routes("failover", port, "/tags/vip /drained/1", "PUT", b"2")

@@ -69,6 +69,23 @@ class Specimens(OnBench):
         self.mirror("redis-4.0", "4.0", url)
         self.bench.until("version", lambda: ask("get", "opensips-bin:version") == b"1\n")
 
+    def test_redis_of_version_2(self):
+        url = self.bench.redis("redis-version-2.json")[0]
+        kinds = ("contacts", "dialogs")
+        self.expect("redis-version-2", {kind: in_order(self.bench.records(f"{kind} --store {url}")) for kind in kinds})
+
+    def test_each_redis_keeps_its_form(self):
+        joining = self.bench.node()
+        (self.folder / "empty.json").write_text("{}")
+        for node, specimen, version in ((9, "redis-4.0.json", b"1\n"), (8, "empty.json", b"2\n")):
+            url, ask = self.bench.redis(specimen)
+            self.bench.start(f"mirror {joining(node)} --to {url} --restore")
+            self.bench.until("the version", lambda ask=ask, version=version: ask("get", "opensips-bin:version") == version)
+            keys = self.bench.until("a contact", lambda ask=ask: ask("keys", "contacts:*").decode().split())
+            value = ask("hvals", keys[0]).decode().splitlines()[0]
+            self.assertIn("aor", json.loads(value[35:]))
+            self.assertEqual(value[:35].isspace(), version == b"2\n")
+
     def test_notes_of_mirrors(self):
         self.assertEqual(len(self.bench.records("contacts --store mirror-status.db")), 5)
         for store, time in (("mirror-status.db", "13:17:01"), (self.bench.redis("redis-status.json")[0], "13:17:05")):

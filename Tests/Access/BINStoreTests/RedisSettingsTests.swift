@@ -75,7 +75,8 @@
             #expect(await store.warnings.first?.contains("maxmemory-policy is volatile-ttl") == true)
             try await store.write([.contact(serial: 1, Self.phone(1))])
             _ = try RedisServers.ask(address, "CONFIG SET maxmemory 1")
-            try await RedisServers.wait { try RedisServers.ask(address, "DBSIZE").integer == 1 }
+            // The marks of the version and of the cluster have no lifetime.
+            try await RedisServers.wait { try RedisServers.ask(address, "DBSIZE").integer == 2 }
             _ = try RedisServers.ask(address, "CONFIG SET maxmemory 100mb")
             #expect(try await store.count(of: .contacts, at: 0) == 0)
             let records = try await store.maintain { replica }
