@@ -13,6 +13,7 @@ import json
 import os
 import re
 import select
+import shutil
 import signal
 import socket
 import sqlite3
@@ -31,6 +32,7 @@ import live
 from live import Tool, address, url, wait
 
 GUIDE = (Path(__file__).resolve().parents[2] / "Guides/recipes.md").read_text()
+SPECIMENS = Path(__file__).resolve().parents[1] / "Released/stored"
 OUTSIDE = address(100)
 SLOW_DISK = """
 #include <sys/syscall.h>
@@ -84,7 +86,7 @@ class Outside:
     """Phones and a provider. Answers each request, and notes its time, first line, To and sender."""
 
     def __init__(self):
-        self.requests, self.deaf, self.serial = [], set(), itertools.count()
+        self.requests, self.deaf, self.refused, self.serial = [], set(), set(), itertools.count()
         self.listener, self.client = (socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for _ in range(2))
         self.listener.bind((OUTSIDE, 5060))
         self.client.bind((OUTSIDE, 5062))
@@ -99,7 +101,8 @@ class Outside:
                 user = re.search(r"\nTo: <?sip:([^@>]*)", data.decode())[1]
                 self.requests.append((time.time(), lines[0].split()[0], user, node))
                 kept = [line for line in lines if line.startswith(("Via", "From", "To", "Call-ID", "CSeq", "Contact"))]
-                self.listener.sendto("\r\n".join(["SIP/2.0 200 OK", *kept, "Content-Length: 0", "", ""]).encode(), source)
+                status = "SIP/2.0 403 No" if user in self.refused else "SIP/2.0 200 OK"
+                self.listener.sendto("\r\n".join([status, *kept, "Content-Length: 0", "", ""]).encode(), source)
 
     def senders(self, method, since):
         """Returns the servers that have sent a request about each user."""
@@ -142,7 +145,7 @@ class Cluster(live.Cluster):
         """Starts servers, each with the lines that `text` returns for it."""
         self.kill()
         self.folder, self.nodes = Path(tempfile.mkdtemp(dir=self.directory)), {}
-        self.outside.deaf.clear()
+        self.outside.deaf, self.outside.refused = set(), set()
         (self.folder / "key").write_text(os.urandom(32).hex())
         (self.folder / "key").chmod(0o600)
         self.servers = [Server(self.checkout, self.directory, n) for n in range(1, count + 1)]
@@ -236,6 +239,27 @@ def trunks_leave_a_server_that_the_provider_does_not_hear(cluster):
     wait("the failed trunks are registered", lambda: registered_by(cluster, old, start), 5)
 
 
+def each_of_several_tags_tries_a_refused_trunk_once(cluster):
+    def text(server):
+        lines = with_trunks(server) + 'modparam("clusterer", "sharing_tag", "other/1=backup")\n'
+        with contextlib.closing(sqlite3.connect(f"{server.directory}/trunks.db")) as database, database:
+            database.execute("update registrant set cluster_shtag = 'other/1' where id < 3")
+        return lines
+
+    cluster.begin(2, text)
+    cluster.outside.refused, start = {"t0", "t2"}, time.time()
+    (cluster.folder / "state1").mkdir()
+    shutil.copy(SPECIMENS / "failover.trunks", cluster.folder / "state1/failover-1-1-5581.trunks")
+    cluster.agents((1, 2, 3), recipe("Trunks", "yaml").replace("tags:", "tags:\n  - {name: other, preference: [1, 2]}"))
+    wait("status names the trunks", lambda: cluster.status(3)[1].count("(refused)") == 2, 60)
+    wait("a trunk that a crash has left off is on", lambda: "'no'" not in str(cluster.servers[0].ask("reg_list")))
+    for _ in range(10):
+        assert cluster.status(3)[1].count("(refused)") == 2
+        time.sleep(1)
+    attempts = [user for at, _, user, _ in cluster.outside.requests if at > start and user in ("t0", "t2")]
+    assert sorted(attempts) == ["t0", "t2"], attempts
+
+
 def trunks_without_clustering_are_reported(cluster):
     cluster.begin(2, lambda server: with_trunks(server).replace('"enable_clustering", 1', '"hash_size", 1'))
     cluster.agents((1, 2, 3), recipe("Trunks", "yaml"))
@@ -321,6 +345,13 @@ def scripts_share_a_block_list(cluster):
     wait("a restarted server does, too", lambda: is_blocked(2), 5)
     assert cluster.say("gossip", "state", "delete", f"block/{OUTSIDE}", "--http", 8082)[0] == 0
     wait("any node can lift the block", lambda: not is_blocked(1) and not is_blocked(2), 3)
+    outside.ask(1, "block")
+    wait("the address is blocked", lambda: is_blocked(1), 3)
+    cluster.nodes[1].stop()
+    cluster.agents([1], recipe("Shared values in a routing script", "yaml"))
+    wait("the agent is back", lambda: cluster.say("gossip", "state", "get", "server/status", "--node", 1, "--http", 8081)[0] == 0)
+    assert cluster.say("gossip", "state", "delete", f"block/{OUTSIDE}", "--http", 8081)[0] == 0
+    wait("it lifts the block of its earlier process", lambda: not is_blocked(1), 2)
     outside.write(2, "own", "2")
     outside.ask(1, "block")
     wait("the address is blocked again", lambda: is_blocked(1) and is_blocked(2) and outside.read(1, "state/own"), 3)
@@ -348,7 +379,9 @@ def values_of_scripts_are_quick_and_stay_text(cluster):
     for key, value in texts.items():
         outside.write(1, key, value)
         wait(f"{key} arrives", lambda key=key, value=value: outside.read(2, f"state/{key}") == value, 3)
-    assert outside.read(2, "node/1/load") == "0"
+    outside.ask(1, "write", "Key: k")
+    wait("a missing value deletes the key", lambda: not outside.read(2, "state/k"), 3)
+    assert outside.read(2, "node/1/load") == "0", "a key of a script has replaced the load"
     for key, value in (("x" * 129, "y"), ("long", "y" * 513), ("long", "y" * 30_000)):
         outside.write(1, key, value)
     wait("the long ones are counted", lambda: metric(1, 'bin_state_writes_refused_total{reason="too_long"}') == 3, 3)
@@ -357,7 +390,18 @@ def values_of_scripts_are_quick_and_stay_text(cluster):
         if number % 500 == 0:
             wait("the keys arrive", lambda number=number: outside.read(2, f"state/many{number}"))
     wait("all have arrived", lambda: outside.read(2, "state/many9989") == "9989")
-    assert all(outside.read(2, f"state/many{number}") == str(number) for number in range(9990))
+    for _ in range(4):
+        missing = [number for number in range(9990) if outside.read(2, f"state/many{number}") != str(number)]
+        assert not missing, f"{len(missing)} keys are missing, such as {missing[:5]}"
+        time.sleep(5)
+
+    def microseconds(user):
+        start = time.perf_counter()
+        outside.ask(2, user)
+        return (time.perf_counter() - start) * 1e6
+
+    extra = statistics.median(microseconds("screen") - microseconds("other") for _ in range(2000))
+    print(f"    a read among 10,000 keys adds {extra:.0f} µs to a request")
 
 
 def requests_go_to_the_least_loaded_node(cluster):
@@ -446,6 +490,7 @@ def an_election_ends_with_a_distant_witness_or_says_why_not(cluster):
 SCENARIOS = [
     trunks_follow_their_tag_at_once,
     trunks_leave_a_server_that_the_provider_does_not_hear,
+    each_of_several_tags_tries_a_refused_trunk_once,
     trunks_without_clustering_are_reported,
     each_site_pings_its_phones_in_a_split,
     an_available_tag_has_an_owner_on_each_side,

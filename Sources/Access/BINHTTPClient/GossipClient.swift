@@ -26,14 +26,18 @@ package struct GossipClient: Sendable {
     }
 
     /// Sets a key in the shared state of the member, or deletes it if `value` is nil.
-    package func set(_ key: String, to value: String?, lifetime: Int32? = nil) async throws {
+    /// - Returns: the answer, which is `ok` unless it has a warning.
+    @discardableResult
+    package func set(_ key: String, to value: String?, lifetime: Int32? = nil) async throws -> String {
         try await change("/state/\(RequestTarget.encode(key))" + (lifetime.map { "?lifetime=\($0)" } ?? ""), to: value)
     }
 
     /// Sends a PUT request with `value`, or a DELETE request if `value` is nil.
-    package func change(_ path: String, to value: String?) async throws {
+    @discardableResult
+    package func change(_ path: String, to value: String?) async throws -> String {
         let (status, answer) = try await ask(value == nil ? .DELETE : .PUT, path, value.map { Array($0.utf8) })
         guard status == .ok else { throw Failure(description: firstLine(answer)) }
+        return firstLine(answer)
     }
 
     /// Calls `receive` for each event of the member, until `receive` returns false.

@@ -12,7 +12,7 @@ extension FailoverPlan {
         package var tags: [String] = []
         package var management = ""
         package var witness: String?
-        /// The servers of each site, and the address of its witness. A tag belongs to the site whose name it contains.
+        /// The servers of each site, and the address of its witness. A tag belongs to the site whose name is one of its words.
         package var sites: [(name: String, servers: [Int32], witness: String?)] = []
 
         package init(cluster: Int32, _ listing: ClusterListing) { (self.cluster, self.listing) = (cluster, listing) }
@@ -22,7 +22,8 @@ extension FailoverPlan {
 
         /// Returns the servers that can have a tag, the best one first.
         package func preference(of tag: String) -> [Int32] {
-            let site = sites.filter { tag.contains($0.name) }.max { $0.name.count < $1.name.count }
+            let words = tag.split { !$0.isLetter && !$0.isNumber }.map(String.init)
+            let site = sites.first { $0.name == tag } ?? sites.first { words.contains($0.name) }
             let ids = site?.servers ?? servers.keys.sorted()
             let isFirst = { (id: Int32) in id == listing.node && listing.tags[tag] == true }
             return ids.filter(isFirst) + ids.filter { !isFirst($0) }

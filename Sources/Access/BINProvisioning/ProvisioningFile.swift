@@ -20,10 +20,10 @@ package struct ProvisioningFile: Sendable {
     /// - Throws: ``ProvisioningError``, whose description begins with the path of the file.
     package func read(cluster: Int32?, node: Int32?, release: Release?) throws(ProvisioningError) -> Provisioning {
         // Such a URL usually has a password, so the error does not repeat it.
-        if let scheme = path.firstMatch(of: /^([A-Za-z]+):\/\//)?.1 {
+        if let scheme = path.firstMatch(of: /^([A-Za-z]+):\/\//)?.1 ?? (path.hasPrefix("sqlite:/") ? "sqlite" : nil) {
             throw ProvisioningError(
                 scheme.lowercased() == "sqlite"
-                    ? "an SQLite database is named by the path of its file, without sqlite://"
+                    ? "an SQLite database is named by the path of its file, without sqlite:"
                     : "a file is expected, not a \(scheme) URL. For nodes in a database, ask a server with --mi")
         }
         do throws(ProvisioningError) {

@@ -24,12 +24,14 @@ package struct CacheFeed: Sendable {
         }
     }
 
-    /// The number of values that are stored again per second. With more keys, each lives longer.
-    private static let rate = 200
+    /// The least mean time between two values that are stored again. With more keys, each lives longer.
+    private static let leastPause = Duration.milliseconds(5)
     /// The largest number of keys. Further ones are left out.
     package static let limit = 50_000
 
     private let leastLifetime: Int
+    /// The mean time that a command has lately taken.
+    private var commandTime = Duration.zero
     private var values: [[UInt8]: Value] = [:]
     /// The keys that have changed, oldest last, and those that have changed after them.
     private var changed: (taken: [[UInt8]], added: [[UInt8]]) = ([], [])
@@ -44,7 +46,16 @@ package struct CacheFeed: Sendable {
     package init(lifetime: Int) { leastLifetime = lifetime }
 
     package var count: Int { values.count }
-    package var lifetime: Int { max(leastLifetime, 3 * values.count / Self.rate) }
+
+    /// The lifetime of a value in seconds. Storing all again takes at most a quarter of the server's time for commands.
+    package var lifetime: Int {
+        max(leastLifetime, Int((max(Self.leastPause, commandTime * 4) * 3 * values.count).components.seconds))
+    }
+
+    /// Call this after each command that the server has performed.
+    package mutating func performed(in time: Duration) {
+        commandTime += (min(time, .milliseconds(50)) - commandTime) / 64
+    }
 
     package mutating func set(_ key: [UInt8], to value: Value?) {
         guard values[key] != value, values[key] != nil || values.count < Self.limit else { return }
@@ -57,6 +68,11 @@ package struct CacheFeed: Sendable {
             var seen: Set<[UInt8]> = []
             changed.added = changed.added.filter { isChanged.contains($0) && seen.insert($0).inserted }
         }
+    }
+
+    /// Removes a key from the cache even if this feed has never stored it.
+    package mutating func purge(_ key: [UInt8]) {
+        if values[key] == nil, isChanged.count < Self.limit { failed(.remove(key: key)) }
     }
 
     /// Returns the keys whose values differ from those of a complete list, the removed ones first.
@@ -72,11 +88,6 @@ package struct CacheFeed: Sendable {
     package mutating func restore(at now: Instant) {
         due = values.isEmpty ? [:] : [Self.second(now): Set(values.keys)]
         second = values.mapValues { _ in Self.second(now) }
-    }
-
-    /// Returns whether a value has waited so long to be stored again that it may soon expire.
-    package func isOverdue(at now: Instant) -> Bool {
-        due.keys.min().map { $0 + Int64(lifetime / 3) <= Self.second(now) } ?? false
     }
 
     /// Call this for a command that the server may not have performed.

@@ -61,6 +61,9 @@ extension GossipSite {
             case .hasLeft: return .text(.serviceUnavailable, "the node has left the gossip")
             }
         }
-        return .text(.ok, "ok")
+        let isLeftOut =
+            replaces && request.method == .PUT && (request.body.isEmpty || !ScriptWrite.fits(key, request.body))
+        return .text(
+            .ok, isLeftOut ? "ok, but routing scripts get only texts of 1 to \(ScriptWrite.longest.value) bytes" : "ok")
     }
 }

@@ -1,5 +1,6 @@
 import BINFormats
 import BINMessages
+import Foundation
 import ManagementProtocol
 import Testing
 
@@ -35,6 +36,14 @@ private func moment(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds 
             #expect(watch.read([try trunk("a", state)], ignoresTags: false, at: moment(time)) == [])
             #expect((watch.hasFailed == true) == (time == seconds))
         }
+    }
+
+    @Test func `the specimen of the file of trunks opens, and a later version does not`() throws {
+        let path = #filePath.split(separator: "/Access/")[0] + "/Released/stored/failover.trunks"
+        let bytes = try Array(Data(contentsOf: URL(fileURLWithPath: String(path))))
+        let names = try #require(Trunk.Name.list(in: bytes))
+        #expect(names.map(\.contact) == ["sip:t4@127.0.34.1"] && Trunk.Name.text(of: names) == bytes)
+        #expect(Trunk.Name.list(in: Array("opensips-bin failover trunks 2\n".utf8)) == nil)
     }
 
     @Test func `a server that would never renew a registration is not made to begin one`() throws {
@@ -73,6 +82,8 @@ private func moment(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds 
         for number in 0..<10_000 { feed.set(Array("\(number)".utf8), to: CacheFeed.Value([1])) }
         while feed.nextChange(at: moment(0)) != nil {}
         #expect(feed.lifetime == 150 && feed.nextRepetition(at: moment(49)) == nil)
-        #expect(feed.nextRepetition(at: moment(50)) != nil && !feed.isOverdue(at: moment(99)))
+        #expect(feed.nextRepetition(at: moment(50)) != nil)
+        for _ in 0..<1000 { feed.performed(in: .milliseconds(10)) }
+        #expect((1190...1200).contains(feed.lifetime), "a slow server gets fewer")
     }
 }

@@ -390,8 +390,22 @@ private func echo(_ request: HTTPRequest) -> HTTPResponse {
             let large = [UInt8](repeating: 1, count: 10_000)
             let first = try await call.ask(.PUT, "/state/a", body: large)
             #expect(first.status == .ok)
-            let second = try await call.ask(.PUT, "/state/b", body: large)
+            let second = try await call.ask(.PUT, "/state/b", body: large + large)
             #expect(second.status == .insufficientStorage)
+        }
+    }
+
+    @Test func `a key gives its bare value, has a lifetime, and belongs to the site of its node`() async throws {
+        try await site { call, _ in
+            #expect(try await call.ask(.PUT, "/state/a/b?lifetime=600", body: Array("<b>".utf8)).status == .ok)
+            #expect(try await call.ask(.PUT, "/state/a/b?lifetime=soon", body: []).status == .badRequest)
+            #expect(try await call.ask(.GET, "/state/a/b", body: nil).body == Array("<b>".utf8))
+            #expect(try await call.ask(.GET, "/state/a/b?site=elsewhere", body: nil).status == .notFound)
+            let listed = try JSONParser.parse(await call.ask(.GET, "/state?key=a/b", body: nil).body)["state"]?.array?
+                .first
+            #expect(listed?["status"] == "alive" && (1...600).contains(listed?["lifetime"]?.integer ?? 0))
+            #expect(try await call.ask(.DELETE, "/state/a/b", body: nil).status == .ok)
+            #expect(try await call.ask(.GET, "/state/a/b", body: nil).status == .notFound)
         }
     }
 }

@@ -28,13 +28,15 @@ struct ScriptInbox: Sendable {
             .channelOption(.socketOption(.so_rcvbuf), value: 4 << 20)
             .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 1 << 14))
             .channelInitializer { $0.pipeline.addHandler(Receiver(continuation)) }
-            .bind(host: "127.0.0.1", port: 0).get()
+            .bind(to: SocketAddress(ipAddress: "127.0.0.1", port: 0)).get()
     }
 
     var port: Int { channel.localAddress?.port ?? 0 }
 
     /// Passes on the changes until the task is cancelled, and counts those that are refused.
-    func run(_ take: (ScriptWrite) async throws(ScriptWrite.Refusal) -> Void) async {
+    /// - Parameter report: receives a sentence about each kind of refusal, at most once a minute.
+    func run(_ take: (ScriptWrite) async throws(ScriptWrite.Refusal) -> Void, report: (String) -> Void) async {
+        var reported: [ScriptWrite.Refusal: ContinuousClock.Instant] = [:]
         defer { channel.close(promise: nil) }
         let accepted = Counter(label: "bin_state_writes")
         for refusal in ScriptWrite.Refusal.allCases { Self.count(refusal, by: 0) }
@@ -44,6 +46,9 @@ struct ScriptInbox: Sendable {
                 accepted.increment()
             } catch {
                 Self.count(error)
+                guard reported[error].map({ .now - $0 > .seconds(60) }) ?? true else { continue }
+                reported[error] = .now
+                report("a change of the script is refused, because \(error.reason)")
             }
         }
     }

@@ -4,6 +4,7 @@ import BINMember
 import BINMessages
 import BINNode
 import BINProvisioning
+import BINWeb
 import BINWire
 import ManagementProtocol
 
@@ -37,6 +38,7 @@ extension ScriptState {
                 await announce(ScriptValues.statusKey, "down")
                 note(reading: "\(error)")
             }
+            await announce(FailoverSite.scriptKey, silentSince == nil ? String((problem ?? "").prefix(200)) : "")
             // This also lets the cache get the values that are due again.
             changes.continuation.yield()
         } while (try? await Task.sleep(for: .milliseconds(500))) != nil
@@ -58,16 +60,22 @@ extension ScriptState {
         state.act { $0.isReachable = $0.hasCache }
     }
 
+    /// Returns why a server with some commands cannot have the cache, as a phrase after "because".
+    static func obstacle(to settings: StateSettings, _ commands: Set<String>) -> String? {
+        settings.cache.hasPrefix("local") && !ManagementRequest.localCache.isAmong(commands)
+            ? "the server does not load the module cachedb_local" : nil
+    }
+
     private func meet(startedAt start: String?) async throws(ManagementError) -> Process {
         let commands = try await client.commandNames(within: Self.timeout)
-        let hasCache = !settings.cache.hasPrefix("local") || ManagementRequest.localCache.isAmong(commands)
+        let obstacle = Self.obstacle(to: settings, commands)
         let writes = try await client.raises(ScriptWrite.event, within: Self.timeout)
         state.act { [now = clock.now] state in
             state.facts.restore(at: now)
             state.keys.restore(at: now)
-            (state.hasCache, state.obstacles.writing) = (hasCache, nil)
+            (state.hasCache, state.obstacles.writing) = (obstacle == nil, nil)
         }
-        note(reading: hasCache ? nil : "the server does not load the module cachedb_local")
+        note(reading: obstacle)
         return Process(
             start: start, hasTags: ManagementRequest.tags.isAmong(commands), subscribeAt: writes ? .now : nil)
     }

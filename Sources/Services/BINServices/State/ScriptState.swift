@@ -56,8 +56,12 @@ final class ScriptState: Service {
             await withDiscardingTaskGroup { tasks in
                 tasks.addTask { await self.watchServer(port: inbox.port) }
                 tasks.addTask { await self.feedCache() }
-                tasks.addTask { await inbox.run(self.take) }
-                for stream in streams { tasks.addTask { for await change in stream { await self.follow(change.key) } } }
+                tasks.addTask { await inbox.run(self.take) { self.output.complain("warning: \($0)") } }
+                for stream in streams {
+                    tasks.addTask {
+                        for await change in stream { await self.follow(change.key, isDeleted: change.value == nil) }
+                    }
+                }
                 tasks.addTask {
                     for await event in events where event.event.changesMembers { await self.followAll() }
                 }
@@ -78,7 +82,7 @@ final class ScriptState: Service {
 
     // MARK: The values
 
-    private func follow(_ key: [UInt8]) async {
+    private func follow(_ key: [UInt8], isDeleted: Bool = false) async {
         let (value, facts) = await gossip.read { member, now in
             (
                 ScriptValues.value(of: key, in: member, at: now),
@@ -87,6 +91,8 @@ final class ScriptState: Service {
         }
         state.act { state in
             state.keys.set(ScriptValues.name(of: key), to: value)
+            // An earlier process may have left the key in the cache.
+            if isDeleted, value == nil, ScriptWrite.fits(key, []) { state.keys.purge(ScriptValues.name(of: key)) }
             if let facts { state.facts.setAll(facts) }
         }
         changes.continuation.yield()
@@ -109,39 +115,41 @@ final class ScriptState: Service {
     // MARK: The cache
 
     private func feedCache() async {
-        var signals = changes.stream.makeAsyncIterator()
-        while await signals.next() != nil {
-            while !Task.isCancelled, let (command, isFact, isChange) = nextCommand() {
-                do throws(ManagementError) {
-                    try await client.perform(
-                        command, cache: settings.cache, prefix: settings.prefix, within: Self.timeout)
-                    note(reading: nil)
-                    // Leaves the management interface to others for most of the time.
-                    if !isChange { try? await Task.sleep(for: .milliseconds(1)) }
-                } catch {
-                    state.act { if isFact { $0.facts.failed(command) } else { $0.keys.failed(command) } }
-                    guard case .refused = error else { break }
-                    note(reading: "the server refuses to write to its cache '\(settings.cache)': \(error)")
-                    // The server logs an error for each attempt.
-                    try? await Task.sleep(for: .seconds(10))
-                }
+        for await _ in changes.stream {
+            // Changes and repetitions take turns, so that neither starves the other.
+            while !Task.isCancelled, state.act({ $0.isReachable }) {
+                let fact = await send(\.facts) { $0.nextChange(at: $1) ?? $0.nextRepetition(at: $1) }
+                let change = await send(\.keys) { $0.nextChange(at: $1) }
+                let repetition = await send(\.keys) { $0.nextRepetition(at: $1) }
+                guard fact || change || repetition else { break }
+                // Leaves the management interface to others.
+                if !fact, !change { try? await Task.sleep(for: .milliseconds(1)) }
             }
         }
     }
 
-    private func nextCommand() -> (command: CacheFeed.Command, isFact: Bool, isChange: Bool)? {
-        let now = clock.now
-        return state.act { state in
-            guard state.isReachable else { return nil }
-            if let command = state.facts.nextChange(at: now) ?? state.facts.nextRepetition(at: now) {
-                return (command, true, true)
+    /// Sends the next command of a feed, and returns whether there was one.
+    private func send(
+        _ feed: any WritableKeyPath<State, CacheFeed> & Sendable,
+        _ next: (inout CacheFeed, Instant) -> CacheFeed.Command?
+    ) async -> Bool {
+        let (now, start) = (clock.now, ContinuousClock.now)
+        guard let command = state.act({ $0.isReachable ? next(&$0[keyPath: feed], now) : nil }) else { return false }
+        do throws(ManagementError) {
+            try await client.perform(command, cache: settings.cache, prefix: settings.prefix, within: Self.timeout)
+            state.act { $0[keyPath: feed].performed(in: .now - start) }
+            note(reading: nil)
+        } catch {
+            state.act { state in
+                state[keyPath: feed].failed(command)
+                state.isReachable = false
             }
-            // Changes must not keep the other keys from being stored again.
-            if let command = state.keys.isOverdue(at: now) ? nil : state.keys.nextChange(at: now) {
-                return (command, false, true)
-            }
-            return state.keys.nextRepetition(at: now).map { ($0, false, false) }
+            guard case .refused = error else { return true }
+            note(reading: "the server refuses to write to its cache '\(settings.cache)': \(error)")
+            // The server logs an error for each attempt.
+            try? await Task.sleep(for: .seconds(10))
         }
+        return true
     }
 
     func note(reading obstacle: String?) {

@@ -1,3 +1,4 @@
+import BINFailover
 import BINGossip
 import BINMessages
 import ManagementProtocol
@@ -17,7 +18,7 @@ enum ScriptValues {
     static func key(named name: [UInt8]) -> [UInt8] { Array(name.dropFirst(keyPrefix.count)) }
 
     static func concernsFacts(_ key: [UInt8]) -> Bool {
-        [statusKey, tagsKey, addressKey, GossipKey.load].contains(key)
+        [statusKey, tagsKey, addressKey, GossipKey.load].contains(key) || key.starts(with: "failover/drain/".utf8)
     }
 
     /// Returns the values about nodes and tags.
@@ -40,6 +41,9 @@ enum ScriptValues {
             for tag in text(tagsKey)?.split(separator: "\n") ?? [] { set("tag/\(tag)", "\(node)") }
             guard let weight = member.load(of: node)?.weight else { continue }
             set("node/\(node)/load", "\(weight)")
+            let drain = Order(.drain(node, true), at: 0)
+            let order = member.value(drain.key, of: node).flatMap { Order(key: drain.key, value: $0) }
+            guard order?.content != drain.content else { continue }
             let names = member.groups(of: node).union([text(GossipKey.site)].compactMap(\.self)).map { "/\($0)" }
             for name in [""] + names where weight <= least[name]?.weight ?? .max { least[name] = (weight, node) }
         }

@@ -51,7 +51,7 @@ public struct FailoverSite: Sendable {
             let all = await statuses()
             let lists: [(String, [JSONValue])] = [
                 ("tags", all.flatMap(\.tagObjects)), ("nodes", all.flatMap(\.nodeObjects)),
-                ("problems", all.flatMap(\.problems).map { .string($0) }),
+                ("problems", all.flatMap { $0.problems + $0.trunkFaults }.map { .string($0) }),
                 ("notes", all.flatMap(\.notes).map { .string($0) }),
             ]
             return .json(JSONValue.object(lists.map { ($0, .array($1)) }).text)
@@ -103,6 +103,9 @@ public struct FailoverSite: Sendable {
 
     /// The key with which a node announces its voters and the duration of its leases.
     package static let planKey = Array("failover/plan".utf8)
+
+    /// The key with which a node says why its routing script cannot use the shared state; empty if it can.
+    package static let scriptKey = Array("server/obstacle".utf8)
 
     /// Returns if all parts of the node work, and hangs if one of them hangs.
     package func check() async {

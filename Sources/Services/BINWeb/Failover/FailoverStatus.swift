@@ -88,12 +88,17 @@ struct FailoverStatus: Sendable {
             }
             if tag.activeOn.count > 1 { return "\(name) is active on the servers \(Self.list(tag.activeOn))" }
             guard let owner = tag.owner?.node else { return "\(name) has no owner" + causes(tag) }
-            if tag.states[owner]?.state == .backup { return "\(name) is not active on its owner, server \(owner)" }
-            return remarks[owner]?[.trunks, tag.flag.name].map {
-                "\(name) is on server \(owner), which has not registered \($0.text)"
-            }
+            return tag.states[owner]?.state == .backup ? "\(name) is not active on its owner, server \(owner)" : nil
         }
         return (hasMajority ? [] : ["this node does not see a majority of the nodes"]) + planProblems + ofTags
+    }
+
+    /// The trunks that the owners of tags have not registered, as sentences. They say nothing about the health of this node.
+    var trunkFaults: [String] {
+        tags.compactMap { tag in
+            guard let owner = tag.owner?.node, let remark = remarks[owner]?[.trunks, tag.flag.name] else { return nil }
+            return "the tag \(tag.flag.name) is on server \(owner), which has not registered \(remark.text)"
+        }
     }
 
     /// Returns why each server does not take a tag, as the rest of a sentence.
@@ -115,6 +120,11 @@ struct FailoverStatus: Sendable {
         notes += tags.filter(isOutOfSight).map {
             "the owner of \($0.flag.name) is unknown, because this node does not see most nodes of its site"
         }
+        for member in members where member.status == .alive {
+            guard let text = member.value(FailoverSite.scriptKey), !text.isEmpty else { continue }
+            let reason = String(decoding: text, as: UTF8.self)
+            notes.append("the script of server \(member.node) cannot use the shared state, because \(reason)")
+        }
         let plans = Dictionary(grouping: members.filter { $0.status == .alive }) { $0.value(FailoverSite.planKey) }
         if case let known = plans.compactMap({ plan, members in
             plan.map { (text: String(decoding: $0, as: UTF8.self), nodes: members.map(\.node)) }
@@ -132,7 +142,7 @@ struct FailoverStatus: Sendable {
     /// The first reason why a tag may not move after the next failure; nil without such a reason.
     var doubt: String? {
         let silent = voters.first { !isAlive($0) }
-        return silent.map { "the voter \($0) is not heard" } ?? (ownProblems + problems + notes).first
+        return silent.map { "the voter \($0) is not heard" } ?? (ownProblems + problems + trunkFaults + notes).first
     }
 
     private static func list(_ nodes: [Int32]) -> String { nodes.map(String.init).joined(separator: ", ") }
@@ -144,7 +154,8 @@ struct FailoverStatus: Sendable {
                 ("owner", tag.owner.map { .of($0.node) } ?? .null),
                 ("fence", tag.owner.map { .string("\($0.fence)") } ?? .null),
                 ("preference", .array(tag.flag.preferred.map { .of($0) })),
-                ("activeOn", .array(tag.activeOn.map { .of($0) })), ("policy", .string(tag.flag.policy.rawValue)),
+                ("activeOn", .array(tag.activeOn.map { .of($0) })), ("seen", .bool(!isOutOfSight(tag))),
+                ("policy", .string(tag.flag.policy.rawValue)),
                 ("voters", .array(tag.flag.electors.sorted().map { .of($0) })), ("losses", .array(losses(of: tag))),
             ])
         }

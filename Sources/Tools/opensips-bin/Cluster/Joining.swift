@@ -46,10 +46,16 @@ extension Joining {
         guard let cluster = listing.first ?? all.first, listing.count == 1 || all.count == 1,
             let peers = server.clusters[cluster]?.peers
         else { throw ValidationError("the server is in several clusters: name one with --cluster") }
+        if own == serverID || peers[own]?.isReachable == true, peers[own]?.url != file.url || own == serverID {
+            throw ValidationError("the id \(own) is in use by a node that runs")
+        }
+        guard file.url ?? peers[own]?.url != nil else {
+            throw ValidationError("--listen is needed, because the server does not list node \(own)")
+        }
         // Other members that are down would count as servers that fail.
         let others = peers.filter { $0.key != own && $0.value.isEnabled && $0.value.isReachable }
             .compactMapValues(\.url).sorted { $0.key < $1.key }
-        let url = try await server.ownURL(like: others.first?.value)
+        let url = try await server.ownURL(like: others.first?.value, otherwise: "name it with --from")
         membership.neighbours = ([(serverID, url)] + others).map { "\($0)=\($1)" }
         (membership.cluster, membership.id) = (cluster, own)
         membership.release = membership.release ?? (self is JoinCommand ? file.release ?? server.release : nil)
@@ -62,7 +68,7 @@ extension Joining {
 
 extension Server {
     /// Returns the BIN address of the server. Only its connections show it, and those that it opens have other ports.
-    func ownURL(like peer: BINEndpoint?) async throws -> BINEndpoint {
+    func ownURL(like peer: BINEndpoint?, otherwise remedy: String) async throws -> BINEndpoint {
         let ends = try await ask { try await $0.ownEndpoints(within: .seconds(10)) }
         guard let peer,
             let url = ends.min(by: {
@@ -70,7 +76,7 @@ extension Server {
             })
         else {
             throw CommandFailure(
-                "the server has no link to another node, and so does not tell its address: start all servers first")
+                "the server has no link to another node, and so does not tell its address: \(remedy)")
         }
         return url
     }

@@ -74,7 +74,7 @@ struct MembershipArguments: ParsableArguments {
     /// The reason why a command cannot join a cluster.
     static let missing = """
         a live cluster needs --from, --id and --listen, or a configuration file (--config). The command join \
-        also needs --release
+        also needs --release. --mi can take the place of --from
         """
 
     /// Checks the options only if some are given. Commands that read a capture or a store need none.

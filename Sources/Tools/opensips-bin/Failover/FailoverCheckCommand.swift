@@ -30,7 +30,7 @@ struct FailoverCheckCommand: AsyncParsableCommand {
         if let server {
             do {
                 let comparison = PlanComparison(plan: plan, node: node.id, client: server.client)
-                differences += try await comparison.differences() + comparison.trunkFaults()
+                differences += try await comparison.differences() + comparison.trunkFaults() + comparison.scriptFaults()
             } catch {
                 throw CommandFailure("\(server.management): \(error)")
             }

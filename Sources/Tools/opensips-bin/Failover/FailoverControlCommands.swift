@@ -11,7 +11,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin failover status
 
-            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference, activeOn, policy, voters and losses, and then the \
+            With --json each line is an object: first the tags, with cluster, tag, owner, fence, preference, activeOn, seen, policy, voters and losses, and then the \
             nodes, with cluster, node, status, server and drained.
 
             Exit status: 0 each tag has an owner, 1 the node does not answer, 2 wrong usage, 3 a tag has no owner or several, its trunks are not registered, or the node sees no majority.
@@ -35,7 +35,8 @@ struct FailoverStatusCommand: AsyncParsableCommand {
             }
             printTable(tags, ["tag", "owner", "preference"], json: false) { tag in
                 let preference = (tag["preference"]?.array ?? []).map(\.text).joined(separator: ", ")
-                return [name(tag, "tag"), tag["owner"] == .null ? "none" : tag.plain("owner"), preference]
+                let absence = tag["seen"] == .bool(false) ? "unknown" : "none"
+                return [name(tag, "tag"), tag["owner"] == .null ? absence : tag.plain("owner"), preference]
             }
             Terminal.write("\n")
             printTable(status["nodes"]?.array ?? [], ["node", "status", "server"], json: false) { node in

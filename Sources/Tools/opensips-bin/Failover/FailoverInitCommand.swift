@@ -35,9 +35,9 @@ struct FailoverInitCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             """
             The servers of a site and the address of its witness, such as east=1,2,10.0.0.5; may be repeated. A tag whose \
-            name contains that of a site stays in it, and needs only its majority.
+            name has that of a site as a word, such as ping-east, stays in it, and needs only its majority.
             """, valueName: "name=id,id,ip"))
-    var site: [String] = []
+    var siteNodes: [String] = []
 
     @Flag(help: "Print the plan as JSON, without the comment.")
     var json = false
@@ -49,13 +49,13 @@ struct FailoverInitCommand: AsyncParsableCommand {
 
     private var sites: [(name: String, servers: [Int32], witness: String?)] {
         get throws {
-            try site.map { text in
+            try siteNodes.map { text in
                 let parts = text.split(separator: "=", maxSplits: 1)
                 let words = parts.dropFirst().flatMap { $0.split { $0 == "," || $0 == " " } }
                 let (ids, hosts) = (words.compactMap { Int32($0) }, words.filter { Int32($0) == nil })
                 guard !ids.isEmpty, hosts.count < 2 else {
                     throw ValidationError(
-                        "--site needs a name, servers and at most one witness, as in east=1,2,10.0.0.5")
+                        "--site-nodes needs a name, servers and at most one witness, as in east=1,2,10.0.0.5")
                 }
                 return (String(parts[0]), ids, hosts.first.map(String.init))
             }
@@ -81,7 +81,8 @@ struct FailoverInitCommand: AsyncParsableCommand {
             throw CommandFailure("the server has no tag \(unknown), but \(listing.tags.keys.sorted().listed)")
         }
         draft.servers = listing.peers.filter(\.value.isReachable).compactMapValues(\.url)
-        draft.servers[id] = try await server.ownURL(like: draft.servers.min { $0.key < $1.key }?.value)
+        draft.servers[id] = try await server.ownURL(
+            like: draft.servers.min { $0.key < $1.key }?.value, otherwise: "start all servers first")
         (draft.management, draft.witness) = (server.client.address.setting, witnessIP)
         draft.sites = try sites
         let plan = try validating { try FailoverPlan(yaml: Array(draft.text.utf8)) }
@@ -94,13 +95,14 @@ struct FailoverInitCommand: AsyncParsableCommand {
             Terminal.complain("each node has the management address \(server.client): correct it for the other servers")
         }
         if tag.isEmpty, draft.tags.count > 1 { Terminal.complain("remove the tags that shall stay with one server") }
-        for tag in plan.tags where !site.isEmpty && plan.site(of: tag) == nil {
+        for tag in plan.tags where !siteNodes.isEmpty && plan.site(of: tag) == nil {
             Terminal.complain("the tag \(tag.name) is in no site: to put it into one, shorten its preference")
         }
-        if site.isEmpty, draft.servers.count > 3 {
-            Terminal.complain("a side of a split without most nodes has no tags; --site lets each site keep its own")
+        if siteNodes.isEmpty, draft.servers.count > 3 {
+            Terminal.complain(
+                "a side of a split without most nodes has no tags; --site-nodes lets each site keep its own")
         }
-        let remedy = site.isEmpty ? "--witness-ip adds one" : "add its address to --site"
+        let remedy = siteNodes.isEmpty ? "--witness-ip adds one" : "add its address to --site-nodes"
         for weakness in plan.weaknesses { Terminal.complain("\(weakness); \(remedy)") }
     }
 }

@@ -94,7 +94,8 @@ struct StateSetCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        try await member.client.set(key, to: value, lifetime: lifetime)
+        let answer = try await member.client.set(key, to: value, lifetime: lifetime)
+        if answer != "ok" { Terminal.complain(answer) }
         if json { printChange(key, .string(value)) }
     }
 }

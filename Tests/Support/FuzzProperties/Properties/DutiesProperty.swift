@@ -22,6 +22,9 @@ extension FuzzProperty {
         }
         let remarks = TagRemarks(value: bytes).value
         try require(TagRemarks(value: remarks).value == remarks, "remarks changed when they were repeated")
+        if let names = Trunk.Name.list(in: Array("opensips-bin failover trunks 1\n".utf8) + bytes) {
+            try require(Trunk.Name.list(in: Trunk.Name.text(of: names)) == names, "trunks changed in their file")
+        }
         try feedCache(bytes)
         try passGate(bytes)
         try watchTrunk(bytes)

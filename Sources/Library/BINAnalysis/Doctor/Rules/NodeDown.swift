@@ -185,7 +185,8 @@ extension DiagnosticRule {
             // The list of a server does not tell an idle guest from a dead server.
             guard result.severity == .notice else { return result }
             result.severity = .warning
-            result.effect = "If it is a server, phones cannot register there. None if it is an idle tool."
+            result.effect =
+                "If it is a server, phones cannot register there. None if it is an idle tool, or a member of failover."
             result.remedy =
                 "If it is gone for good, remove it from the settings or the table clusterer. Otherwise look at it:"
             (result.commands, result.calls) = (["systemctl status opensips"], [])
