@@ -46,14 +46,18 @@ route {
     send_reply(200, "OK");
 }
 """
-SCRIPT = """
+SCRIPT = (
+    """
     if ($rU == "block") route(block);
     if ($rU == "screen") route(screen);
     if ($rU == "balance") route(balance);
     if ($rU == "write") route(share, $hdr(Key), $hdr(Value), 0);
-    if ($rU == "read" && cache_fetch("local", "cluster/$hdr(Key)", $var(value))) append_to_reply("Value: $var(value)\\r\\n");
+    if ($rU == "read" && cache_fetch("local", "cluster/$hdr(Key)", $var(value)))
+        append_to_reply("Value: $var(value)\\r\\n");
     if ($rU == "hold") { t_newtran(); $du = "sip:%s:9"; t_relay(); exit; }
-""" % OUTSIDE
+"""
+    % OUTSIDE
+)
 
 
 def recipe(title, language):
@@ -159,7 +163,9 @@ class Cluster(live.Cluster):
                 server.ask("clusterer_set_status", cluster_id=1, status=status)
 
     def unlinked(self):
-        return [server for server in self.servers if any(server.link(n) != "Up" for n in server.peers if n != server.node)]
+        return [
+            server for server in self.servers if any(server.link(n) != "Up" for n in server.peers if n != server.node)
+        ]
 
     def agents(self, nodes, text):
         for n in nodes:
@@ -313,7 +319,9 @@ def an_available_tag_has_an_owner_on_each_side(cluster):
     wait("one server has the tag", lambda: len(cluster.owners("pings")) == 1 and cluster.status(1)[0] == 0, 60)
     with cut([1], [2]):
         wait("both have it", lambda: cluster.owners("pings") == [1, 2])
-    (owner,) = wait("one keeps it", lambda: len(now := cluster.owners("pings")) == 1 and cluster.status(1)[0] == 0 and now)
+    (owner,) = wait(
+        "one keeps it", lambda: len(now := cluster.owners("pings")) == 1 and cluster.status(1)[0] == 0 and now
+    )
     cluster.servers[owner - 1].kill()
     wait("it leaves a server that is down", lambda: cluster.owners("pings") == [3 - owner], 10)
 
@@ -349,7 +357,10 @@ def scripts_share_a_block_list(cluster):
     wait("the address is blocked", lambda: is_blocked(1), 3)
     cluster.nodes[1].stop()
     cluster.agents([1], recipe("Shared values in a routing script", "yaml"))
-    wait("the agent is back", lambda: cluster.say("gossip", "state", "get", "server/status", "--node", 1, "--http", 8081)[0] == 0)
+    wait(
+        "the agent is back",
+        lambda: cluster.say("gossip", "state", "get", "server/status", "--node", 1, "--http", 8081)[0] == 0,
+    )
     assert cluster.say("gossip", "state", "delete", f"block/{OUTSIDE}", "--http", 8081)[0] == 0
     wait("it lifts the block of its earlier process", lambda: not is_blocked(1), 2)
     outside.write(2, "own", "2")
@@ -423,7 +434,8 @@ def distance(node, seconds):
     """Delays the packets to and from a node, which pass a device of this process on their way through loopback."""
     device = os.open("/dev/net/tun", os.O_RDWR)
     fcntl.ioctl(device, 0x400454CA, struct.pack("16sH", b"far", 0x1001))
-    script = f"""ip link set far up; ip route add default dev far table 7; ip rule add pref 9 lookup local; ip rule del pref 0
+    script = f"""ip link set far up; ip route add default dev far table 7
+        ip rule add pref 9 lookup local; ip rule del pref 0
         ip rule add pref 1 iif lo from {address(node)} lookup 7; ip rule add pref 2 iif lo to {address(node)} lookup 7
         for n in route_localnet accept_local; do echo 1 >/proc/sys/net/ipv4/conf/far/$n; done
         for n in all far; do echo 0 >/proc/sys/net/ipv4/conf/$n/rp_filter; done"""

@@ -80,7 +80,7 @@ class Specimens(OnBench):
         for node, specimen, version in ((9, "redis-4.0.json", b"1\n"), (8, "empty.json", b"2\n")):
             url, ask = self.bench.redis(specimen)
             self.bench.start(f"mirror {joining(node)} --to {url} --restore")
-            self.bench.until("the version", lambda ask=ask, version=version: ask("get", "opensips-bin:version") == version)
+            self.bench.until("the version", lambda ask=ask, v=version: ask("get", "opensips-bin:version") == v)
             keys = self.bench.until("a contact", lambda ask=ask: ask("keys", "contacts:*").decode().split())
             value = ask("hvals", keys[0]).decode().splitlines()[0]
             self.assertIn("aor", json.loads(value[35:]))
