@@ -39,6 +39,8 @@ extension ScriptState {
                 note(reading: "\(error)")
             }
             await announce(FailoverSite.scriptKey, silentSince == nil ? String((problem ?? "").prefix(200)) : "")
+            let facts = await gossip.read { member, _ in ScriptValues.facts(in: member) }
+            state.act { $0.facts.setAll(facts) }
             // This also lets the cache get the values that are due again.
             changes.continuation.yield()
         } while (try? await Task.sleep(for: .milliseconds(500))) != nil

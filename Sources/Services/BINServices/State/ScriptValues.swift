@@ -17,8 +17,9 @@ enum ScriptValues {
     static func name(of key: [UInt8]) -> [UInt8] { keyPrefix + key }
     static func key(named name: [UInt8]) -> [UInt8] { Array(name.dropFirst(keyPrefix.count)) }
 
+    /// Whether a change must reach the facts at once. Loads do not: those of all nodes change all the time.
     static func concernsFacts(_ key: [UInt8]) -> Bool {
-        [statusKey, tagsKey, addressKey, GossipKey.load].contains(key) || key.starts(with: "failover/drain/".utf8)
+        [statusKey, tagsKey, addressKey].contains(key) || key.starts(with: "failover/drain/".utf8)
     }
 
     /// Returns the values about nodes and tags.
