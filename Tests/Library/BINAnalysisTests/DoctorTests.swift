@@ -78,6 +78,17 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
 @Suite struct DoctorTests {
     @Test func `there are recordings`() { #expect(FaultRecording.all.count >= 21) }
 
+    @Test func `a one-way link says whether connections or data get no answer`() throws {
+        var extract = Extract(0..<1e9)
+        try PacketAssembler.read(FaultRecording(name: "one-way-link").capture, into: &extract)
+        var cluster = try #require(extract.observer.cluster())
+        let (pair, lost) = (NodePair(2, 1), cluster.connections[NodePair(2, 1)]?.lost)
+        for (requests, words) in [(nil, "without acknowledgement"), (lost, "get no answer")] {
+            (cluster.connections[pair]!.unanswered, cluster.connections[pair]!.unacknowledged) = (requests, lost)
+            #expect(cluster.findings().first?.evidence.first?.text.contains(words) == true)
+        }
+    }
+
     @Test(arguments: FaultRecording.all)
     func `a recorded fault is the only finding, and has its place`(recording: FaultRecording) throws {
         let findings = try findings(in: recording.capture)

@@ -97,11 +97,13 @@ import Testing
                 != wasHeard)
     }
 
-    @Test(arguments: [(1, "critical"), (2, "warning")] as [(Int32, String)])
-    func `a tag in a wrong cluster is critical only on its owner`(wrong: Int32, severity: String) {
-        let cluster = cluster { node, _, report, _ in
-            report.tags = ["vip/1": node == 1]
-            if node == wrong { report.tags["vip/2"] = false }
+    @Test(arguments: [(true, false, "critical"), (false, false, "warning"), (false, true, "critical")])
+    func `a tag in a cluster without peers is critical only on its owner`(
+        isOwner: Bool, hasPeer: Bool, severity: String
+    ) {
+        let cluster = cluster(asking: hasPeer ? [1, 2] : [2]) { _, _, report, _ in
+            (report.tags, report.otherTags) = (["vip/1": false], ["vip/2": isOwner])
+            if !hasPeer { (report.links, report.urls, report.capabilities) = ([:], [:], [:]) }
         }
         #expect(rules(cluster) == ["\(severity) tag-active-nowhere"])
     }

@@ -23,6 +23,9 @@ extension ServerReport {
     init?(of cluster: Int32, in clusters: [Int32: ClusterListing]) {
         guard let listing = clusters[cluster] else { return nil }
         self.init(of: cluster, listing)
+        for (id, other) in clusters where id != cluster {
+            otherTags.merge(ServerReport(of: id, other).tags) { $1 }
+        }
     }
 
     init(of cluster: Int32, _ listing: ClusterListing) {

@@ -93,6 +93,8 @@ public struct ServerReport: Hashable, Sendable {
     /// The number of stored contacts.
     public var contacts: Int?
     package var release: Release?
+    /// The sharing tags that the server has in its other clusters, like ``tags``.
+    package var otherTags: [String: Bool] = [:]
     package var disabledCapabilities: Set<String> = []
     /// The links of the server, and of each node to which it has a route.
     package var neighbours: [Int32: Set<Int32>] = [:]

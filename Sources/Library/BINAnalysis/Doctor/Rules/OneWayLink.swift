@@ -24,14 +24,12 @@ extension DiagnosticRule {
             guard let lost = cluster.connections[pair]?.lost, cluster.connections[pair.reversed]?.lost == nil,
                 cluster.lastPacket(pair.reversed).map({ $0.seconds(since: lost.first) > 1 }) ?? false
             else { continue }
+            let repeated = "TCP packets repeated \(lost.count.counted("time")) without acknowledgement"
+            let attempts = cluster.connections[pair]?.unanswered == nil ? nil : cluster.connectionTrouble(on: [pair])
             findings.append(
                 finding(
-                    pair, since: lost.first,
-                    [
-                        Finding.Evidence(
-                            lost.last, pair,
-                            "TCP packets repeated \(lost.count.counted("time")) without acknowledgement")
-                    ], in: cluster))
+                    pair, since: lost.first, attempts?.evidence ?? [Finding.Evidence(lost.last, pair, repeated)],
+                    in: cluster))
         }
         for (_, pair, pings) in cluster.unansweredLinks {
             // The destination runs and knows the sender, but its answers do not come.

@@ -66,14 +66,14 @@ extension DiagnosticRule {
         return cluster.live.tagStates.sorted { $0.key < $1.key }.compactMap { name, states in
             guard !states.values.contains(true) else { return nil }
             let tag = tag(in: name)
-            if let (twin, owners) = cluster.live.tagStates.sorted(by: { $0.key < $1.key }).first(where: {
-                Self.tag(in: $0.key) == tag && $0.value.values.contains(true)
-            }) {
+            // A server without peers in a cluster has the tag only because a module names that cluster.
+            let twins = states.keys.flatMap { servers[$0]?.otherTags ?? [:] }.filter { Self.tag(in: $0.key) == tag }
+            if servers.values.allSatisfy(\.links.isEmpty), let twin = twins.map(\.key).min() {
                 // Nodes that do not own the tag would be idle anyway.
-                let isDormant = states.keys.allSatisfy { owners[$0] != true }
+                let isDormant = !twins.contains(where: \.value)
                 return Finding(
                     "tag-active-nowhere", isDormant ? .warning : .critical, Finding.Place(tag: tag), since: nil,
-                    summary: "The sharing tag \(name) is active on no node, but \(twin) is.",
+                    summary: "The sharing tag \(name) is active on no node, and probably means \(twin).",
                     effect: isDormant ? "After a failover, no node performs some duties of the tag." : idleDuties,
                     evidence: evidence(states, of: name, in: cluster),
                     remedy:
