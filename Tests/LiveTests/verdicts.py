@@ -129,7 +129,10 @@ def trial(tool, checkout, name, directory):
         hosts[1].start()
         holds(lambda: all(host.is_ready() for host in hosts), 12)
     faults = traffic.faults(hosts)
-    assert all(host.server.poll() is None for host in hosts), "a server has crashed before the doctor ran"
+    assert hosts[0].server.poll() is None, "server 1 has crashed before the doctor ran"
+    # Some differences, such as a smaller hash table of the B2BUA, can end the server that has them.
+    if hosts[1].server.poll() is not None:
+        faults.add("crash")
 
     def start(*words):
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}

@@ -103,8 +103,8 @@ package struct SharedSetting: Sendable {
             .vital,
         Self("tm.cluster_auto_cancel", "1", "A CANCEL that reaches the wrong node may not end its call."),
         Self("b2b_entities.b2b_key_prefix", "B2B", entities).vital,
-        Self("b2b_entities.server_hsize", "9", entities),
-        Self("b2b_entities.client_hsize", "9", entities),
+        Self("b2b_entities.server_hsize", "9", entityTables).vital,
+        Self("b2b_entities.client_hsize", "9", entityTables).vital,
     ]
 
     private static let counters: [SharedSetting] = [
@@ -159,6 +159,7 @@ package struct SharedSetting: Sendable {
     private static let hiddenCalls = "After a failover, a node cannot read the requests within a call."
     private static let entities =
         "A node refuses the B2BUA calls of the others, or does not find them after a failover."
+    private static let entityTables = "The node with the smaller table loses the B2BUA calls of the others, or crashes."
     private static let profiles = "A node does not count the calls of the others in some profile."
     private static let pipes = "The nodes add up counts of different periods, so the limit is wrong."
     private static let states = "Watchers miss states that were published on another node."
