@@ -130,6 +130,7 @@ def play(cluster, heal, pause, auto_sync):
             "usrloc", cluster_mode="full-sharing", restart_persistency="load-from-sql", sql_write_mode="write-through",
             timer_interval=1) + parameters("registrar", min_expires=1)
         lines += parameters("dialog", db_mode=1, cluster_auto_sync=auto_sync)
+        lines += parameters("clusterer", sharing_tag=f"host3/1={'active' if node == 3 else 'backup'}")
         routes = "".join(f'event_route[{name}] {{ xlog("L_ERR", "effect {name} {values}\\n"); }}\n'
                          for name, values in EVENTS.items())
         text = re.sub(r".*working_mode_preset.*\n", "", text).replace("route {", lines + "route {", 1)

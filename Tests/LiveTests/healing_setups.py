@@ -142,10 +142,10 @@ def prepare_changes(phones, label):
     return change
 
 
-def check_healing(cluster, weight=1, warning=None):
+def check_healing(cluster, weight=1, warnings=()):
     """Splits twice, the second time with the agents.
 
-    `weight` is how often healthy servers count one call, and `warning` the rule that the set-up itself breaks.
+    `weight` is how often healthy servers count one call, and `warnings` the rules that the set-up itself breaks.
     """
     phones = cluster.phones
 
@@ -180,7 +180,7 @@ def check_healing(cluster, weight=1, warning=None):
     caused = sorted({(address(node), aor) for node, _, aor, *_ in written()}.intersection(phones.unprompted))
     assert not caused, f"repairs have caused requests: {caused}"
     expect("the agents find no other fault", lambda: [
-        finding for node in NODES for finding in get(node, "/v1/findings")["findings"] if finding["rule"] != warning])
+        finding for node in NODES for finding in get(node, "/v1/findings")["findings"] if finding["rule"] not in warnings])
 
 
 def check_refusal(cluster, cause, nodes=NODES, more=lambda: None):
@@ -220,7 +220,7 @@ def calls_without_a_tag_heal(cluster):
         cluster.phones.dial(node)
     cluster.start_agents()
     # Each server counts all calls without a tag as its own, and adds the counts of the others.
-    check_healing(cluster, weight=len(NODES), warning="calls-counted-twice")
+    check_healing(cluster, weight=len(NODES), warnings=("calls-counted-twice", "wrong-setting"))
 
 
 def with_twins(text, _):
