@@ -26,6 +26,8 @@ enum MetricHelp {
         "bin_node_up": "Whether a node is reachable, directly or through others (1), or not (0).",
 
         "bin_gossip_flags_owned": "Flags that this member owns.",
+        "bin_gossip_memory_write_seconds": "Time to write the memory of votes to the disk.",
+        "bin_gossip_slow_writes_total": "Writes of that memory that have lasted longer than a tenth of a lease.",
         "bin_gossip_members": "Members of the gossip, by status.",
         "bin_gossip_packets_received_total": "Received gossip packets, by message.",
         "bin_gossip_packets_refused_total": "Refused gossip packets, by reason.",
@@ -40,6 +42,9 @@ enum MetricHelp {
         "bin_failover_tag_owner": "The id of the node that has the lease on the tag; 0 for none.",
         "bin_failover_server_ready": "Whether the server can have tags (1) or not (0).",
         "bin_failover_tag_active": "Whether the tag is active on the server (1) or not (0).",
+        "bin_failover_candidacies_failed_total": "Attempts to get the lease on the tag that have failed.",
+        "bin_failover_leases_expired_total": "Leases on the tag that this node could not renew.",
+        "bin_failover_trunks_faulty": "1 if the server owns the tag, and has not registered all its trunks.",
         "bin_failover_tag_owned": "Whether the majority gave the tag to this server (1) or not (0).",
 
         "bin_relay_active": "Whether this relay translates (1), or another one does (0).",
@@ -68,6 +73,10 @@ enum MetricHelp {
         "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",
 
         "bin_copy_current": "Whether the copy of the cluster's records is current (1) or not (0).",
+        "bin_state_keys": "Shared keys in the cache of the server.",
+        "bin_state_keys_left_out": "Shared keys that do not fit into the cache of the server.",
+        "bin_state_writes_total": "Writes of the routing script that were accepted.",
+        "bin_state_writes_refused_total": "Writes of the routing script that were refused, by reason.",
         "bin_doctor_checks": "Entries of the doctor's ledger, by kind and state.",
         "bin_doctor_findings": "Present findings, by rule and severity.",
         "bin_doctor_nodes": "Running nodes that the doctor sees.",
