@@ -180,7 +180,8 @@ def check_healing(cluster, weight=1, warnings=()):
     caused = sorted({(address(node), aor) for node, _, aor, *_ in written()}.intersection(phones.unprompted))
     assert not caused, f"repairs have caused requests: {caused}"
     expect("the agents find no other fault", lambda: [
-        finding for node in NODES for finding in get(node, "/v1/findings")["findings"] if finding["rule"] not in warnings])
+        finding for node in NODES for finding in get(node, "/v1/findings")["findings"]
+        if finding["rule"] not in warnings])
 
 
 def check_refusal(cluster, cause, nodes=NODES, more=lambda: None):

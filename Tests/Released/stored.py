@@ -77,7 +77,8 @@ class Specimens(OnBench):
     def test_each_redis_keeps_its_form(self):
         joining = self.bench.node()
         (self.folder / "empty.json").write_text("{}")
-        for node, specimen, flag, version in ((9, "redis-4.0.json", "--restore", b"1\n"), (8, "empty.json", "", b"2\n")):
+        cases = (9, "redis-4.0.json", "--restore", b"1\n"), (8, "empty.json", "", b"2\n")
+        for node, specimen, flag, version in cases:
             url, ask = self.bench.redis(specimen)
             self.bench.start(f"mirror {joining(node)} --to {url} {flag}")
             self.bench.until("the version", lambda ask=ask, v=version: ask("get", "opensips-bin:version") == v)
