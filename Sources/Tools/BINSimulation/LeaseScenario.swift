@@ -3,7 +3,7 @@
 ///
 /// The rules: there are never two owners, each owner has a higher fencing number than the one before, and the flag has
 /// an owner at the latest ``ownershipBound`` after the last fault, if a majority can communicate. A message that arrives
-/// seconds late counts as a fault. Slow disks and distant nodes are none, and add ``slowRounds`` to the bound.
+/// seconds late counts as a fault. Slow disks and distant nodes are not faults: they extend the bound by ``slowRounds``.
 package struct LeaseScenario: Sendable {
     package let seed: UInt64
     /// The duration of a lease in the simulation, in nanoseconds.
