@@ -99,4 +99,15 @@ private struct Frames {
         frames.all.removeAll { !$0.goesToServer }
         #expect(try frames.read { try observed($0).scope }.hasSuffix("so links and syncs were not checked."))
     }
+
+    @Test(arguments: ["healthy-mixed", "wrong-url"])
+    func `requests are not called unanswered if only their direction was recorded`(name: String) throws {
+        var frames = try Frames(FaultRecording(name: name).capture)
+        frames.all.removeAll { $0.source != 1 }
+        var observer = ClusterObserver()
+        try frames.read { _ = try PacketAssembler.read($0, into: &observer) }
+        let cluster = try #require(observer.observations())
+        #expect(cluster.findings().map(\.summary) == [])
+        #expect(cluster.scope.contains("Only one direction was recorded"))
+    }
 }

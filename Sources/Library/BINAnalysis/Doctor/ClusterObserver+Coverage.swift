@@ -43,6 +43,11 @@ extension ClusterObserver {
     }
 
     func coverage(_ directory: NodeDirectory) -> Coverage {
+        guard !links.isEmpty else {
+            // An answer to a host of which there is no frame shows that the capture lacks a direction.
+            return Coverage(
+                isOneSided: connections.contains { $0.value.lastAccepted != nil && signs[$0.key.route.from] == nil })
+        }
         var coverage = Coverage(holes: holes)
         coverage.isRagged = holes * 10 > links.values.reduce(0) { $0 + $1.packets }
         for (address, time) in lastHoles {

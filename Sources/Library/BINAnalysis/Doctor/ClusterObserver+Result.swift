@@ -38,7 +38,7 @@ extension ClusterObserver {
         cluster.missedChanges = broadcasts.missedChanges
         cluster.misreadings = misreadings
         (cluster.isCaptured, cluster.isHealed) = (true, hasRepairs)
-        if !links.isEmpty { cluster.coverage = coverage(directory) }
+        cluster.coverage = coverage(directory)
         (cluster.sharedIDs, cluster.translations, cluster.owners) = (claims.shared, claims.translations, owners)
         cluster.unansweredRoutes = unansweredRoutes(directory, at: end)
         (cluster.calls, cluster.pipeLoads, cluster.gateways) = (calls, pipeLoads, gateways)

@@ -228,7 +228,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
         let service = Service(route: key.route, port: origin.destination.port)
         connections.change(service) { state in
             if origin.isAcknowledged { state?.unanswered = nil }
-            state?.noteUse(at: time)
+            state?.noteUse(of: origin.source.port, at: time)
         }
         // New bytes show that the destination acknowledges.
         let data = Service(route: key.route, port: 0)

@@ -84,8 +84,12 @@ public struct ObservedConnections: Sendable {
         newest = nil
     }
 
-    /// Notes that a connection carries bytes.
-    mutating func noteUse(at time: CaptureTime) {
+    /// Notes that the connection from a port carries bytes.
+    mutating func noteUse(of port: UInt16, at time: CaptureTime) {
+        if let index = requests.firstIndex(where: { $0.port == port }) {
+            requests.remove(at: index)
+            unanswered = nil
+        }
         if dropped != nil, let lastAccepted, time.seconds(since: lastAccepted) > 3 { dropped = nil }
     }
 
