@@ -69,10 +69,11 @@ extension GossipMember {
     }
 
     /// Sometimes contacts members from before the restart, so that nodes that restart together find each other.
+    /// A node that is alone does so in every round, because the others do not contact a node that has left.
     private mutating func contactRemembered() {
-        guard !rememberedPlaces.isEmpty, random.happens(rememberedPlaces.count, of: table.presentCount + 1) else {
-            return
-        }
+        guard !rememberedPlaces.isEmpty,
+            random.happens(rememberedPlaces.count, of: table.presentCount + 1) || table.presentCount == 1
+        else { return }
         let age = now.nanoseconds.subtractingClamped(startedAt)
         if age > configuration.timing.downRetention.wholeNanoseconds { rememberedPlaces = [] }
         rememberedPlaces.removeAll { $0.node == configuration.node || table.slot(of: $0.node) != nil }

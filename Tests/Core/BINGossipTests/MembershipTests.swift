@@ -42,6 +42,20 @@ import Testing
         }
     }
 
+    @Test(arguments: 1...20 as ClosedRange<UInt64>)
+    func `one of two nodes that has left is back in its first round`(seed: UInt64) {
+        let world = GossipWorld.small(2, seed: seed)
+        world.startAll()
+        world.run(seconds: 30)
+        world.act(0) { $0.leave(at: $1) }
+        world.run(seconds: 1)
+        world.crash(0, losesDisk: false)
+        world.start(0)
+        world.run(seconds: 2)
+        #expect(world.status(of: 1, at: 0) == .alive)
+        #expect(world.status(of: 0, at: 1) == .alive)
+    }
+
     @Test func `a node without its disk and its neighbour stays alone`() {
         let world = GossipWorld.small(3)
         world.startAll()
