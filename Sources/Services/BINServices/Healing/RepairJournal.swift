@@ -21,15 +21,24 @@ struct RepairJournal: Sendable {
         }
     }
 
+    private struct Difference: Hashable {
+        let subject: Repair.Subject
+        let action: Repair.Action
+    }
+
     private var latest: [Line] = []
     /// The number of the last lines that the file lacks.
     private var unsaved = 0
     /// The numbers of repairs that the log has not mentioned yet.
     private var untold: [Repair.Reason: Int] = [:]
+    /// The repairs that were reported without being written. Each comparison finds them again.
+    private var reported: [Difference: CaptureTime] = [:]
     /// Whether the repairs reach the server.
     let writes: Bool
 
     static let limit = 100_000
+    /// The seconds after which a difference that lasts is reported again.
+    static let reminder = 3600.0
 
     init(writes: Bool) { self.writes = writes }
 
@@ -55,6 +64,7 @@ struct RepairJournal: Sendable {
     }
 
     mutating func note(_ repairs: [Repair], on node: Int32, at time: CaptureTime) {
+        let repairs = writes ? repairs : repairs.filter { isNew($0, at: time) }
         for repair in repairs {
             latest.append(Line(.object([("time", .seconds(time))] + repair.members(on: node, isWritten: writes))))
             untold[repair.reason, default: 0] += 1
@@ -66,6 +76,14 @@ struct RepairJournal: Sendable {
         }
         unsaved = min(unsaved + repairs.count, Self.limit)
         if latest.count > Self.limit * 5 / 4 { latest.removeFirst(latest.count - Self.limit) }
+    }
+
+    private mutating func isNew(_ repair: Repair, at time: CaptureTime) -> Bool {
+        let difference = Difference(subject: repair.subject, action: repair.action)
+        if let last = reported[difference], time.seconds(since: last) < Self.reminder { return false }
+        if reported.count >= Self.limit { reported = [:] }
+        reported[difference] = time
+        return true
     }
 
     /// Returns one report of the repairs since the latest one; nil if there were none.
