@@ -125,6 +125,7 @@ final class AgentConsole: ConsoleModel {
                 obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
             steps.mirror(problem: parts.mirror?.problem()),
         ]
+        if let script = parts.scriptState { list.insert(AgentSteps.state(problem: script.problem), at: 3) }
         // A fault of the healing matters more than the steps that an operator has not taken.
         list.insert(AgentSteps.heal(parts.healing), at: parts.healing == nil ? list.count : 3)
         return .array(list.map(\.json))

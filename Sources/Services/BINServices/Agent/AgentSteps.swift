@@ -193,6 +193,12 @@ struct AgentSteps: Sendable {
             cost: "the server loses these contacts")
     }
 
+    /// - Parameter problem: why the routing script cannot use the shared state.
+    static func state(problem: String?) -> Step {
+        guard let problem else { return Step(name: "state", isActive: true, state: "the script can use it") }
+        return Step(name: "state", isActive: false, state: problem, next: [mend], cost: "none")
+    }
+
     func mirror(problem: String?) -> Step {
         Step(
             name: "mirror", isActive: hasMirror && problem == nil,
