@@ -120,18 +120,18 @@ private struct SimulatedUsers {
 
     /// Applies a repair, and notes whether it removes the present form of a record.
     mutating func check(_ repair: Repair, on server: inout ModelServer) {
-        func present() -> Set<String> {
-            let contacts = server.contacts.filter { contact in
+        func present(_ records: ModelServer.Records) -> Set<String> {
+            let contacts = records.contacts.filter { contact in
                 phones.contains { $0.isLive && ($0.callID, $0.cseq) == (contact.callID, contact.cseq) }
             }
             let live = calls.filter(\.isLive).map(\.callID)
-            return Set(contacts.map(\.uri) + server.dialogs.map(\.callID).filter(live.contains))
+            return Set(contacts.map(\.uri) + records.dialogs.map(\.callID).filter(live.contains))
         }
         // A single packet that stores a record removes none.
-        let before = repair.action == .store && repair.packets.count == 1 ? [] : present()
-        for packet in repair.packets { server.apply(packet) }
-        guard !before.isEmpty else { return }
-        violations += before.subtracting(present()).map { "an agent has removed \($0) as \(repair.reason)" }
+        if repair.action == .store, repair.packets.count == 1 { return server.apply(repair.packets[0]) }
+        guard let (before, after) = server.apply(watching: repair.packets) else { return }
+        let removed = present(before).subtracting(present(after))
+        violations += removed.map { "an agent has removed \($0) as \(repair.reason)" }
     }
 
     func faults(of server: ModelServer, node: Int32, in world: HealingWorld) -> [String] {

@@ -187,10 +187,12 @@ struct HealingWorld {
     private mutating func runServers() {
         while inFlight.nextTime.map({ $0 <= now }) == true, let (packet, index) = inFlight.removeFirst()?.event {
             guard hosts[index].isUp else { continue }
-            let before = packets?.version(in: packet)?.isRemoval == false ? [] : hosts[index].server.names
-            hosts[index].server.apply(packet)
-            guard !before.isEmpty else { continue }
-            for name in before.subtracting(hosts[index].server.names) { losses[name] = now }
+            if packets?.version(in: packet)?.isRemoval == false {
+                hosts[index].server.apply(packet)
+            } else if let (before, after) = hosts[index].server.apply(watching: [packet]) {
+                let names = [before, after].map { $0.contacts.map(\.uri) + $0.dialogs.map(\.callID) }
+                for name in names[0] where !names[1].contains(name) { losses[name] = now }
+            }
         }
         for index in hosts.indices where hosts[index].isUp && hosts[index].syncAt.map({ $0 <= now }) == true {
             guard let donor = hosts.indices.first(where: { $0 != index && hosts[$0].isUp && !areApart($0, index) })

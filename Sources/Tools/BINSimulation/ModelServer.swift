@@ -9,6 +9,11 @@ package struct ModelServer {
     /// The highest number of a dialog. All dialogs have one bucket, so a split gives two of them the same number.
     private var lastNumber: Int32 = 0
 
+    /// Nil after a change. Most repairs change nothing, and listing the records for each would take a fifth of the time.
+    private var listed: Records?
+
+    typealias Records = (contacts: [Contact], dialogs: [Dialog])
+
     package static let release = Release(3, 6, 8)
 
     private static var empty: Replica {
@@ -27,8 +32,16 @@ package struct ModelServer {
 
     package var dialogs: [Dialog] { replica.dialogs.handles.compactMap(replica.dialogs.dialog) }
 
-    /// The URIs of the contacts, and the Call-IDs of the dialogs.
-    var names: Set<String> { Set(contacts.map(\.uri) + dialogs.map(\.callID)) }
+    /// Applies packets, and returns the records before and after; nil if they have changed nothing.
+    mutating func apply(watching packets: [[UInt8]]) -> (before: Records, after: Records)? {
+        let before = listed ?? (contacts, dialogs)
+        listed = before
+        for packet in packets { apply(packet) }
+        guard listed == nil else { return nil }
+        let after = (contacts, dialogs)
+        listed = after
+        return (before, after)
+    }
 
     package mutating func apply(_ packet: [UInt8]) {
         let count = replica.dialogs.count
@@ -46,6 +59,7 @@ package struct ModelServer {
         var changes = ReplicaChanges()
         replica.apply(
             packet.span.bytes, header, from: 1, release: Self.release, at: ReplicaTime(seconds: 0), into: &changes)
+        if changes.changes.contains(where: { if case .ignored = $0.action { false } else { true } }) { listed = nil }
     }
 
     private func packets(_ body: (inout ReplicationProducer) throws -> [[UInt8]]) -> [[UInt8]] {
