@@ -90,7 +90,7 @@ extension Healer {
         if let former, former.link != page.link { noteDisturbance() }
         if !Set(page.tags).isSubset(of: former?.tags ?? []) { syncs.request() }
         for entry in entries { take(logged: entry) }
-        if let former, former.run == page.run, former.link.drains != page.link.drains { queueRepeats() }
+        if let former, former.run == page.run, former.link.drains != page.link.drains { noteLatePackets() }
         guard settings.writes else { return [] }
         // Counts that have waited would replace newer ones.
         let isFresh = uptime - askedAt.nanoseconds / 1_000_000 < LedgerEntry.tolerance
@@ -106,7 +106,11 @@ extension Healer {
         let isBroken = peer.map { $0.link.path != .direct || isCurrent($0) && $0.page?.link.path != .direct } ?? false
         var entry = entry
         (entry.isMissing, entry.isOnTrial) = (isBroken || age >= Self.patience, false)
-        take(entry, carries: memory.isRestoring || isBroken && age < Self.patience)
+        // A restored server has such a phone only if a sync shows it. Its removal must not count against the limit (HE-17).
+        let isUnknownRemoval =
+            age >= Self.patience && entry.version.kind == .contact && entry.state == .removed
+            && ledger[entry.key]?.state != .live
+        take(entry, carries: memory.isRestoring && !isUnknownRemoval || isBroken && age < Self.patience)
         // The agents were apart, so the servers probably were.
         let isOpen = entry.version.kind == .gateway && entry.state == .abandoned
         if age >= Self.patience || isOpen, ledger.end != end { syncs.request() }

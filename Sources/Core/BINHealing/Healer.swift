@@ -53,6 +53,8 @@ package struct Healer: Sendable {
     var counts = CountLog()
     var probing = Probing()
     var heldTags: [String: HeldTag] = [:]
+    /// The uptimes at which contested records are written again, the latest first.
+    var repeatTimes: [Int64] = []
     /// The addresses of record that the server has just removed, each with the time.
     private var removedAoRs: [(group: RecordVersion.Group, time: Int64)] = []
     /// The number of times that such a packet has removed a live contact from the other servers.
@@ -246,7 +248,7 @@ package struct Healer: Sendable {
         if let serverStart, !isFull { listen(to: serverStart) } else { noteGap() }
         if mayGetSync || gap != nil { possibleSyncAt = clock }
         if serverSyncs.values.contains(where: { $0 != .complete }) { syncingAt = uptime }
-        peers = peers.filter { links[$0.key] != nil }
+        for id in peers.keys.filter({ links[$0] == nil }) { peers[id] = nil }
         for (id, link) in links {
             var peer = peers[id] ?? Peer()
             if exchange(&peer.link, with: link) != link { noteDisturbance() }
@@ -260,6 +262,7 @@ package struct Healer: Sendable {
             peers[id] = peer
         }
         if exchange(&hasSynced, with: false) { queueDialogsAtRisk() }
+        repeatIfDue()
         checkRemovedAoRs()
         releaseFailures()
         compareIfReady()
@@ -294,20 +297,6 @@ package struct Healer: Sendable {
     mutating func queueAll() {
         queue = RepairQueue()
         for key in ledger.keys(where: { $0.state == .live }) { queue.add(key, .init(reason: .restored), at: uptime) }
-    }
-
-    /// Queues the groups that have changed since the links were last in order. Late packets can have hit any of them.
-    mutating func queueRepeats() {
-        let since = memory.disturbedSince ?? clock
-        let changed = ledger.groups.values.filter { $0.contains { !$0.isFound && $0.latestTime >= since } }
-        // Late packets certainly undo a change that their sender did not know. The queue begins with its last entry.
-        let isContested = { (group: [LedgerEntry]) in group.count > 1 || group.contains(where: \.isContested) }
-        for group in changed.filter({ !isContested($0) }) + changed.filter(isContested) {
-            // Only a sync can tell how many contacts the other removals would take.
-            for entry in group where entry.state == .live || !entry.isMissing && entry.latestTime >= since {
-                queue.add(entry.key, .init(reason: .repeated), at: uptime)
-            }
-        }
     }
 
     mutating func noteDisturbance() {

@@ -26,8 +26,13 @@ struct Ledger: Sendable {
         if let known {
             (entry.position, entry.writtenAt, entry.isMissing) = (known.position, known.writtenAt, known.isMissing)
             (entry.isContested, entry.isOnTrial) = (known.isContested, known.isOnTrial || change.isOnTrial)
-            guard entry != known else { return [] }
-            if !known.isFound, known.origin != change.origin { entry.isContested = true }
+            let isContested = known.isContested || !known.isFound && known.origin != change.origin
+            guard entry != known else {
+                // The change that has lost can still reach the server in a late packet.
+                if isContested, !known.isContested { mark(change.key) { $0.isContested = true } }
+                return []
+            }
+            entry.isContested = isContested
             entry.isMissing = change.isMissing
         }
         put(entry)

@@ -6,6 +6,47 @@ import BINWire
 import Testing
 
 @Suite struct HealerTests {
+    @Test func `a late packet that the server applies after the first repeat is undone without a sync`() throws {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.run(8)
+        pair.link(false)
+        var late: [[UInt8]] = []
+        let stored = try #require(pair.servers[1].contacts.first)
+        pair.change(at: 1) { server in
+            late = server.remove(stored)
+            return late
+        }
+        pair.run(2)
+        pair.register(Pair.contact("alice", cseq: 2), at: 0)
+        pair.run(2)
+        pair.givesSyncs = false
+        pair.agentsAreLinked = true
+        pair.run(6)
+        pair.drains += 1
+        pair.run(0.4)
+        for packet in late { pair.servers[0].apply(packet) }
+        #expect(pair.phones[0] == [])
+        pair.run(1)
+        #expect(pair.phones[0] == ["alice c 2"])
+    }
+
+    @Test func `phones that a restarted server never had do not count as removals`() {
+        var pair = Pair()
+        pair.link(false)
+        for number in 0..<150 {
+            pair.register(Pair.contact("visitor\(number)"), at: 1)
+            pair.remove("visitor\(number)", at: 1)
+        }
+        pair.register(Pair.contact("alice"), at: 1)
+        (pair.servers[0], pair.starts[0], pair.givesSyncs) = (ModelServer(1), "b", false)
+        pair.run(5)
+        pair.link(true)
+        pair.run(2)
+        #expect(pair.agents[0]?.isStopped == false)
+        #expect(pair.phones[0] == ["alice c 1"])
+    }
+
     @Test func `an undisturbed server gets no packet`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)

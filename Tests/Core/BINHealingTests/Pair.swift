@@ -17,6 +17,8 @@ struct Pair {
     var starts = ["a", "a"]
     var serversAreLinked = true
     var agentsAreLinked = true
+    /// The number of times that the connections of the servers have delivered late packets.
+    var drains: Int32 = 0
     var givesSyncs = true
     var givesDialogs = true
     var repairs: [Repair] = []
@@ -77,8 +79,9 @@ struct Pair {
             for index in agents.indices {
                 guard var agent = agents[index].take() else { continue }
                 let other = Int32(2 - index)
-                agent.tick(
-                    links: [other: ServerLink(serversAreLinked ? .direct : .none)], serverStart: starts[index], at: now)
+                var link = ServerLink(serversAreLinked ? .direct : .none)
+                link.drains = drains
+                agent.tick(links: [other: link], serverStart: starts[index], at: now)
                 if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }

@@ -1,0 +1,30 @@
+// The records that late packets of the servers can have undone (HE-13).
+
+extension Healer {
+    /// Takes the news that a stalled connection has delivered its packets.
+    mutating func noteLatePackets() {
+        queueRepeats(onlyContested: false)
+        // TCP confirms the packets long before a busy server has worked through them.
+        repeatTimes = [uptime + 800, uptime + 350]
+    }
+
+    mutating func repeatIfDue() {
+        guard let due = repeatTimes.last, due <= uptime else { return }
+        repeatTimes.removeAll { [uptime] in $0 <= uptime }
+        queueRepeats(onlyContested: true)
+    }
+
+    /// Queues the groups that have changed since the links were last in order. Late packets can have hit any of them.
+    private mutating func queueRepeats(onlyContested: Bool) {
+        let since = memory.disturbedSince ?? clock
+        let changed = ledger.groups.values.filter { $0.contains { !$0.isFound && $0.latestTime >= since } }
+        // Late packets certainly undo a change that their sender did not know. The queue begins with its last entry.
+        let isContested = { (group: [LedgerEntry]) in group.count > 1 || group.contains(where: \.isContested) }
+        for group in changed.filter({ !onlyContested && !isContested($0) }) + changed.filter(isContested) {
+            // Only a sync can tell how many contacts the other removals would take.
+            for entry in group where entry.state == .live || !entry.isMissing && entry.latestTime >= since {
+                queue.add(entry.key, .init(reason: .repeated), at: uptime)
+            }
+        }
+    }
+}
