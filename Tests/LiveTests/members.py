@@ -61,7 +61,7 @@ class Cluster(agents.Cluster):
         wrapper = Path(directory, "without-capture")
         wrapper.write_text(f'#!/bin/sh\nexec setpriv --bounding-set -net_raw {Tool.path} "$@"\n')
         wrapper.chmod(0o755)
-        Tool.path = str(wrapper)
+        self.capturing_tool, Tool.path = Tool.path, str(wrapper)
 
     def start_servers(self, edit, has_row=True, auto_sync=False):
         """Starts servers without records or agents. `edit` gets the text of a configuration, and the node."""

@@ -51,7 +51,7 @@ final class OwnHost: SourceObserver {
         (self.node, self.console, known) = (node, console, SharedValue(report))
     }
 
-    var interests: Interests { .health }
+    var interests: Interests { healing == nil ? .health : [.health, .traffic] }
 
     var doctors: [ClusterDoctor] { [console.doctor] + otherDoctors }
 
