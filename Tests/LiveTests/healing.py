@@ -11,7 +11,9 @@ import random
 import re
 import shutil
 import signal
+import socket
 import sqlite3
+import struct
 import subprocess
 import sys
 import time
@@ -28,6 +30,18 @@ from live import address, wait
 CUT = "".join(f"ip saddr {address(a)} ip daddr {address(b)} tcp {port}port 5555 tcp flags & rst == 0 "
               "reject with tcp reset;" for a, b in [(1, 2), (2, 1), (2, 3), (3, 2)] for port in "sd")
 APART = CUT + "".join(f"ip {end}addr {address(2)} th {port}port 5581 drop;" for end in "sd" for port in "sd")
+# Lets the answer to a PING arrive before the server has noted the PING (CL-90).
+SLOW_SEND = """
+#define _GNU_SOURCE
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+ssize_t send(int socket, const void *bytes, size_t count, int flags) {
+    ssize_t sent = sendto(socket, bytes, count, flags, 0, 0);
+    if (count == 46 && memmem(bytes, count, "clusterer-internal\\0", 19)) usleep(100000);
+    return sent;
+}
+"""
 
 
 def healing_problem(node):
@@ -256,6 +270,63 @@ def a_large_server_completes_its_sync(cluster):
     wait("it has all phones", lambda: restarted.contact_count() >= count, 30)
 
 
+def a_stuck_link_is_freed(cluster):
+    def links():
+        return [restarted.link(node) for node in (1, 2)]
+
+    cluster.begin(settings="heal: on")
+    restarted, slow = cluster.servers[2], Path(cluster.directory, "slow-send.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", slow, "-xc", "-"], input=SLOW_SEND, text=True, check=True)
+    for _ in range(5):
+        restarted.kill()
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(slow)):
+            restarted.start(seed=False)
+        time.sleep(4)
+        wait("the links come up", lambda: links() == ["Up", "Up"], 40)
+        wait("the server is synced", restarted.is_synced, 30)
+        if any(repair["reason"] == "stuck" for repair in repairs(3)):
+            return
+    # Another process sends the packets of 4.0, so the delay does not cause the fault there.
+    assert cluster.release >= "4", "no link has stuck"
+
+
+def a_sync_from_two_donors_ends(cluster):
+    def text(word):
+        return struct.pack("<H", len(word)) + word.encode()
+
+    def send(donor, kind, fields):
+        body = struct.pack("<H", 3) + text("clusterer-extra") + struct.pack("<i", kind) + text(live.CAPABILITY) + fields
+        body += struct.pack("<3i", 1, donor, 3)
+        with socket.create_connection((address(3), 5555), source_address=(address(donor), 0)) as connection:
+            connection.sendall(b"P4CK" + struct.pack("<i", len(body) + 8) + body)
+            time.sleep(0.1)
+
+    def is_healing():
+        with contextlib.suppress(OSError):
+            return not healing_problem(3)
+
+    cluster.start_servers(lambda text, _: text)
+    cluster.settings = "heal: on"
+    for node in (1, 2):
+        cluster.agent(node)
+    with unittest.mock.patch.object(live.Tool, "path", cluster.capturing_tool):
+        cluster.agent(3)
+    wait("the agents heal", is_healing, 60)
+    *donors, asker = cluster.servers
+    # Real donors overlap only by chance, so this test answers for them.
+    for donor in donors:
+        os.killpg(donor.process.pid, signal.SIGSTOP)
+    asker.ask("ul_cluster_sync")
+    record = struct.pack("<i", 0) + text("location") + text("alice") + struct.pack("<2i", 1, 1)
+    for node in (1, 2):
+        send(node, 11, struct.pack("<3i", 3, len(record), 101010101) + record)
+    for node in (1, 2):
+        send(node, 12, struct.pack("<i", 1))
+    assert not asker.is_synced(), "the server has ended the sync by itself"
+    wait("the sync ends before the server's timeout", asker.is_synced, 6)
+    cluster.kill()
+
+
 def repair_serves_a_cluster_without_agents(cluster):
     for agent in cluster.begin():
         agent.stop()
@@ -298,4 +369,4 @@ if __name__ == "__main__":
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
             a_newer_log_is_kept, counts_hold_inside_a_cut, a_missed_takeover_is_told_again,
             gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
-            repair_serves_a_cluster_without_agents]))
+            a_stuck_link_is_freed, a_sync_from_two_donors_ends, repair_serves_a_cluster_without_agents]))

@@ -1,3 +1,4 @@
+import BINMessages
 import BINWire
 
 /// A change that an agent or the command `repair` makes on one server.
@@ -19,11 +20,13 @@ package struct Repair: Hashable, Sendable {
         case restored
         /// The server waits for a sync that would drop this call.
         case protected
+        /// The server has missed the answer that brings a link up, and does not ask again.
+        case stuck
     }
 
     package enum Action: String, Sendable {
         case store, remove
-        /// A gateway is used again, is probed until it answers, or is switched off.
+        /// A gateway or link is used again; a gateway is probed until it answers, or is switched off.
         case enable, probe, disable
         /// The server's own sync counts as complete.
         case complete
@@ -34,7 +37,7 @@ package struct Repair: Hashable, Sendable {
     /// The record as people know it.
     package struct Subject: Hashable, Sendable {
         package enum Kind: String, Sendable {
-            case contact, dialog, gateway, sync, tag
+            case contact, dialog, gateway, sync, tag, link
         }
 
         package let kind: Kind
@@ -42,7 +45,7 @@ package struct Repair: Hashable, Sendable {
         /// The URI of a contact.
         package var contact: String?
         package var callID: String?
-        /// The gateway, the sharing tag, or the capability of a sync.
+        /// The gateway, the sharing tag, the link, or the capability of a sync.
         package var name: String?
 
         package init(_ kind: Kind) { self.kind = kind }
@@ -75,6 +78,19 @@ extension RecordPackets {
         case .gateway: subject.name = gateway(in: version.packet)?.title
         }
         return subject
+    }
+
+    /// Returns the answer of a peer that the server has missed (HE-29).
+    /// - Parameter nodes: all nodes that the server lists.
+    package func repair(freeingLinkTo peer: Int32, among nodes: [Int32]) -> Repair {
+        var (pong, subject) = (Pong(), Repair.Subject(.link))
+        (pong.origin.cluster, pong.origin.source) = (routing.cluster, peer)
+        pong.nodes = nodes.filter { $0 != peer }.sorted()
+        subject.name = "link to node \(peer)"
+        var repair = Repair(.enable, subject, .stuck, origin: peer)
+        // A server ignores a late answer unless another packet of that peer has just arrived.
+        repair.packets = encode(pong, sync, []).map { [$0, $0] } ?? []
+        return repair
     }
 
     /// - Parameter sequence: the highest CSeq with which the server may have the contact.
