@@ -68,12 +68,11 @@ extension Healer {
         guard let (kind, donor, chunks) = packets.endOfSync(in: packet, for: settings.node), peers[donor] != nil else {
             return
         }
-        var all = donations[kind].flatMap { uptime - $0.endedAt < 1000 ? $0.chunks : nil } ?? [:]
-        all[donor] = chunks
-        donations[kind] = (all, uptime)
+        let earlier = donations[kind].flatMap { uptime - $0.endedAt < 1000 ? $0.chunks : nil } ?? []
+        donations[kind] = (earlier.suffix(100) + [chunks], uptime)
     }
 
-    /// Returns the ends of the syncs that the server has got from several donors at once (HE-28).
+    /// Returns the ends of the syncs that the server has got several times at once (HE-28).
     mutating func completeDoubledSyncs() -> [Repair] {
         let due = donations.filter { uptime - $0.value.endedAt >= 1000 }.sorted { $0.key.rawValue < $1.key.rawValue }
         return due.compactMap { kind, donation in
@@ -81,7 +80,7 @@ extension Healer {
             guard donation.chunks.count > 1, serverSyncs[kind] == .receiving, !isStopped, !hasMidRegistrar else {
                 return nil
             }
-            return completion(of: kind, chunks: Int32(clamping: donation.chunks.values.reduce(0) { $0 + Int64($1) }))
+            return completion(of: kind, chunks: Int32(clamping: donation.chunks.reduce(0) { $0 + Int64($1) }))
         }
     }
 

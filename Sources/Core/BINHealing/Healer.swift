@@ -72,8 +72,8 @@ package struct Healer: Sendable {
     private(set) var syncingAt: Int64?
     /// The numbers of chunks of the failed syncs that the agent completes.
     var unfinishedSyncs: [RecordVersion.Kind: Int32] = [:]
-    /// The number of chunks that each donor has lately sent to the server, and when the last one ended.
-    var donations: [RecordVersion.Kind: (chunks: [Int32: Int32], endedAt: Int64)] = [:]
+    /// The number of chunks in each sync that the server has lately got, and when the last one ended.
+    var donations: [RecordVersion.Kind: (chunks: [Int32], endedAt: Int64)] = [:]
 
     /// The milliseconds on the monotonic clock, and the Unix time, of the latest call.
     private(set) var uptime: Int64

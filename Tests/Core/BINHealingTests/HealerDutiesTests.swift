@@ -154,7 +154,7 @@ import Testing
         #expect(pair.repairs.last?.packets.first?.suffix(16).first == 7)
     }
 
-    @Test(arguments: [([2, 3], true), ([2, 3], false), ([2, 2], true)] as [([Int32], Bool)])
+    @Test(arguments: [([2, 3], true), ([2, 3], false), ([2, 3, 2], true), ([2], true)] as [([Int32], Bool)])
     func `a sync from two donors is ended with the sum of their chunks`(donors: [Int32], isStuck: Bool) throws {
         let pair = Pair()
         var agent = try #require(pair.agents[0])
@@ -170,7 +170,7 @@ import Testing
         let counts = agent.repairs(limit: 10, at: pair.now.advanced(by: .seconds(1))).map {
             $0.packets.first?.suffix(16).first
         }
-        #expect(counts == (isStuck && donors == [2, 3] ? [14] : []))
+        #expect(counts == (isStuck && donors.count > 1 ? [UInt8(7 * donors.count)] : []))
     }
 
     @Test(arguments: [nil, "Sync requested from node [2]", "Sync started from node [2]"])
