@@ -390,7 +390,7 @@ const repairReasons = {
   missing: "the server lacked it", outdated: "the server had an earlier form", stale: "the server had missed its removal",
   carried: "the link between the servers was broken", conflict: "another change may have hit it",
   repeated: "late packets may have undone it", restored: "the server had restarted, or its sync had failed",
-  protected: "the server's own sync would have dropped it",
+  protected: "the server's own sync would have dropped it", stuck: "the server had missed the answer of that node",
 };
 const repairActions = { store: "stored", remove: "removed", enable: "enabled", probe: "set to probing", disable: "disabled", complete: "completed", release: "given up" };
 
