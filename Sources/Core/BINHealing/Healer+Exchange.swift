@@ -103,7 +103,10 @@ extension Healer {
         // Its removal may be forgotten by now.
         guard age <= Self.lifetime || ledger[entry.key] != nil, entry.time <= clock + Self.patience else { return }
         let peer = peers[entry.origin]
-        let isBroken = peer.map { $0.link.path != .direct || isCurrent($0) && $0.page?.link.path != .direct } ?? false
+        let isBroken =
+            peer.map {
+                $0.link.path != .direct || isCurrent($0) && $0.page?.link.path != .direct || uptime < doubtsLinksUntil
+            } ?? false
         var entry = entry
         (entry.isMissing, entry.isOnTrial) = (isBroken || age >= Self.patience, false)
         // A restored server has such a phone only if a sync shows it. Its removal must not count against the limit (HE-17).

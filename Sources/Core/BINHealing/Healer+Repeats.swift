@@ -6,6 +6,8 @@ extension Healer {
         queueRepeats(onlyContested: false)
         // TCP confirms the packets long before a busy server has worked through them.
         repeatTimes = [uptime + 800, uptime + 350]
+        // 4.0 closes the connection under that burst, and its sender notices that seconds later (TR-9).
+        doubtsLinksUntil = uptime + Self.recent
     }
 
     mutating func repeatIfDue() {

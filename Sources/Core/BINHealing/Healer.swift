@@ -55,6 +55,8 @@ package struct Healer: Sendable {
     var heldTags: [String: HeldTag] = [:]
     /// The uptimes at which contested records are written again, the latest first.
     var repeatTimes: [Int64] = []
+    /// The uptime until which links may lose changes although they look right, because late packets have arrived.
+    var doubtsLinksUntil = Int64.min
     /// The addresses of record that the server has just removed, each with the time.
     private var removedAoRs: [(group: RecordVersion.Group, time: Int64)] = []
     /// The number of times that such a packet has removed a live contact from the other servers.

@@ -31,6 +31,15 @@ import Testing
         #expect(pair.phones[0] == ["alice c 2"])
     }
 
+    @Test func `changes are carried after late packets, although the link looks right`() {
+        var pair = Pair()
+        (pair.drains, pair.givesSyncs) = (1, false)
+        pair.run(2)
+        for packet in pair.servers[1].register(Pair.contact("alice")) { pair.agents[1]?.log(packet, at: pair.now) }
+        pair.run(1)
+        #expect(pair.phones[0] == ["alice c 1"])
+    }
+
     @Test func `phones that a restarted server never had do not count as removals`() {
         var pair = Pair()
         pair.link(false)
