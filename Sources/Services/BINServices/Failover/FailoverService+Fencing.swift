@@ -6,6 +6,7 @@ import BINNode
 package import BINProvisioning
 import BINTransport
 import BINWire
+import ClusterProtocol
 import LibC
 import ManagementProtocol
 
@@ -53,10 +54,17 @@ extension FailoverService {
         configuration.listen = BINEndpoint(server.memberURL.transport, host: server.memberURL.host, port: 0)
         let member = try ClusterNode(configuration)
         return try await running(member.run) {
-            // The member accepts calls as soon as it has opened its port.
-            try await Task.sleep(for: .milliseconds(50))
-            return try await FailoverNode.fence(
-                plan.tags.map(\.name), on: node, of: plan.cluster, through: member, server.client, within: limit)
+            let end = ContinuousClock.now + limit
+            while true {
+                do {
+                    return try await FailoverNode.fence(
+                        plan.tags.map(\.name), on: node, of: plan.cluster, through: member, server.client, within: limit
+                    )
+                } catch NodeError.notSent(.disabled) where ContinuousClock.now < end {
+                    // The member has not started yet, which takes long on a busy machine.
+                    try await Task.sleep(for: .milliseconds(10))
+                }
+            }
         }
     }
 }
