@@ -109,7 +109,7 @@ extension Healer {
             } ?? false
         var entry = entry
         (entry.isMissing, entry.isOnTrial) = (isBroken || age >= Self.patience, false)
-        // A restored server has such a phone only if a sync shows it. Its removal must not count against the limit (HE-17).
+        // A restarted server probably never had this phone, so only a sync may cause its removal (HE-17).
         let isUnknownRemoval =
             age >= Self.patience && entry.version.kind == .contact && entry.state == .removed
             && ledger[entry.key]?.state != .live

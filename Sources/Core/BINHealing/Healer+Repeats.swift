@@ -1,7 +1,7 @@
 // The records that late packets of the servers can have undone (HE-13).
 
 extension Healer {
-    /// Takes the news that a stalled connection has delivered its packets.
+    /// Notes that a stalled connection has delivered its packets.
     mutating func noteLatePackets() {
         queueRepeats(onlyContested: false)
         // TCP confirms the packets long before a busy server has worked through them.

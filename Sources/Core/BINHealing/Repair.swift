@@ -26,7 +26,7 @@ package struct Repair: Hashable, Sendable {
 
     package enum Action: String, Sendable {
         case store, remove
-        /// A gateway or link is used again; a gateway is probed until it answers, or is switched off.
+        /// A gateway is used again, is probed until it answers, or is switched off. A link can only be enabled.
         case enable, probe, disable
         /// The server's own sync counts as complete.
         case complete
@@ -80,7 +80,7 @@ extension RecordPackets {
         return subject
     }
 
-    /// Returns the answer of a peer that the server has missed (HE-29).
+    /// Returns the repair that repeats a peer's PONG, which the server has missed (HE-29).
     /// - Parameter nodes: all nodes that the server lists.
     package func repair(freeingLinkTo peer: Int32, among nodes: [Int32]) -> Repair {
         var (pong, subject) = (Pong(), Repair.Subject(.link))

@@ -44,7 +44,7 @@ extension ClusterObserver {
 
     func coverage(_ directory: NodeDirectory) -> Coverage {
         guard !links.isEmpty else {
-            // An answer to a host of which there is no frame shows that the capture lacks a direction.
+            // If the capture has an answer to a host, but no frame from that host, it lacks a direction.
             return Coverage(
                 isOneSided: connections.contains { $0.value.lastAccepted != nil && signs[$0.key.route.from] == nil })
         }
