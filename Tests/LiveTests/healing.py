@@ -290,6 +290,24 @@ def a_stuck_link_is_freed(cluster):
     assert cluster.release >= "4", "no link has stuck"
 
 
+def a_closed_connection_of_the_agent_is_no_gap(cluster):
+    def is_carried(user):
+        return user in cluster.servers[0].users() and not any(map(healing_problem, NODES))
+
+    cluster.begin(settings="heal: on")
+    with library.filtered(CUT):
+        for number in range(20):
+            # An overloaded 4.0 does this (TR-9). The other connections from this address have no port of that server.
+            closed = subprocess.run(["ss", "-KHtn", "src", "127.0.0.1", "dst", f"{address(1)}:5555"],
+                                    capture_output=True, text=True, check=True).stdout
+            assert closed, "the agent has no connection to its server"
+            cluster.servers[1].register(f"carried{number}")
+            for _ in range(10):
+                assert not healing_problem(1), healing_problem(1)
+                time.sleep(0.03)
+            wait("the change is carried", lambda user=f"carried{number}": is_carried(user), 5)
+
+
 def a_sync_from_two_donors_ends(cluster):
     def text(word):
         return struct.pack("<H", len(word)) + word.encode()
@@ -369,4 +387,5 @@ if __name__ == "__main__":
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
             a_newer_log_is_kept, counts_hold_inside_a_cut, a_missed_takeover_is_told_again,
             gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
-            a_stuck_link_is_freed, a_sync_from_two_donors_ends, repair_serves_a_cluster_without_agents]))
+            a_stuck_link_is_freed, a_closed_connection_of_the_agent_is_no_gap, a_sync_from_two_donors_ends,
+            repair_serves_a_cluster_without_agents]))

@@ -181,6 +181,13 @@ extension ClusterMember {
         table[index].mayHaveRestarted = true
         // A busy server sends no PING that would end the doubt (CL-85).
         table[index].askAgain(after: 100_000_000, at: now)
+        pingsWereLost(to: id, at: now)
+    }
+
+    /// Like ``connectionClosed(to:at:)``, but without doubt that the node still runs.
+    package mutating func pingsWereLost(to id: Int32, at now: Instant) {
+        self.now = now
+        guard let index = table.index(of: id), table[index].isNeighbour, dialect.layout != nil else { return }
         table[index].link.forgetPings()
         guard table[index].reviveLimit.allows(at: now) else { return }
         table[index].link.notePing(at: now)

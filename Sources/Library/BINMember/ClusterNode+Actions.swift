@@ -117,11 +117,10 @@ extension ClusterNode {
                 act { $0.connectionOpened(to: node, at: $1) }
                 routesChanged()
             case .connectFailed(let reason, _):
+                explainClose(by: node)
                 if reason == SocketFailure.refusal { member.connectionRefused(by: node) }
                 act { $0.sendFailed(to: node, at: $1) }
-            case .disconnected(let reason, _, _) where reason != .shutdown:
-                noteBreak(.outgoing, of: node)
-                act { $0.connectionClosed(to: node, at: $1) }
+            case .disconnected(let reason, _, _) where reason != .shutdown: noteClose(by: node)
             default: break
             }
         }

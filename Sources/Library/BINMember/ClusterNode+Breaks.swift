@@ -14,7 +14,31 @@ extension ClusterNode {
         lastConnection = connection.id
         let known = senderConnections[node] ?? []
         senderConnections[node] = known.filter { $0 !== connection }.suffix(15) + [connection]
-        if !known.contains(where: { $0 === connection }) { noteBreak(.other, of: node) }
+        guard !known.contains(where: { $0 === connection }) else { return }
+        explainClose(by: node)
+        noteBreak(.other, of: node)
+    }
+
+    /// Notes the end of the connection to a node.
+    ///
+    /// An overloaded server closes it, too (TR-9), and goes on sending on its own one. On one host, the next attempt to
+    /// connect tells that from its end at once (GU-9).
+    func noteClose(by node: Int32) {
+        guard member.configuration.sharesID, senderConnections[node] != nil else { return noteRestart(of: node) }
+        unexplainedCloses.insert(node)
+        member.doubtSyncs(from: node, at: clock.now)
+        act { $0.pingsWereLost(to: node, at: $1) }
+    }
+
+    /// Call this when a node refuses a connection, or sends on a new one.
+    func explainClose(by node: Int32) {
+        if unexplainedCloses.remove(node) != nil { noteRestart(of: node) }
+    }
+
+    /// Notes that a node may have restarted.
+    private func noteRestart(of node: Int32) {
+        noteBreak(.outgoing, of: node)
+        act { $0.connectionClosed(to: node, at: $1) }
     }
 
     func noteBreak(_ kind: LinkBreak, of node: Int32) {

@@ -69,6 +69,8 @@ public actor ClusterNode: Service, MemberNode {
     var senderConnections: [Int32: [PacketConnection]] = [:]
     /// The connection of the previous packet, if it is among ``senderConnections``.
     var lastConnection: UInt64?
+    /// The nodes that have closed the connection from this one, but have not shown that they ended.
+    var unexplainedCloses: Set<Int32> = []
     var isPerforming = false
     var pacing: [Int32: PacedPeer] = [:]
     var waits = Waits()
