@@ -346,11 +346,17 @@ def scripts_share_a_block_list(cluster):
     def is_blocked(node):
         return " 403 " in outside.ask(node, "screen")
 
+    def is_shown_to_work(node):
+        with urllib.request.urlopen(f"http://127.0.0.1:{8080 + node}/v1/nodes", timeout=10) as answer:
+            return next(step["active"] for step in json.load(answer)["view"]["steps"] if step["name"] == "state")
+
     outside.ask(1, "block")
     wait("both servers refuse the address", lambda: is_blocked(1) and is_blocked(2), 3)
+    wait("'agent check' says that scripts can use the state", lambda: is_shown_to_work(2), 5)
     cluster.servers[1].kill()
+    wait("it no longer does without a server", lambda: not is_shown_to_work(2), 10)
     cluster.servers[1].start()
-    wait("a restarted server does, too", lambda: is_blocked(2), 5)
+    wait("a restarted server refuses the address, too", lambda: is_blocked(2), 5)
     assert cluster.say("gossip", "state", "delete", f"block/{OUTSIDE}", "--http", 8082)[0] == 0
     wait("any node can lift the block", lambda: not is_blocked(1) and not is_blocked(2), 3)
     outside.ask(1, "block")
