@@ -56,7 +56,8 @@ extension ClusterNode {
         while !isStopped, (try? await Task.sleep(for: .milliseconds(200))) != nil {
             renewed = renewed.filter { .now - $1.time < .seconds(20) }
             var urls = renewed.filter { !member.hasLink(to: $0.key) }.mapValues(\.url)
-            for (node, url) in member.silentNodes(at: clock.now) { urls[node] = url }
+            // Further PINGs would keep a link up although its node hangs.
+            for (node, url) in member.silentNodes(at: clock.now) where !member.hasLink(to: node) { urls[node] = url }
             for (node, url) in urls {
                 guard await connections.client(to: url)?.renewIfStalled() == .working, inbox.unreadBytes == 0 else {
                     continue
