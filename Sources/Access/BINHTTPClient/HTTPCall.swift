@@ -116,6 +116,7 @@ public struct HTTPCall: Sendable {
                 .connectTimeout(TimeAmount(timeout))
                 .connect(host: server.host, port: server.port) { channel in
                     channel.eventLoop.makeCompletedFuture {
+                        try channel.closeOnExec()
                         if let encryption {
                             try channel.pipeline.syncOperations.addHandlers(encryption(channel), WriteJoiner())
                         }

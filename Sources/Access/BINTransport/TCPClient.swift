@@ -203,6 +203,7 @@ public final class TCPClient: Service {
             .channelOption(.recvAllocator, value: PooledReadAllocator())
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try channel.closeOnExec()
                     self.current.withLock { $0 = channel }
                     if self.stop.isSet { throw CancellationError() }
                     try self.security.addHandlers(to: channel)

@@ -80,6 +80,7 @@ public final class TCPServer: Service {
             .serverChannelOption(.autoRead, value: false)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try channel.closeOnExec()
                     try channel.watchFailedAccepts(counters, configuration.logger)
                 }
             }
@@ -87,7 +88,10 @@ public final class TCPServer: Service {
             .childChannelOption(.maxMessagesPerRead, value: 4)
             .childChannelOption(.recvAllocator, value: PooledReadAllocator())
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try acceptor.accept(channel) }
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.closeOnExec()
+                    try acceptor.accept(channel)
+                }
             }
             .bind(to: .resolving(endpoint.host, port: endpoint.port))
             .get()

@@ -112,6 +112,7 @@ public final class UDPTransport: Service {
             )
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try channel.closeOnExec()
                     try channel.pipeline.syncOperations.addHandler(
                         DatagramHandler(
                             inbox: packets, configuration: configuration, sender: sender, counters: counters))
