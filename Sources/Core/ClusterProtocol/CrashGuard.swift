@@ -1,7 +1,7 @@
 import BINMessages
 package import BINWire
 
-/// Recognises well-formed packets that crash servers (DL-36, DL-37, RL-20).
+/// Recognises well-formed packets that crash servers (DL-36, DL-37, RL-20, UL-49).
 package struct CrashGuard: Sendable {
     package enum Verdict: Hashable, Sendable {
         case harmless
@@ -33,7 +33,7 @@ package struct CrashGuard: Sendable {
     }
 
     package mutating func verdict(on packet: RawSpan, _ header: PacketHeader) -> Verdict {
-        guard let kind = read(packet, header) else { return .harmless }
+        guard let kind = read(packet, header) else { return verdict(onMapsIn: packet, header) }
         for field in description.nodes where field.kind == .text && field.text.isEmpty {
             let name = field.name.description
             if name == "callid" || name == "pipeName" || (name == "value" && kind == .profileCounters) {
@@ -50,6 +50,9 @@ package struct CrashGuard: Sendable {
         return verdict
     }
 
+    /// Returns whether servers have broadcast a profile.
+    package func isShared(_ profile: String) -> Bool { hasValues[profile] != nil }
+
     package func verdict(onProfile name: String, hasValue: Bool) -> Verdict {
         switch (hasValues[name], hasValue) {
         case (true?, false): .refused(reason: "the profile '\(name)' has values; a count without one crashes servers")
@@ -65,9 +68,23 @@ package struct CrashGuard: Sendable {
         }
     }
 
+    private mutating func verdict(onMapsIn packet: RawSpan, _ header: PacketHeader) -> Verdict {
+        let whole = Text(0..<packet.byteCount)
+        guard packet.contains(UInt8(ascii: "{"), in: whole) || packet.contains(UInt8(ascii: "["), in: whole) else {
+            return .harmless
+        }
+        interpreter.interpret(packet, header, from: .unspecified, into: &description)
+        for field in description.nodes where field.kind == .text && field.meaning == .keyValues {
+            do { try KeyValues.checkHarm(packet.extracting(field.text.range)) } catch {
+                return .refused(reason: "\(error)")
+            }
+        }
+        return .harmless
+    }
+
     /// Reads a packet of the modules `dialog` and `ratelimit` into ``description``. Returns nil for other packets.
     private mutating func read(_ packet: RawSpan, _ header: PacketHeader) -> MessageKind? {
-        // The first letter spares bulk transfers of contacts all further work.
+        // The first letter spares bulk transfers of contacts the string.
         guard let name = try? header.capability.bytes(in: packet), !name.isEmpty,
             name.uint8(uncheckedAt: 0) != UInt8(ascii: "u"), let name = name.validatedString(),
             name.hasPrefix("dialog") || name.hasPrefix("ratelimit")

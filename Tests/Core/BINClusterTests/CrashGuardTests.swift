@@ -29,6 +29,35 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        (#"{"_st":"vip","n":3}"#, true), (#"{"F":1,"T":2}"#, true), (#"{"_urec_kvs":"{\"_st\":1}"}"#, true),
+        (#"{"_st":3}"#, false), (#"{"a":"b", "\u005furec_kvs" : 1.5}"#, false),
+        (#"{"_urec_kvs":"{\"F\":1,\"T\":\"\",\"ru\":\"\",\"CID\":\"\",\"Con\":\"\"}"}"#, false),
+        (String(repeating: "[", count: 2000), false),
+    ])
+    mutating func `the key/values of a contact are checked in packets`(map: String, isHarmless: Bool) throws {
+        var producer = try ReplicationProducer(for: Release(3, 6, 8), routing: routing)
+        var contact = Contact(AddressOfRecord("alice"), uri: "sip:alice@192.0.2.1", expires: 0)
+        contact.keyValues = ["": .string(String(repeating: "x", count: map.utf8.count - 7))]
+        var packet = try producer.insert(contact)
+        packet.replaceSubrange(try #require(packet.firstRange(of: Array(contact.keyValues.text.utf8))), with: map.utf8)
+        #expect(try (verdict(packet) == .harmless) == isHarmless)
+    }
+
+    @Test(
+        arguments: [
+            ["_st": 3], ["a": "b", "_urec_kvs": 0], ["_urec_kvs": .string(String(repeating: "[", count: 2000))],
+        ] as [KeyValues])
+    func `producers refuse key/values that crash servers`(map: KeyValues) throws {
+        var producer = try ReplicationProducer(for: Release(3, 6, 8), routing: routing)
+        var sync = try ContactSyncProducer(for: Release(3, 6, 8), routing: routing)
+        var contact = Contact(AddressOfRecord("alice"), uri: "sip:alice@192.0.2.1", expires: 0)
+        contact.keyValues = map
+        let packets = [try? producer.insert(contact), try? producer.update(contact)]
+        let isSynced = (try? sync.add(contact) { _ in }) != nil
+        #expect(packets == [nil, nil] && !isSynced)
+    }
+
     @Test func `a producer refuses an empty value`() {
         #expect(throws: ProductionFailure.empty(field: "value")) { try count("tenant", "") }
     }

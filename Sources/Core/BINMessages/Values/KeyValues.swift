@@ -28,7 +28,8 @@ public struct KeyValues: Hashable, Sendable {
         entries = KeyValues.parse(text, isTolerant: true) ?? []
     }
 
-    private static func parse(_ text: RawSpan, isTolerant: Bool) -> [(key: String, value: Value)]? {
+    /// - Parameter other: takes the place of values that are neither strings nor 32-bit integers; nil to leave them out.
+    static func parse(_ text: RawSpan, isTolerant: Bool, other: Value? = nil) -> [(key: String, value: Value)]? {
         var scanner = JSONScanner(text)
         var entries: [(key: String, value: Value)] = []
         scanner.skipSpaces(if: isTolerant)
@@ -47,6 +48,8 @@ public struct KeyValues: Hashable, Sendable {
                     entries.append((key, .integer(integer)))
                 } else if !isTolerant || !scanner.skipValue(depth: 0) {
                     return nil
+                } else if let other {
+                    entries.append((key, other))
                 }
                 scanner.skipSpaces(if: isTolerant)
             } while scanner.take(UInt8(ascii: ","))

@@ -1,4 +1,4 @@
-import BINWire
+package import BINWire
 
 extension RawSpan {
     private static var ones: UInt64 { 0x0101_0101_0101_0101 }
@@ -63,7 +63,7 @@ extension RawSpan {
     }
 
     /// Returns whether a text in this span contains `byte`.
-    func contains(_ byte: UInt8, in text: Text) -> Bool {
+    package func contains(_ byte: UInt8, in text: Text) -> Bool {
         guard text.range.upperBound <= byteCount else { return false }
         let pattern = UInt64(byte) &* Self.ones
         var marks: UInt64 = 0

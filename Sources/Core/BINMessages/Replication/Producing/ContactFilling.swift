@@ -24,6 +24,7 @@ extension AoRInsert {
             try TextArena.check([("domain", record.aor.domain), ("aor", record.aor.name)])
         }
         guard !record.keyValues.hasZeroByte else { throw .zeroByte(field: "kv") }
+        try KeyValues.checkHarm(arena.bytes(of: keyValues))
     }
 }
 
@@ -66,9 +67,14 @@ extension Contact {
             record.forEachText { name, text in strings.append((name.description, texts[text])) }
             try TextArena.check(strings)
         }
+        if !KeyValues.isSingleString(record.keyValues, in: texts.span) { try checkKeyValues() }
+    }
+
+    @inline(never)
+    private borrowing func checkKeyValues() throws(ProductionFailure) {
         // Key/values escape zero bytes.
-        let hasEscapes = texts.span.contains(UInt8(ascii: "\\"), in: record.keyValues)
-        if hasEscapes, keyValues.hasZeroByte { throw .zeroByte(field: "kv") }
+        guard !keyValues.hasZeroByte else { throw .zeroByte(field: "kv") }
+        try KeyValues.checkHarm(texts.bytes(of: record.keyValues))
     }
 }
 

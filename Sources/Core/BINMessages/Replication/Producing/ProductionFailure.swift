@@ -30,6 +30,9 @@ public enum ProductionFailure: Error, Hashable, Sendable {
     /// The value violates another rule of the wire format.
     case wire(WireError)
 
+    /// Precedes a key in the field of ``outOfRange(field:value:)``, if its value must be a text.
+    static let keyPrefix = "kv."
+
     init(_ error: WireError, maximum: Int) {
         self = error.code == .packetFull ? .packetTooLong(maximum: maximum) : .wire(error)
     }
@@ -45,6 +48,8 @@ extension ProductionFailure: CustomStringConvertible {
         case .empty(let field): "\(field) must not be empty"
         case .zeroByte(let field): "\(field) has a zero byte"
         case .textTooLong(let field, let length): "\(field) has \(length) bytes, at most 65535 are possible"
+        case .outOfRange(let field, _) where field.hasPrefix(Self.keyPrefix):
+            "the key '\(field.dropFirst(Self.keyPrefix.count))' needs a text, because a number there crashes servers"
         case .outOfRange(let field, let value): "\(value) is out of range for \(field)"
         case .badFlagName(let name): "'\(name)' is not a valid flag name: it is empty or has a space"
         case .branchFlagsWithoutBits: "the receiver expects branch flags as bits, but the contact has only names"

@@ -16,6 +16,8 @@ public struct Contact: Sendable {
     private var hasID = false
     /// Whether a name in ``branchFlags`` is empty or has a space. All names then count as one, which producers refuse.
     private(set) var hasBadFlagName = false
+    /// The seconds for which the contact lasts from each time that it is published; 0 if ``expires`` is fixed.
+    package var lifetime: UInt32 = 0
     public var matching: ContactMatching = .receiverDefault
 
     /// The value of ``expires`` for a contact that never expires.
@@ -124,7 +126,7 @@ public struct Contact: Sendable {
     /// database (UL-20).
     public var expires: UInt64 {
         get { record.expires }
-        set { record.expires = newValue }
+        set { (record.expires, lifetime) = (newValue, 0) }
     }
     /// The q value of the contact times 1000, from 0 to 1000; -1 if unspecified.
     public var q: Int32 {
