@@ -12,6 +12,7 @@ import re
 import signal
 import socket
 import sqlite3
+import struct
 import sys
 import threading
 import time
@@ -222,10 +223,35 @@ def each_phone_has_one_pinger_after_a_restart_inside_a_cut(cluster):
     # The update at the end of this sync names only the dialogs.
     restarted.ask("dlg_cluster_sync")
     time.sleep(3)
+    assert (pingers := count_pingers(sip)) == collections.Counter(names), pingers
+
+
+def count_pingers(sip):
     sip.requests.clear()
     time.sleep(7)
-    pingers = collections.Counter(re.search(r"sip:(\w+)", request)[1] for request in set(sip.requests))
-    assert pingers == collections.Counter(names), pingers
+    return collections.Counter(re.search(r"sip:(\w+)", request)[1] for request in set(sip.requests))
+
+
+def a_missed_end_of_a_sync_is_told_again(cluster):
+    def text(word):
+        return struct.pack("<H", len(word)) + word
+
+    start(cluster, lambda text, _: text)
+    cluster.phones = sip = Phones()
+    names = [f"nat{number}" for number in range(60)]
+    for name in names:
+        sip.register(1, name)
+    # Server 1 gets the state that it has after a lost update of server 2. The path keeps it from the others.
+    body = text(b"clusterer-internal") + struct.pack("<8i", 9, 1, 2, 0, int(time.time()) + 1, 1, 2, 1)
+    body += text(b"usrloc-contact-repl") + struct.pack("<5i", 0, 0, 2, 2, 3)
+    with socket.create_connection((address(1), 5555), source_address=(address(2), 0)) as connection:
+        connection.sendall(b"P4CK" + struct.pack("<IH", len(body) + 10, 1) + body)
+        time.sleep(0.5)
+    assert len(count_pingers(sip)) < len(names), "all phones get pings without agents"
+    start_agents(cluster)
+    wait("the agent repairs it", lambda: any(repair["kind"] == "sync" for repair in repairs(1)), 30)
+    time.sleep(1)
+    assert (pingers := count_pingers(sip)) == collections.Counter(names), pingers
 
 
 # MARK: Pipes
@@ -444,7 +470,7 @@ if __name__ == "__main__":
         sys.exit(live.main(members.Cluster, [
             a_healthy_cluster_has_the_same_effects, quick_changes_at_two_servers_have_the_same_effects,
             servers_with_auto_sync_have_the_same_effects, each_phone_has_one_pinger_after_a_restart_inside_a_cut,
-            a_rate_limit_holds_inside_a_cut,
+            a_missed_end_of_a_sync_is_told_again, a_rate_limit_holds_inside_a_cut,
             probes_reach_a_server_inside_a_cut, probes_follow_the_tag_inside_a_cut,
             probes_reach_a_server_after_the_agents_were_apart, probes_of_a_host_without_a_network_do_not_spread,
             a_report_lists_probes_and_writes_none, servers_that_share_only_gateways_heal]))

@@ -90,6 +90,9 @@ package struct RecordPackets: Sendable {
     package func version(in packet: [UInt8]) -> RecordVersion? {
         func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
         if let (record, kind) = contact(in: packet), !record.aor.isEmpty, !record.contact.isEmpty {
+            guard (try? KeyValues.checkHarm(packet.span.bytes.extracting(record.keyValues.range))) != nil else {
+                return nil
+            }
             let group = Self.group(record.domain, record.aor, in: packet)
             var version = RecordVersion(
                 .init(group: group, name: text(record.contact), instance: text(record.callID)), packet: packet)
@@ -216,9 +219,10 @@ package struct RecordPackets: Sendable {
     }
 
     /// Returns a CAP_UPDATE that a node has made itself; nil for other packets.
-    func update(in packet: [UInt8], by node: Int32) -> CapabilityUpdate? {
+    func update(in packet: [UInt8], by node: Int32?) -> CapabilityUpdate? {
         guard let (kind, body, _) = message(in: packet), kind == .capabilityUpdate,
-            let update = decode(CapabilityUpdate.self, packet, body, sync), update.origin.source == node
+            let update = decode(CapabilityUpdate.self, packet, body, sync),
+            node ?? update.origin.source == update.origin.source
         else { return nil }
         return update
     }

@@ -1,8 +1,10 @@
+import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINHealing
 import BINManagement
 import BINMember
+import BINMessages
 import BINProvisioning
 import BINQuestions
 import BINSources
@@ -24,10 +26,35 @@ extension HealingService {
             for finding in doctor.cluster.findings() where finding.rule == "stuck-link" {
                 guard let link = finding.place.link, link.from == place.node, probed.contains(link.to) else { continue }
                 tried[link.to] = .now
-                let repair = packets.repair(freeingLinkTo: link.to, among: Array(peers.keys))
-                journal.act { $0.note([repair], on: place.node, at: .now) }
-                for packet in repair.packets where settings.mode == .on { await member.pass(packet, to: place.node) }
+                await pass([packets.repair(freeingLinkTo: link.to, among: Array(peers.keys))], by: member, place)
             }
         }
+    }
+
+    /// Tells the own server of the peers whose syncs have ended without its notice (HE-30).
+    func correctSharers(_ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws {
+        var linkedSeconds = 0
+        while true {
+            try await Task.sleep(for: .seconds(1))
+            linkedSeconds = own.logs.members.isLinked(in: place.cluster) ? linkedSeconds + 1 : 0
+            guard linkedSeconds > 2, let member = own.logs.members.member(in: place.cluster)?.node else { continue }
+            let peers = own.server?.clusters[place.cluster]?.peers ?? [:]
+            let hosts = others.table.act { $0.hosts }.filter { id, host in
+                let listing = host.report.otherListings[place.cluster] ?? host.report.listing
+                return host.isKnown && peers[id]?.link == "Up" && listing?.capabilities[CapabilityName.contacts] == true
+            }
+            let now = thread.clock.now
+            if !hosts.isEmpty, let request = sharers.act({ $0?.requestForTable(among: Array(peers.keys), at: now) }) {
+                await member.pass(request, to: place.node)
+            }
+            let repairs = sharers.act { $0?.repairs(synced: Set(hosts.keys), among: Array(peers.keys), at: now) }
+            if let repairs, !repairs.isEmpty { await pass(repairs, by: member, place) }
+        }
+    }
+
+    private func pass(_ repairs: [Repair], by member: ClusterNode, _ place: Place) async {
+        journal.act { $0.note(repairs, on: place.node, at: .now) }
+        guard settings.mode == .on else { return }
+        for packet in repairs.flatMap(\.packets) { await member.pass(packet, to: place.node) }
     }
 }

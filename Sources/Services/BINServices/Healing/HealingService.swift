@@ -53,6 +53,7 @@ final class HealingService: Sendable {
     let thread = HealerThread()
     let state = SharedValue(State())
     let journal: SharedValue<RepairJournal>
+    let sharers = SharedValue<PingSharers?>(nil)
     private let isFederated: Bool
     /// The members of this toolkit that change no records.
     let idleGuests: Set<Int32>
@@ -69,6 +70,7 @@ final class HealingService: Sendable {
         LoopbackMembers.Tap { [self] packet, cluster in
             guard state.act({ $0.place?.cluster }) == cluster else { return }
             if packet == nil { state.act { $0.serverStart = (nil, $0.serverStart.gaps &+ 1) } }
+            if let packet { sharers.act { $0?.note(packet, at: thread.clock.now) } }
             thread.receive(packet.map { .packet($0) } ?? .gap)
         } comesUpAlone: { [self] cluster in
             settings.mode == .on && state.act { $0.knowsAllPeers && $0.place?.cluster == cluster }
@@ -105,6 +107,7 @@ final class HealingService: Sendable {
                     throw ServerFailure(
                         "only the releases 3.4 to 4.0 can be healed, and the server runs \(place.release)")
                 }
+                sharers.act { $0 = PingSharers(packets) }
                 let file = try await start(at: place, packets, output)
                 let tasks: [@Sendable () async throws -> Void] = [
                     { try await self.tick(place, own) }, { try await self.readLogs(place, own, others) },
@@ -112,6 +115,7 @@ final class HealingService: Sendable {
                     { try await self.save(to: file, place.release, output) }, { try await self.tell(output, own) },
                     { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
                     { try await self.beat() }, { try await self.freeLinks(place, packets, own) },
+                    { try await self.correctSharers(place, own, others) },
                 ]
                 try await race(tasks)
             } catch let failure as ServerFailure {

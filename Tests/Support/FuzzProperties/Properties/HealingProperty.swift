@@ -10,6 +10,7 @@ extension FuzzProperty {
         guard let packets = healingPackets else { return }
         var now = Instant(nanoseconds: 0, unixSeconds: 1000)
         var healers = [1, 2].map { Healer(.init(node: $0), packets, run: $0, at: now) }
+        var sharers = PingSharers(packets)
         // Each step is a command, a length and that many bytes.
         var rest = input.array[...]
         while let command = rest.popFirst(), let length = rest.popFirst() {
@@ -22,7 +23,11 @@ extension FuzzProperty {
                 links: [Int32(other + 1): link], serverStart: amount == 14 ? nil : "\(amount / 13)", at: now)
             var page = healers[other].page(for: healers[own].request(to: Int32(other + 1)), at: now)
             switch command & 7 {
-            case 0, 1: healers[own].log(bytes, at: now)
+            case 0, 1:
+                healers[own].log(bytes, at: now)
+                sharers.note(bytes, at: now)
+                let repairs = sharers.repairs(synced: [Int32(amount)], among: [1, 2], at: now)
+                try require(repairs.allSatisfy { $0.origin == Int32(amount) }, "an unsynced peer is called synced")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
             case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
                 healers[own].endReading(
