@@ -24,7 +24,8 @@ public enum NodeObstacle: Error, Hashable, Sendable, CustomStringConvertible {
         case .otherCluster(let node, let url, let found, let own):
             "node \(node) at \(url) is in cluster \(found), not \(own)"
         case .idInUse(let node, let url, let own):
-            "node \(node) at \(url) knows another address for the id \(own): the id is probably in use. Choose a free one"
+            "node \(node) at \(url) knows another address for the id \(own): the id is probably in use, or this node has "
+                + "moved. Choose a free one, or let the servers forget the address with clusterer_remove_node"
         case .silent(let node, let url, let cluster):
             "node \(node) at \(url) accepts connections but does not answer: it is starting, its database does not list this "
                 + "node, or it is not in cluster \(cluster)"

@@ -30,6 +30,7 @@ extension Cluster {
         var configuration = ClusterNode.Configuration(member: member)
         configuration.listen = try options.bindAddress.map(endpoint)
         configuration.logger.logLevel = .error
+        configuration.logger = options.logger ?? configuration.logger
         #if TLS
             configuration.tls = options.tls
         #endif
@@ -37,7 +38,15 @@ extension Cluster {
         let outlet = try Outlet(configuration, follower, options)
         return try await follow(outlet.source, follower, options, outlet: outlet) { cluster in
             async let _: Void = outlet.repeatCounts()
-            return try await body(cluster)
+            async let _: Void = outlet.renewContacts()
+            do {
+                let result = try await body(cluster)
+                await outlet.releaseContacts()
+                return result
+            } catch {
+                await outlet.releaseContacts()
+                throw error
+            }
         }
     }
 
@@ -66,6 +75,11 @@ extension Cluster {
         _ source: any ClusterSource, _ follower: LiveFollower, _ options: Options, outlet: Outlet? = nil,
         _ body: nonisolated(nonsending) (Cluster) async throws -> Result
     ) async throws -> Result {
+        follower.act {
+            $0.aorForms = AoRForms()
+            // A member waits up to nine seconds for the PONG of a busy server, and a cut without traffic shows after ten.
+            $0.expectGaps(withinMilliseconds: 11_000)
+        }
         follower.attach(to: source)
         defer { follower.end() }
         let (outcomes, outcome) = AsyncStream.makeStream(of: ClusterError?.self)
@@ -80,7 +94,7 @@ extension Cluster {
                 }
             } catch {
                 let named = error is SessionError ? [] : source.member?.nodes.filter(\.isEnabled).map(\.node) ?? []
-                outcome.yield(ClusterError(.unavailable, "\(error)", nodes: named))
+                outcome.yield(ClusterError(.unavailable, await cause(of: error, at: source.member?.url), nodes: named))
             }
         }()
         guard let failure = await outcomes.first(where: { _ in true }), !Task.isCancelled else {
@@ -88,6 +102,17 @@ extension Cluster {
         }
         if let failure { throw failure }
         return try await body(Cluster(follower: follower, source: source, options: options, outlet: outlet))
+    }
+
+    /// Returns why joining has failed. A server that cannot resolve a name behaves as if the id were in use.
+    private static func cause(of error: any Error, at url: BINEndpoint?) async -> String {
+        guard let url, IPAddress(url.host) == nil else { return "\(error)" }
+        switch error as? SessionError {
+        case .blocked(.idInUse)?, .notReached(.notLinkedBack)?:
+            guard await url.resolve() == nil else { return "\(error). Or the servers cannot resolve \(url.host)" }
+            return "the servers cannot connect to \(url), because that name has no address"
+        default: return "\(error)"
+        }
     }
 
     static func endpoint(_ text: String) throws(ClusterError) -> BINEndpoint {

@@ -1,5 +1,6 @@
 public import BINMessages
 import BINReplica
+public import Logging
 
 extension Cluster {
     /// The settings that most programs leave as they are.
@@ -22,6 +23,8 @@ extension Cluster {
         public var bindAddress: String?
         /// The memory of the changes that may wait for one reader, in bytes.
         public var queueLimit = 32 << 20
+        /// Gets the connections, refused packets and warnings of a member; nil for few messages on the standard error.
+        public var logger: Logger?
         #if TLS
             /// The certificates for `bins:` addresses.
             public var tls: TLSOptions?

@@ -9,12 +9,28 @@ extension Cluster {
 
     /// Inserts or updates many contacts, much faster than one by one. If any is refused, none is sent.
     public func publish(_ contacts: [Contact]) async throws(ClusterError) {
-        try await ready(for: .contact).send(contacts, removing: false)
+        try await ready(for: .contact).send(contacts, as: .publish)
     }
 
-    /// Throws the error with which publishing would refuse a contact. Sends nothing.
+    /// Publishes a contact, and keeps it registered until it is removed or the cluster is left.
+    ///
+    /// The contact is renewed after half of its lifetime, and whenever a server comes up. If the program is killed or
+    /// cancelled, the contact lasts until it expires. After ``ClusterError/Kind/notConfirmed``, it is held all the same.
+    public func hold(_ contact: Contact) async throws(ClusterError) { try await hold([contact]) }
+
+    /// Holds many contacts, much faster than one by one. If any is refused, none is held.
+    public func hold(_ contacts: [Contact]) async throws(ClusterError) {
+        try await ready(for: .contact).send(contacts, as: .hold)
+    }
+
+    /// Removes the held contacts, before the cluster is left.
+    package func releaseContacts() async { await outlet?.releaseContacts() }
+
+    /// Throws the error with which publishing would refuse a contact. Publishes nothing.
     public func check(_ contact: Contact) async throws(ClusterError) {
-        try await ready(for: .contact).check([contact], removing: false)
+        let outlet = try await ready(for: .contact)
+        await outlet.learnReleases(for: [contact])
+        try outlet.check([contact])
     }
 
     /// Removes the contact with this AoR and URI from all servers, and returns when they have confirmed it.
@@ -22,7 +38,7 @@ extension Cluster {
 
     /// Removes many contacts, much faster than one by one.
     public func remove(_ contacts: [Contact]) async throws(ClusterError) {
-        try await ready(for: .contact).send(contacts, removing: true)
+        try await ready(for: .contact).send(contacts, as: .remove)
     }
 
     /// Sets the number of calls that this program has in a dialog profile. Servers add it to their own.

@@ -21,7 +21,7 @@ public struct Cluster: Sendable {
 
     /// Returns the stream for kinds in an array.
     public func changes(of kinds: [ClusterRecord.Kind]) -> ClusterChanges {
-        ClusterChanges { ChangeReader(follower, source, kinds.orAll) }
+        ClusterChanges { ChangeReader(follower, source, kinds.orAll, isDetailed: $0) }
     }
 
     /// Returns the changes in a pcap or pcapng file, which may be compressed or end inside a record.
@@ -42,7 +42,8 @@ public struct Cluster: Sendable {
         release: Release?
     ) -> ClusterChanges {
         ClusterChanges {
-            ChangeReader(pulling: CaptureSource(open, cluster: cluster), kinds.orAll, Options(release: release))
+            ChangeReader(
+                pulling: CaptureSource(open, cluster: cluster), kinds.orAll, Options(release: release), isDetailed: $0)
         }
     }
 
@@ -52,44 +53,51 @@ public struct Cluster: Sendable {
         _ body: (ClusterChanges) async throws -> Void
     ) async throws {
         guard source.isLive else {
-            return try await body(ClusterChanges { ChangeReader(pulling: source, kinds.orAll, options) })
+            return try await body(
+                ClusterChanges { ChangeReader(pulling: source, kinds.orAll, options, isDetailed: $0) })
         }
         try await follow(source, LiveFollower(options.follower), options) { try await body($0.changes(of: kinds)) }
     }
 
     // MARK: Questions
 
-    /// Returns the registered contacts of an address of record, such as `alice` or `alice@example.org`.
+    /// Returns the registered contacts of an address of record: a URI such as `sip:alice@example.org`, or a name in the
+    /// form of the servers.
     ///
     /// Like all questions, it waits until the copy is current, and throws after ``Options/timeout``.
     public func contacts(of aor: String, table: String = "location") async throws(ClusterError) -> [Contact] {
-        let wanted = AddressOfRecord(aor, domain: table)
-        return try await read(.contact, unless: { $0.gap(in: [.contact]) ?? $0.doubt(about: wanted) }) { replica in
-            replica.contacts.values(of: replica.contacts.addressOfRecord(aor, domain: table))
-                .filter { $0.isValid(at: replica.time.seconds) }
+        func obstacle(in follower: Follower) -> ClusterGap? {
+            let names = PhoneAddress.names(of: aor, usesDomains: nil)
+            return follower.gap(in: [.contact])
+                ?? names.compactMap { follower.doubt(about: AddressOfRecord($0, domain: table)) }.first
+        }
+        return try await read(.contact, unless: obstacle) { follower in
+            follower.replica.contacts(of: aor, table: table, usesDomains: follower.aorForms?.usesDomains) {
+                $0.isValid(at: follower.replica.time.seconds)
+            }
         }
     }
 
     /// Returns the number of calls in a dialog profile on all nodes, including this one.
     /// - Parameter value: the only value to count.
     public func size(ofProfile name: String, value: String? = nil) async throws(ClusterError) -> Int {
-        try await read(.profile) { $0.size(ofProfile: name, value: value) }
+        try await read(.profile) { $0.replica.size(ofProfile: name, value: value) }
     }
 
     /// Returns the sum of the counts that all nodes report for a rate-limit pipe, including this one.
     public func count(ofPipe name: String) async throws(ClusterError) -> Int {
-        try await read(.pipe) { $0.count(ofPipe: name) }
+        try await read(.pipe) { $0.replica.count(ofPipe: name) }
     }
 
     /// Returns all records of a kind.
     public func records(of kind: ClusterRecord.Kind) async throws(ClusterError) -> [ClusterRecord] {
-        try await read(kind) { $0 }.records(of: kind)
+        try await read(kind) { $0.replica }.records(of: kind)
     }
 
     /// Calls `body` as soon as the records of a kind are current.
     /// - Parameter obstacle: takes the place of the gap of that kind.
     func read<Answer: Sendable>(
-        _ kind: ClusterRecord.Kind, unless obstacle: ((Follower) -> ClusterGap?)? = nil, _ body: (Replica) -> Answer
+        _ kind: ClusterRecord.Kind, unless obstacle: ((Follower) -> ClusterGap?)? = nil, _ body: (Follower) -> Answer
     ) async throws(ClusterError) -> Answer {
         let start = ContinuousClock.now
         while !follower.isEnded {
@@ -97,7 +105,7 @@ public struct Cluster: Sendable {
             let answer: Answer? = follower.act {
                 $0.follow([kind])
                 if let obstacle { gap = obstacle($0) } else { gap = $0.gap(in: [kind]) }
-                return gap == nil ? .some(body($0.replica)) : .none
+                return gap == nil ? .some(body($0)) : .none
             }
             if let answer { return answer }
             if let gap, .now - start > options.timeout {
@@ -110,6 +118,13 @@ public struct Cluster: Sendable {
 }
 
 extension Replica {
+    /// Returns the contacts under the first name of an address that has any.
+    func contacts(of aor: String, table: String, usesDomains: Bool?, where isMeant: (Contact) -> Bool) -> [Contact] {
+        PhoneAddress.names(of: aor, usesDomains: usesDomains)
+            .map { contacts.values(of: contacts.addressOfRecord($0, domain: table)).filter(isMeant) }
+            .first { !$0.isEmpty } ?? []
+    }
+
     func size(ofProfile name: String, value: String?) -> Int {
         let name = name.withoutReplicationSuffix
         return value.map { profiles.size(of: name, value: $0, at: time) } ?? profiles.size(of: name, at: time)

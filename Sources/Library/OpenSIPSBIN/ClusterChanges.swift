@@ -1,14 +1,52 @@
 import BINMember
+import BINMessages
 public import BINReplica
 import BINSources
 
 /// The changes of a ``Cluster``. It ends when the task is cancelled or the cluster is left.
 public struct ClusterChanges: AsyncSequence, Sendable {
-    let makeReader: @Sendable () -> ChangeReader
+    private var selection = Selection()
+    let makeReader: @Sendable (_ isDetailed: Bool) -> ChangeReader
+
+    init(makeReader: @escaping @Sendable (Bool) -> ChangeReader) { self.makeReader = makeReader }
+
+    /// The same changes, each with its time, its node and the previous value.
+    public var detailed: DetailedChanges { DetailedChanges(changes: self) }
+
+    /// Returns the stream without the contacts of other addresses of record, and without the dialogs of other calls.
+    /// - Parameters:
+    ///   - aors: URIs, or names in the form of the servers; nil for all contacts.
+    ///   - callIDs: nil for all dialogs.
+    public func only(aors: [String]? = nil, callIDs: [String]? = nil) -> ClusterChanges {
+        func narrowed(_ former: Set<[UInt8]>?, to texts: [String]?) -> Set<[UInt8]>? {
+            texts.map { Set($0.map(\.binBytes)) }.map { former?.intersection($0) ?? $0 } ?? former
+        }
+        var changes = self
+        let names = aors?.flatMap { PhoneAddress.names(of: $0, usesDomains: nil) }
+        changes.selection = Selection(
+            aors: narrowed(selection.aors, to: names), callIDs: narrowed(selection.callIDs, to: callIDs))
+        return changes
+    }
+
+    fileprivate struct Selection: Sendable {
+        var aors: Set<[UInt8]>?
+        var callIDs: Set<[UInt8]>?
+
+        func admits(_ change: ClusterChange) -> Bool {
+            switch change.record {
+            case .contact(let contact): aors?.contains(contact.aor.name.binBytes) != false
+            case .dialog(let dialog): callIDs?.contains(dialog.callID.binBytes) != false
+            default: true
+            }
+        }
+    }
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         fileprivate let reader: ChangeReader
+        fileprivate let selection: Selection
         fileprivate var changes: ArraySlice<ClusterChange> = []
+        /// The details of the change that was returned last, and of ``changes``. The caller takes them.
+        var details: ArraySlice<ChangeDetails> = []
         fileprivate var difference: ReplicaDifference?
 
         /// Whether the next change may take a while. Output should be flushed before it.
@@ -20,23 +58,35 @@ public struct ClusterChanges: AsyncSequence, Sendable {
             while !Task.isCancelled {
                 if let change = changes.popFirst() { return change }
                 if let batch = difference?.next() {
-                    changes = batch[...]
+                    take(batch, difference?.details ?? [])
                     // A large difference must not keep the member from answering PINGs.
                     await Task.yield()
                     continue
                 }
                 difference = nil
                 switch try await reader.next() {
-                case .changes(let batch): changes = batch[...]
+                case .changes(let batch, let details): take(batch, details)
                 case .difference(let next): difference = next
                 case nil: return nil
                 }
             }
             return nil
         }
+
+        private mutating func take(_ batch: [ClusterChange], _ all: [ChangeDetails]) {
+            (changes, details) = (batch[...], all[...])
+            guard selection.aors != nil || selection.callIDs != nil else { return }
+            let places = batch.indices.filter { [selection] in selection.admits(batch[$0]) }
+            changes = places.map { batch[$0] }[...]
+            if !all.isEmpty { details = places.map { all[$0] }[...] }
+        }
     }
 
-    public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(reader: makeReader()) }
+    public func makeAsyncIterator() -> AsyncIterator { makeAsyncIterator(isDetailed: false) }
+
+    func makeAsyncIterator(isDetailed: Bool) -> AsyncIterator {
+        AsyncIterator(reader: makeReader(isDetailed), selection: selection)
+    }
 }
 
 /// The position of one loop in a stream of changes.
@@ -48,14 +98,18 @@ final class ChangeReader: Sendable {
     private let end = SharedValue<ClusterError??>(nil)
 
     /// Creates a reader of a live source that the follower observes.
-    init(_ follower: LiveFollower, _ source: any ClusterSource, _ kinds: [ClusterRecord.Kind]) {
+    init(_ follower: LiveFollower, _ source: any ClusterSource, _ kinds: [ClusterRecord.Kind], isDetailed: Bool) {
         (self.follower, self.source) = (follower, source)
-        number = follower.act { $0.addReader(of: kinds, silence: source.isLive ? .seconds(5) : .zero) }
+        number = follower.act {
+            $0.addReader(of: kinds, silence: source.isLive ? .seconds(5) : .zero, isDetailed: isDetailed)
+        }
     }
 
     /// Creates the only reader of a source that is not live. The source goes on no faster than the changes are read.
-    convenience init(pulling source: any ClusterSource, _ kinds: [ClusterRecord.Kind], _ options: Cluster.Options) {
-        self.init(LiveFollower(options.follower), source, kinds)
+    convenience init(
+        pulling source: any ClusterSource, _ kinds: [ClusterRecord.Kind], _ options: Cluster.Options, isDetailed: Bool
+    ) {
+        self.init(LiveFollower(options.follower), source, kinds, isDetailed: isDetailed)
         follower.attach(to: source)
         // The state before the first change is empty.
         follower.act { _ = $0.take(for: number) }

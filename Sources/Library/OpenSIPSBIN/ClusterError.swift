@@ -20,6 +20,9 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
     public let nodes: [Int32]
     public let description: String
 
+    /// The same as ``description``. Foundation would give only a number.
+    public var localizedDescription: String { description }
+
     init(_ kind: Kind, _ description: String, nodes: [Int32] = []) {
         self.kind = kind
         self.nodes = nodes

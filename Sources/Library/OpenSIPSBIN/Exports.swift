@@ -17,6 +17,7 @@
 @_exported public import struct BINReplica.PipeRecord
 @_exported public import struct BINReplica.ProfileLink
 @_exported public import struct BINReplica.ProfileRecord
+@_exported public import struct BINReplica.ReplicaTime
 
 #if TLS
     @_exported public import struct BINTransport.TLSOptions

@@ -153,7 +153,7 @@ public final class ClusterMirror: Sendable {
             if hasRead { state.act { $0.stored[kind] = nil } }
             for batch in batches {
                 switch batch {
-                case .changes(let changes): pending.append(changes.compactMap(RecordChange.init))
+                case .changes(let changes, _): pending.append(changes.compactMap(RecordChange.init))
                 case .difference(let difference): await write(difference, of: kind, afterGaps: gaps)
                 }
             }

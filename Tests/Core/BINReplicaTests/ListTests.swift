@@ -19,7 +19,7 @@ import Testing
     private mutating func changes() -> [ClusterChange] {
         follower.takeAll(for: reader).flatMap { batch -> [ClusterChange] in
             switch batch {
-            case .changes(let changes): return changes
+            case .changes(let changes, _): return changes
             case .difference(var difference): return Array(AnyIterator { difference.next() }.joined())
             }
         }.filter { $0.record != nil }

@@ -42,6 +42,7 @@ import Testing
             try await servers.join(options: patient) { cluster in
                 var wrong = [
                     "", "alice", "http://x", "sip:", "sip:a@", "sip:a b@x", "sip:a@x:port", "<sip:a@x>", "sip:a@x\0",
+                    "sip:a:b:c@h", "sip:a@h;maddr=", "sip:a@h;x=a@b", "sip:a@h;pn-prid", "sip:a@h?a;b", "sip::b@h",
                 ]
                 .map { Contact(aor: "a", uri: $0, expiresIn: nil) }
                 wrong += [phone("known"), phone("a", for: .seconds(-1)), phone(String(repeating: "a", count: 70_000))]
@@ -49,6 +50,12 @@ import Testing
                     Contact(aor: "", uri: "sip:x", expiresIn: nil),
                     Contact(aor: "a", uri: "sip:x", expiresIn: nil, table: "t"),
                 ]
+                for path in ["<sip:h;lr", "<sip:h;lr>,junk", "<sip:h;lr>\r\nX: 1", "<sip:h>;", "sip:h"] {
+                    wrong.append(phone("a"))
+                    wrong[wrong.count - 1].path = path
+                }
+                wrong.append(phone("a"))
+                wrong[wrong.count - 1].keyValues = ["_urec_kvs": 3]
                 for contact in wrong {
                     let error = await #expect(throws: ClusterError.self) {
                         try await cluster.publish([phone("good"), contact])
@@ -85,6 +92,51 @@ import Testing
                 #expect(await happens { (try? await cluster.count(ofPipe: "trunk")) == 7 })
                 try await cluster.setProfile("tenant", value: "acme", count: 0)
                 #expect(await happens { servers.size(ofProfile: "tenant") == 3 })
+            }
+        }
+    }
+
+    @Test func `publishing a contact again extends it, also after its expiry`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.join(options: patient) { cluster in
+                let (contact, copy) = (phone("alice", for: .seconds(4)), Copy())
+                async let _ = copy.follow(cluster.changes(of: .contact))
+                try #require(await copy.gets("current"))
+                try await cluster.publish(contact)
+                try #require(await copy.gets("expired contact alice"))
+                try await cluster.publish(contact)
+                #expect(servers.contacts(of: "alice").map { $0.expires >= contact.expires + 4 } == [true])
+            }
+        }
+    }
+
+    @Test func `a held contact is renewed until it is removed, or the program leaves`() async throws {
+        try await TestCluster.run { servers in
+            let (alice, bob) = (phone("alice", for: .seconds(2)), phone("bob"))
+            try await servers.join(options: patient) { cluster in
+                try await cluster.hold([alice, bob])
+                #expect(await happens { servers.contacts(of: "alice").contains { $0.expires > alice.expires + 4 } })
+                try await cluster.remove(alice)
+                try await Task.sleep(for: .seconds(2))
+                #expect(servers.contacts(of: "alice") == [] && servers.contacts(of: "bob").count == 1)
+            }
+            #expect(await happens { servers.contacts(of: "bob") == [] })
+        }
+    }
+
+    @Test func `servers that return get the held contacts again`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.join(options: patient) { cluster in
+                let copy = Copy()
+                async let _ = copy.follow(cluster.changes(of: .contact))
+                try await cluster.hold(phone("alice"))
+                try #require(await copy.becomes(servers))
+                await servers.setReachable(false)
+                try #require(await happens { await !copy.isCurrent })
+                try await servers.unregister(phone("alice"))
+                #expect(servers.contacts(of: "alice") == [])
+                await servers.setReachable(true)
+                #expect(await happens { servers.contacts(of: "alice").count == 1 })
             }
         }
     }

@@ -38,6 +38,15 @@ import Testing
         try expectRoundTrip(changes + [.current])
     }
 
+    @Test func `counts by node are an object in JSON, and the former list is read`() throws {
+        let count = ProfileRecord(profile: "tenant", value: "acme", total: 2, nodes: [1: 2], time: .init(seconds: 0))
+        let text = String(decoding: try JSONEncoder().encode(count), as: UTF8.self)
+        #expect(text.contains(#""nodes":{"1":2}"#) && "\(count)" == "tenant acme: 2")
+        for text in [text, text.replacing(#"{"1":2}"#, with: "[1,2]")] {
+            #expect(try JSONDecoder().decode(ProfileRecord.self, from: Data(text.utf8)) == count)
+        }
+    }
+
     @Test func `a file that is not a capture is an error`() async {
         await #expect(throws: ClusterError.self) { for try await _ in Cluster.changes(inCapture: #filePath) {} }
     }

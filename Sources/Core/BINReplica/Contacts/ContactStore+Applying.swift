@@ -198,10 +198,11 @@ extension ContactStore {
             return ignore(place, of: aor, .limit(.memory), &changes)
         }
         do throws(ReplicaChange.Reason) {
-            let former = keepsCallID || changes.replaced == nil ? nil : exactCopy(of: handle(contact: place))
+            let isWanted = keepsCallID ? changes.keepsAllFormers : changes.formers != nil
+            let former = isWanted ? exactCopy(of: handle(contact: place)) : nil
             let place = try rewrite(
                 place, of: aor, numbers, texts, keepsKeys: keepsCallID, packet: message.packet, due: record.expires)
-            if let former { changes.noteReplaced(former) }
+            if let former { changes.noteFormer(former) }
             let aor = takeAoRKeyValues(record, of: aor, message)
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .updated)
         } catch {
@@ -251,16 +252,14 @@ extension ContactStore {
         _ record: borrowing ContactRecord, of aor: UInt32, _ message: borrowing ContactMessage
     ) -> UInt32 {
         let text = message.bytes(record.keyValues)
-        guard text.byteCount > ContactStore.recordKey.utf8.count, text.holds(ContactStore.recordKey),
-            case .string(let map)? = KeyValues(received: text)[ContactStore.recordKey]
+        guard text.byteCount > KeyValues.recordKey.utf8.count, text.holds(KeyValues.recordKey),
+            case .string(let map)? = KeyValues(received: text)[KeyValues.recordKey]
         else { return aor }
         let bytes = Array(map.utf8)
         guard bytes.count <= Int(UInt16.max) else { return aor }
         if unsafe setKeyValues(bytes.span.bytes, of: aor) { return aor }
         return unsafe growAoR(aor, keyValues: bytes.span.bytes) ?? aor
     }
-
-    private static let recordKey = "_urec_kvs"
 }
 
 extension RawSpan {

@@ -92,6 +92,24 @@ public struct Dialog: Sendable {
     public var fromTag: String { string(state.fromTag) }
     public var toTag: String { string(state.toTag) }
 
+    /// The stage of a call, with the numbers of `dlg_list`.
+    public struct Stage: RawRepresentable, Hashable, Sendable {
+        public let rawValue: Int32
+
+        public init(rawValue: Int32) { self.rawValue = rawValue }
+
+        /// The callee has answered, and no ACK is known.
+        public static let answered = Stage(rawValue: 3)
+        public static let acknowledged = Stage(rawValue: 4)
+        public static let ended = Stage(rawValue: 5)
+    }
+
+    public var stage: Stage { Stage(rawValue: state.state) }
+    /// The time of the answer, in whole seconds on the clock of its server.
+    public var start: ReplicaTime { ReplicaTime(seconds: UInt64(UInt32(bitPattern: state.startTime))) }
+    /// The profiles that count the dialog; the same as ``links``.
+    public var profiles: [ProfileLink] { links }
+
     /// The id of the dialog: hash bucket × 2³² + number in the bucket (DL-4).
     public var id: UInt64 { UInt64(bucket) << 32 | UInt64(UInt32(bitPattern: state.hashID)) }
 

@@ -140,6 +140,7 @@ extension DialogStore {
             return insert(state, isSynced: false, message, &changes)
         }
         guard bytes + message.packet.byteCount < limits.bytes else { return changes.ignore(subject, .limit(.memory)) }
+        changes.noteFormer(dialog)
         bytes -= dialog.size
         defer { bytes += dialogs[found]?.size ?? 0 }
         dialogs[found] = nil
@@ -217,6 +218,7 @@ extension DialogStore {
         guard let found, let dialog = dialogs[found] else { return changes.ignore(.dialog(nil), .unknownDialog) }
         let subject = ReplicaChange.Subject.dialog(DialogHandle(serial: found))
         let tag = message.array(update.legTag)
+        changes.noteFormer(dialog)
         if dialog.bytes(dialog.state.fromTag).elementsEqual(tag) {
             dialogs[found]?.state.caller.generatedCSeq = update.generatedCSeq
         } else if dialog.bytes(dialog.state.toTag).elementsEqual(tag) {
@@ -238,6 +240,7 @@ extension DialogStore {
         guard bytes + message.packet.byteCount < limits.bytes else {
             return changes.ignore(.dialog(DialogHandle(serial: found)), .limit(.memory))
         }
+        changes.noteFormer(dialogs[found])
         bytes -= dialogs[found]?.size ?? 0
         defer { bytes += dialogs[found]?.size ?? 0 }
         switch value.valueType {

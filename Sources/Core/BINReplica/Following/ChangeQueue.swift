@@ -4,22 +4,26 @@
 /// slow reader costs the servers nothing.
 package struct ChangeQueue: Sendable {
     package enum Batch: Sendable {
-        case changes([ClusterChange])
+        /// `details` has one element for each change, or none.
+        case changes([ClusterChange], details: [ChangeDetails])
         indirect case difference(ReplicaDifference)
     }
 
     let kinds: [ClusterRecord.Kind]
+    let isDetailed: Bool
     /// The time until which the reader waits in silence for the first state; nil after it has got something.
     var quietUntil: Duration?
     private var changes: [ClusterChange] = []
+    private var details: [ChangeDetails] = []
     private var bytes = 0
     /// The state after the last queued change; nil if that is the present state.
     private var snapshot: Replica?
     private var lastMark: ClusterChange?
+    /// The earliest time from which the reader may lack changes; nil while it is current, or if it has never been.
+    private var staleSince: ReplicaTime?
 
-    init(_ kinds: [ClusterRecord.Kind], from empty: Replica, quietUntil: Duration) {
-        self.kinds = kinds
-        self.quietUntil = quietUntil
+    init(_ kinds: [ClusterRecord.Kind], isDetailed: Bool, from empty: Replica, quietUntil: Duration) {
+        (self.kinds, self.isDetailed, self.quietUntil) = (kinds, isDetailed, quietUntil)
         snapshot = empty
     }
 
@@ -27,24 +31,37 @@ package struct ChangeQueue: Sendable {
 
     /// Queues the latest changes of a replica.
     /// - Parameter limit: the number of bytes above which the queue is full.
-    mutating func append(_ latest: ReplicaChanges, of replica: borrowing Replica, formerPipes: PipeStore?, limit: Int) {
+    mutating func append(
+        _ latest: ReplicaChanges, of replica: borrowing Replica, from node: Int32?, formerPipes: PipeStore?, limit: Int,
+        _ clock: ChangeClock
+    ) {
         guard !isBehind else { return }
-        replica.values(of: latest, formerPipes: formerPipes) { change in
+        replica.values(of: latest, formerPipes: formerPipes) { change, previous, isReplaced in
             guard let record = change.record, kinds.contains(record.kind) else { return }
             changes.append(change)
             bytes += record.size
+            guard isDetailed else { return }
+            details.append(
+                ChangeDetails(
+                    time: clock.now, notBefore: staleSince, node: node, previous: previous, isReplaced: isReplaced))
+            bytes += previous?.size ?? 300
         }
         guard bytes > limit else { return }
-        mark(ClusterGap("the changes were not read in time"))
+        mark(ClusterGap("the changes were not read in time"), clock)
         fallBehind(at: copy replica)
     }
 
     /// Tells the reader whether its copy is current, unless it knows.
-    mutating func mark(_ gap: ClusterGap?) {
+    mutating func mark(_ gap: ClusterGap?, _ clock: ChangeClock) {
         let mark = gap.map(ClusterChange.stale) ?? .current
         guard !isBehind, mark != lastMark else { return }
-        if gap != nil, case .stale? = changes.last { changes.removeLast() }
+        if gap != nil, case .stale? = changes.last {
+            changes.removeLast()
+            _ = details.popLast()
+        }
+        staleSince = gap == nil ? nil : lastMark == .current ? clock.earliestGap : staleSince
         changes.append(mark)
+        if isDetailed { details.append(ChangeDetails(time: clock.now, notBefore: staleSince, node: gap?.node)) }
         lastMark = mark
     }
 
@@ -52,14 +69,15 @@ package struct ChangeQueue: Sendable {
     mutating func fallBehind(at replica: Replica) { snapshot = snapshot ?? replica }
 
     /// Returns the next batch; nil if the reader has everything.
-    mutating func take(towards replica: borrowing Replica, gap: ClusterGap?) -> Batch? {
+    mutating func take(towards replica: borrowing Replica, gap: ClusterGap?, _ clock: ChangeClock) -> Batch? {
         quietUntil = nil
         if !changes.isEmpty {
             bytes = 0
-            return .changes(exchange(&changes, with: []))
+            return .changes(exchange(&changes, with: []), details: exchange(&details, with: []))
         }
         guard let old = snapshot.take() else { return nil }
-        mark(gap)
-        return .difference(ReplicaDifference(from: old, to: copy replica, of: kinds))
+        let common = isDetailed ? ChangeDetails(time: clock.now, notBefore: staleSince, wasFound: true) : nil
+        mark(gap, clock)
+        return .difference(ReplicaDifference(from: old, to: copy replica, of: kinds, details: common))
     }
 }

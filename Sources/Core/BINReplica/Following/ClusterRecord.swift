@@ -114,17 +114,3 @@ extension ClusterRecord: Codable {
         }
     }
 }
-
-extension ClusterRecord: CustomStringConvertible {
-    /// The main fields in one line, with control characters escaped.
-    public var description: String {
-        let text: String =
-            switch self {
-            case .contact(let contact): "\(contact.aor.name) at \(contact.uri)"
-            case .dialog(let dialog): "\(dialog.callID) from \(dialog.fromURI) to \(dialog.toURI)"
-            case .profile(let count): "\(count.profile)\(count.value.map { " \($0)" } ?? ""): \(count.total)"
-            case .pipe(let pipe): "\(pipe.name): \(pipe.total), limit \(pipe.limit)"
-            }
-        return "\(kind.rawValue) \(text.printable)"
-    }
-}

@@ -30,6 +30,10 @@ package struct Follower: Sendable {
     package var queueLimit = 32 << 20
     /// The kinds that no server replicates, as far as the source knows. Their copy is empty.
     package var unshared: Set<Kind> = []
+    /// Nil unless the caller publishes contacts.
+    package var lapsed: LapsedContacts?
+    /// Nil unless the caller looks phones up by their URIs.
+    package var aorForms: AoRForms?
     /// The result of the latest packet.
     package private(set) var changes = ReplicaChanges()
     /// The number of hash buckets for dialogs on a server; nil until a read has shown it.
@@ -47,10 +51,11 @@ package struct Follower: Sendable {
     private var queues: [Int: ChangeQueue] = [:]
     private var lastReader = 0
     private var uptime = Duration.zero
+    private var clock = ChangeClock()
 
     package init(_ configuration: ReplicaConfiguration) {
         replica = Replica(following: configuration)
-        changes.replaced = [:]
+        changes.formers = [:]
     }
 
     /// Creates a follower of servers.
@@ -103,6 +108,9 @@ package struct Follower: Sendable {
         set { replica.contacts.order = newValue }
     }
 
+    /// Sets how long the source may take to notice a gap.
+    package mutating func expectGaps(withinMilliseconds patience: UInt64) { clock.patience = patience }
+
     /// Returns a number that grows with each gap.
     package func gapCount(of kind: Kind) -> Int { gapCounts[kind] ?? 0 }
 
@@ -123,6 +131,7 @@ package struct Follower: Sendable {
     /// - Parameter uptime: the time on a clock that is never set.
     package mutating func advance(to now: ReplicaTime, uptime: Duration) {
         self.uptime = uptime
+        clock.advance(to: now)
         if recoveries[.contact] == nil, doubted.needsCheck(at: uptime) { recoveries[.contact] = Recovery(nil) }
         for kind in followed { recoveries[kind]?.tick(at: uptime) }
         var isDone = now.seconds == replica.time.seconds
@@ -130,7 +139,13 @@ package struct Follower: Sendable {
             let pipes = replica.pipes
             changes.removeAll()
             isDone = replica.advance(to: now, limit: 4096, into: &changes)
-            queueChanges(formerPipes: pipes)
+            queueChanges(from: nil, formerPipes: pipes)
+            for change in changes.changes where lapsed != nil && change.action == .expired {
+                guard case .contact(let handle?, _) = change.subject,
+                    let contact = replica.contacts.exactCopy(of: handle)
+                else { continue }
+                lapsed?.insert(contact, at: uptime)
+            }
         }
     }
 
@@ -152,7 +167,8 @@ package struct Follower: Sendable {
         let release = known ?? releases.release(of: node, bytes, header, looksCloser: looksCloser)
         changes.removeAll()
         replica.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
-        queueChanges(formerPipes: nil)
+        queueChanges(from: node, formerPipes: nil)
+        if known == nil { aorForms?.learn(from: changes, in: replica.contacts) }
         if let loss = changes.loss {
             releases.forget(node)
             note(ClusterGap("a packet of node \(node) is lost: \(loss)", node: node), in: kind.map { [$0] } ?? followed)
@@ -217,6 +233,7 @@ package struct Follower: Sendable {
 
     private mutating func putBack(_ fresh: Replica, of kind: Kind, from node: Int32) -> Bool {
         recoveries[kind]?.fresh = fresh
+        aorForms?.learn(from: changes, in: fresh.contacts)
         guard let loss = changes.loss else { return true }
         recoveries[kind]?.failures += 1
         note(ClusterGap("\(kind)s of node \(node) are lost: \(loss)", node: node), in: [kind])
@@ -272,16 +289,24 @@ package struct Follower: Sendable {
     // MARK: Readers
 
     /// Adds a reader that knows nothing yet, and returns its number.
-    /// - Parameter silence: how long the reader waits for a read to begin, before it learns why none does.
-    package mutating func addReader(of kinds: [Kind], silence: Duration = .seconds(5)) -> Int {
+    /// - Parameters:
+    ///   - silence: how long the reader waits for a read to begin, before it learns why none does.
+    ///   - isDetailed: whether it gets ``ChangeDetails``.
+    package mutating func addReader(of kinds: [Kind], silence: Duration = .seconds(5), isDetailed: Bool = false) -> Int
+    {
         follow(kinds)
         lastReader += 1
         queues[lastReader] = ChangeQueue(
-            Kind.allCases.filter(kinds.contains), from: Replica(replica.configuration), quietUntil: uptime + silence)
+            Kind.allCases.filter(kinds.contains), isDetailed: isDetailed, from: Replica(replica.configuration),
+            quietUntil: uptime + silence)
+        if isDetailed { changes.keepsAllFormers = true }
         return lastReader
     }
 
-    package mutating func removeReader(_ reader: Int) { queues[reader] = nil }
+    package mutating func removeReader(_ reader: Int) {
+        queues[reader] = nil
+        changes.keepsAllFormers = queues.values.contains(where: \.isDetailed)
+    }
 
     /// Returns the next changes of a reader; nil if there are none yet.
     package mutating func take(for reader: Int) -> ChangeQueue.Batch? {
@@ -290,7 +315,7 @@ package struct Follower: Sendable {
         if gap != nil, let end = queues[reader]?.quietUntil, uptime < end || kinds.contains(where: isReading) {
             return nil
         }
-        return queues[reader]?.take(towards: replica, gap: gap)
+        return queues[reader]?.take(towards: replica, gap: gap, clock)
     }
 
     /// Returns the batches that bring a reader up to the present.
@@ -303,14 +328,15 @@ package struct Follower: Sendable {
     private mutating func markQueues() {
         for reader in Array(queues.keys) {
             let gap = gap(in: queues[reader]?.kinds ?? [])
-            queues[reader]?.mark(gap)
+            queues[reader]?.mark(gap, clock)
         }
     }
 
-    private mutating func queueChanges(formerPipes: PipeStore?) {
+    private mutating func queueChanges(from node: Int32?, formerPipes: PipeStore?) {
         var index = queues.startIndex
         while index != queues.endIndex {
-            queues.values[index].append(changes, of: replica, formerPipes: formerPipes, limit: queueLimit)
+            queues.values[index].append(
+                changes, of: replica, from: node, formerPipes: formerPipes, limit: queueLimit, clock)
             queues.formIndex(after: &index)
         }
     }

@@ -26,25 +26,34 @@ extension Replica {
     }
 
     /// Passes the latest changes to `body` as values. The replica must not have changed since.
-    /// - Parameter formerPipes: the pipes before the changes, if some may have expired.
-    func values(of changes: ReplicaChanges, formerPipes: PipeStore?, _ body: (ClusterChange) -> Void) {
+    /// - Parameters:
+    ///   - formerPipes: the pipes before the changes, if some may have expired.
+    ///   - body: also gets the former state if it is kept, and whether another contact replaces a removed one.
+    func values(
+        of changes: ReplicaChanges, formerPipes: PipeStore?, _ body: (ClusterChange, ClusterRecord?, Bool) -> Void
+    ) {
         for (index, change) in changes.changes.enumerated() {
             // A new pipe is inserted, and then gets its first count.
             if case .pipe = change.subject, index > 0, changes.changes[index - 1].subject == change.subject { continue }
             if case .ignored = change.action { continue }
             guard let record = value(of: change.subject, formerPipes) else { continue }
+            let former = changes.formers?[index]
             if case .dialog(let dialog) = record, dialog.hasEnded {
-                if change.action == .updated { body(.removed(record)) }
-            } else if let former = changes.replaced?[index] {
-                body(survivor(of: .contact(former)) ?? .removed(.contact(former)))
-                body(.added(record))
+                if change.action == .updated { body(.removed(record), nil, false) }
+            } else if case .contact(let old)? = former, case .contact(let new) = record,
+                !old.texts.bytes(of: old.record.callID).isEqual(new.texts.bytes(of: new.record.callID))
+            {
+                let twin = survivor(of: .contact(old))
+                body(twin ?? .removed(.contact(old)), twin == nil ? nil : former, twin == nil)
+                body(.added(record), twin == nil ? former : nil, false)
+            } else if change.action == .inserted {
+                body(.added(record), nil, false)
+            } else if change.action == .updated {
+                body(.updated(record), former, false)
+            } else if let twin = survivor(of: record) {
+                body(twin, record, false)
             } else {
-                switch change.action {
-                case .inserted: body(.added(record))
-                case .updated, .ignored: body(.updated(record))
-                case .deleted: body(survivor(of: record) ?? .removed(record))
-                case .expired: body(survivor(of: record) ?? .expired(record))
-                }
+                body(change.action == .deleted ? .removed(record) : .expired(record), nil, false)
             }
         }
     }
@@ -70,7 +79,7 @@ extension Replica {
 }
 
 extension Dialog {
-    var hasEnded: Bool { state.state == 5 }
+    var hasEnded: Bool { stage == .ended }
 }
 
 extension ContactStore {

@@ -14,11 +14,16 @@ package struct ReplicaDifference: Sendable {
     private let new: Replica
     private var kinds: ArraySlice<ClusterRecord.Kind>
     private var groups: ArraySlice<Group> = []
+    private let common: ChangeDetails?
+    /// The details of each change of the latest batch, if they are wanted.
+    package private(set) var details: [ChangeDetails] = []
 
-    package init(from old: Replica, to new: Replica, of kinds: [ClusterRecord.Kind]) {
+    /// - Parameter details: what all changes have in common; nil if details are not wanted.
+    package init(from old: Replica, to new: Replica, of kinds: [ClusterRecord.Kind], details: ChangeDetails? = nil) {
         self.old = old
         self.new = new
         self.kinds = kinds[...]
+        common = details
     }
 
     /// Returns the next batch, which may be empty; nil after the last one.
@@ -28,12 +33,38 @@ package struct ReplicaDifference: Sendable {
             groups = groups(of: kind)[...]
         }
         var changes: [ClusterChange] = []
+        details = []
         for _ in 0..<1024 where changes.count < 1024 {
             guard let group = groups.popFirst() else { break }
             let (before, after) = records(of: group)
+            let start = changes.count
             compare(before, after, into: &changes)
+            if let common, changes.count > start { details += Self.describe(changes[start...], after: before, common) }
         }
         return changes
+    }
+
+    /// Returns the details of the changes of one group.
+    private static func describe(
+        _ changes: ArraySlice<ClusterChange>, after before: [ClusterRecord], _ common: ChangeDetails
+    ) -> [ChangeDetails] {
+        var details = Array(repeating: common, count: changes.count)
+        guard !before.isEmpty else { return details }
+        let known = Dictionary(before.map { ($0.id, $0) }) { first, _ in first }
+        // The removals come first.
+        var removals: [String: (index: Int, contact: Contact)] = [:]
+        for (index, change) in changes.enumerated() {
+            switch change {
+            case .updated(let record): details[index].previous = known[record.id]
+            case .removed(.contact(let contact)): removals[contact.uri] = (index, contact)
+            case .added(.contact(let contact)):
+                guard let removal = removals.removeValue(forKey: contact.uri) else { continue }
+                details[removal.index].isReplaced = true
+                details[index].previous = .contact(removal.contact)
+            default: continue
+            }
+        }
+        return details
     }
 
     private func groups(of kind: ClusterRecord.Kind) -> [Group] {

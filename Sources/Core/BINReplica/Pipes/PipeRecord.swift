@@ -1,7 +1,7 @@
 public import BINMessages
 
 /// The state of a rate-limit pipe at one time, with the counts of all nodes.
-public struct PipeRecord: Hashable, Codable, Sendable {
+public struct PipeRecord: Hashable, Sendable {
     /// The name of the pipe; since 3.3 without the suffix `/b`.
     public var name: String
     public var algorithm: PipeAlgorithm

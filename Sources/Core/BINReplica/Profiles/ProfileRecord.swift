@@ -1,5 +1,5 @@
 /// The number of dialogs in a profile, in total and per node. If the profile has values, each value has its own record.
-public struct ProfileRecord: Hashable, Codable, Sendable {
+public struct ProfileRecord: Hashable, Sendable {
     /// The name of the profile, without the suffix `/b`.
     public var profile: String
     /// The value whose dialogs are counted; nil if the profile has no values.

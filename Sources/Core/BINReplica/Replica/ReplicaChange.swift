@@ -124,7 +124,9 @@ public struct ReplicaChanges: Sendable {
     /// The ``ReplicaChange/message`` of the changes that are appended next.
     var message = Text()
     /// The former states of contacts that got another Call-ID, by the index of the change; nil if they are not wanted.
-    var replaced: [Int: Contact]?
+    var formers: [Int: ClusterRecord]?
+    /// Whether ``formers`` has those of all updated contacts and dialogs.
+    var keepsAllFormers = false
     /// The name of an AoR, if its message may be older than one of another node that arrived before.
     var doubtedAoR: [UInt8]?
 
@@ -132,7 +134,7 @@ public struct ReplicaChanges: Sendable {
 
     public mutating func removeAll() {
         changes.removeAll(keepingCapacity: true)
-        if replaced?.isEmpty == false { replaced = [:] }
+        if formers?.isEmpty == false { formers?.removeAll(keepingCapacity: true) }
         doubtedAoR = nil
         message = Text()
     }
@@ -143,7 +145,12 @@ public struct ReplicaChanges: Sendable {
         changes.append(ReplicaChange(subject: subject, action: action, message: message, sequence: sequence))
     }
 
-    mutating func noteReplaced(_ contact: Contact) { replaced?[changes.count] = contact }
+    /// Notes the state before the change that is appended next.
+    mutating func noteFormer(_ contact: Contact) { formers?[changes.count] = .contact(contact) }
+
+    mutating func noteFormer(_ dialog: @autoclosure () -> Dialog?) {
+        if keepsAllFormers { formers?[changes.count] = dialog().map(ClusterRecord.dialog) }
+    }
 
     mutating func ignore(_ subject: ReplicaChange.Subject, _ reason: ReplicaChange.Reason) {
         append(subject, .ignored(reason))

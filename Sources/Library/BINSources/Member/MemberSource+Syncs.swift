@@ -18,6 +18,11 @@ extension MemberSource {
         try await sync(capability: kind.capability, from: donor, receive)
     }
 
+    /// Passes a sync that does not become the copy, so that later syncs of this donor are no gap.
+    package func peek(at kind: Kind, of node: Int32, _ receive: @escaping SyncReceiver) async throws {
+        try await sync(capability: kind.capability, from: SourceNode(node), isForCopy: false, receive)
+    }
+
     /// Returns the packets of one sync per capability. Throws an error unless all are complete in time.
     package func packets(of capabilities: [String], on node: Int32) async throws -> [[UInt8]] {
         let received = SharedValue<[[UInt8]]>([])
@@ -39,7 +44,9 @@ extension MemberSource {
         return received.act { $0 }
     }
 
-    private func sync(capability: String, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
+    private func sync(
+        capability: String, from donor: SourceNode, isForCopy: Bool = true, _ receive: @escaping SyncReceiver
+    ) async throws {
         guard let turns = turns[capability] else { return }
         await turns.take()
         let (name, kind) = (WireName(capability), Kind(capability: capability))
@@ -47,7 +54,7 @@ extension MemberSource {
         feed.state.act {
             $0.reads[capability] = MemberFeed.Read(receive: receive, steps: continuation)
             // A guest announces each of its own reads, so two guests would make each other read for ever.
-            if let kind { $0.donors[kind] = donor.isGuest ? nil : donor.id }
+            if let kind, isForCopy { $0.donors[kind] = donor.isGuest ? nil : donor.id }
         }
         defer {
             feed.state.act { $0.reads[capability] = nil }

@@ -8,22 +8,47 @@ import ClusterProtocol
 extension Outlet {
     private typealias Step = (action: ContactPublisher.Action, contact: Contact)
 
-    func check(_ contacts: [Contact], removing: Bool) throws(ClusterError) {
-        _ = try plan(contacts, removing: removing, for: receivers(of: .contact))
+    enum Intent {
+        case publish, hold, remove
     }
 
-    func send(_ contacts: [Contact], removing: Bool) async throws(ClusterError) {
+    /// The Unix time in seconds.
+    static var now: UInt64 { NodeClock.unixMilliseconds / 1000 }
+
+    func check(_ contacts: [Contact]) throws(ClusterError) {
+        _ = try plan(contacts, removing: false, for: receivers(of: contacts))
+    }
+
+    /// Returns the receivers, each with a release whose layout has the branch flags of the contacts.
+    private func receivers(of contacts: [Contact]) -> [Receiver] {
+        var receivers = receivers(of: .contact)
+        guard contacts.contains(where: \.hasOnlyFlagBits) else { return receivers }
+        for index in receivers.indices { receivers[index].release = min(receivers[index].release, Self.bitsRelease) }
+        return receivers
+    }
+
+    func send(_ contacts: [Contact], as intent: Intent) async throws(ClusterError) {
         await turns.take()
         defer { turns.pass() }
+        if intent != .remove { await learnReleases(for: contacts) }
+        try await sendInTurn(contacts, as: intent)
+    }
+
+    /// The caller must have the turn.
+    func sendInTurn(_ contacts: [Contact], as intent: Intent) async throws(ClusterError) {
         guard !Task.isCancelled else { throw .ended }
-        let receivers = receivers(of: .contact)
-        let steps = try plan(contacts, removing: removing, for: receivers)
+        if intent == .remove { held.act { $0.remove(contacts) } }
+        let receivers = receivers(of: contacts)
+        let steps = try plan(contacts, removing: intent == .remove, for: receivers)
+        if intent != .remove { held.act { $0.note(contacts, holds: intent == .hold, at: Self.now) } }
         let gaps = follower.act { $0.gapCount(of: .contact) }
         async let kept: Void = keep(steps, in: receivers.filter(\.peer.isServer).map(\.release).max() ?? .newest)
         var failure: ClusterError?
         let reached = SharedValue<[Int32]>([])
         do throws(ClusterError) {
-            try await deliver(to: receivers, skipsDown: options.skipsDownServers) { [node] receiver in
+            // A server gets the held contacts when it returns.
+            try await deliver(to: receivers, skipsDown: options.skipsDownServers || intent == .hold) {
+                [node] receiver in
                 do {
                     try await Self.packets(of: steps, receiver.release, receiver.routing) { packets in
                         var rest = packets[...]
@@ -91,8 +116,18 @@ extension Outlet {
     /// Decides what to send for each contact, and refuses what a server would ignore.
     private func plan(_ contacts: [Contact], removing: Bool, for receivers: [Receiver]) throws(ClusterError) -> [Step] {
         try requireServer(of: .contact, among: receivers)
-        let (store, isCurrent) = follower.act { ($0.replica.contacts, $0.gap(in: [.contact]) == nil) }
-        let (tables, now) = (options.tables + store.tables, NodeClock.unixMilliseconds / 1000)
+        let (store, lapsed, usesDomains, isCurrent) = follower.act {
+            ($0.replica.contacts, $0.lapsed, $0.aorForms?.usesDomains, $0.gap(in: [.contact]) == nil)
+        }
+        let contacts = contacts.flatMap { contact in
+            let wanted = contact.spellings(usesDomains: usesDomains)
+            guard removing else { return wanted }
+            // It may have been published under both names, before the servers showed their form.
+            return contact.spellings(usesDomains: nil).filter { twin in
+                wanted.contains { $0.aor == twin.aor } || store.siblings(of: twin).contains { $0.callID == twin.callID }
+            }
+        }
+        let (tables, now) = (options.tables + store.tables, Self.now)
         var steps: [Step] = []
         var inserted = Set<ContactID>(minimumCapacity: contacts.count)
         steps.reserveCapacity(contacts.count)
@@ -112,6 +147,8 @@ extension Outlet {
                 }
                 continue
             }
+            contact.renew(at: now)
+            checkForm(of: contact.aor.name, usesDomains: usesDomains)
             if let flaw = contact.flaw(at: now) { throw Self.refusal(contact, flaw) }
             if let same, same.cseq > contact.cseq {
                 throw Self.refusal(contact, "its CSeq is below the stored \(same.cseq)")
@@ -119,7 +156,8 @@ extension Outlet {
             let id = contact.sentID
             contact.id = id
             // Servers ignore the insert of a contact that they have, but insert the update of one that they lack.
-            steps.append((isCurrent && stored.isEmpty && inserted.insert(id).inserted ? .insert : .update, contact))
+            let isNew = isCurrent && stored.isEmpty && lapsed?.contains(contact) != true
+            steps.append((isNew && inserted.insert(id).inserted ? .insert : .update, contact))
         }
         let servers = receivers.filter { $0.peer.isServer && ($0.peer.isAlive || !isCurrent) }
         for (release, group) in Dictionary(grouping: servers, by: \.release) {
@@ -132,9 +170,7 @@ extension Outlet {
         guard var publisher = try? ContactPublisher(for: release, routing: own) else { return }
         for step in steps {
             do { try publisher.check(step.contact) } catch {
-                let hint =
-                    error == .branchFlagsWithoutBits
-                    ? "; if all servers run 3.6 or later, set the option 'release'" : ""
+                let hint = error == .branchFlagsWithoutBits ? "; servers take names from 3.6 on" : ""
                 throw Self.refusal(step.contact, "for node \(nodes[0]), \(error)\(hint)", nodes: nodes)
             }
         }

@@ -84,6 +84,8 @@ extension Outlet {
             guard receiver.peer.isServer, case .profile(let count) = count else { return true }
             return crashGuard.verdict(onProfile: count.profile, hasValue: count.value != nil) == .harmless
         }
-        return (try? OwnCounts.packets(of: harmless, receiver.release, receiver.routing)) ?? []
+        return OwnCounts.runs(of: harmless, isShared: crashGuard.isShared).flatMap {
+            (try? OwnCounts.packets(of: $0, receiver.release, receiver.routing)) ?? []
+        }
     }
 }

@@ -11,7 +11,7 @@ final class Outlet: Sendable {
     /// A node that gets published values.
     struct Receiver: Sendable {
         let peer: Roster.Peer
-        let release: Release
+        var release: Release
         let routing: Routing
     }
 
@@ -24,6 +24,8 @@ final class Outlet: Sendable {
     /// The kinds whose state was current once.
     let known = SharedValue<Set<ClusterRecord.Kind>>([])
     let counts = SharedValue(OwnCounts())
+    let held = SharedValue(HeldContacts())
+    let hasWarned = SharedValue(false)
     /// Gives all servers the changes of contacts in the same order.
     let turns = Turns()
 
@@ -50,7 +52,10 @@ final class Outlet: Sendable {
         node = source.node
         (self.follower, self.options) = (follower, options)
         own = Routing(cluster: member.cluster, source: member.node, destination: member.node)
-        follower.act { $0.follow([.profile, .pipe]) }
+        follower.act {
+            $0.lapsed = LapsedContacts()
+            $0.follow([.profile, .pipe])
+        }
     }
 
     /// Returns all servers of a kind, and the other linked members that may keep a copy.

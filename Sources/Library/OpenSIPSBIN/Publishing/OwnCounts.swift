@@ -26,6 +26,8 @@ enum OwnCount: Sendable {
 
     var kind: ClusterRecord.Kind { if case .profile = self { .profile } else { .pipe } }
 
+    var profile: String? { if case .profile(let count) = self { count.profile } else { nil } }
+
     var key: [String] {
         switch self {
         case .profile(let count): [count.profile, count.value ?? ""]
@@ -47,7 +49,9 @@ enum OwnCount: Sendable {
 /// The counts that a node repeats, because servers forget them after ten seconds (DL-30, RL-15).
 struct OwnCounts: Sendable {
     /// The most packets in one round.
-    static let packetLimit = 34
+    static let packetLimit = 34 + separateRuns
+    /// The most profiles whose counts get packets of their own.
+    static let separateRuns = 8
     private static let packetSize = 32_000
 
     /// The counts, each with the number of rounds that have had it.
@@ -75,6 +79,15 @@ struct OwnCounts: Sendable {
             if entries[key] == nil { bytes -= entry.count.size }
         }
         return entries.values.map(\.count)
+    }
+
+    /// Splits counts so that a profile which a server may not share takes no other one with it (DL-32).
+    /// - Parameter isShared: whether the server is known to share a profile.
+    static func runs(of counts: [OwnCount], isShared: (String) -> Bool) -> [[OwnCount]] {
+        let doubtful = Set(counts.compactMap(\.profile)).filter { !isShared($0) }.sorted()
+        let places = Dictionary(uniqueKeysWithValues: zip(doubtful, 0...))
+        return Array(
+            Dictionary(grouping: counts) { $0.profile.flatMap { places[$0] }.map { $0 % separateRuns } }.values)
     }
 
     static func packets(of counts: [OwnCount], _ release: Release, _ routing: Routing) throws(ClusterError) -> [[UInt8]]

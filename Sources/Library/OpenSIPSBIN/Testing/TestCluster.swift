@@ -72,10 +72,14 @@ public struct TestCluster: Sendable {
 
     // MARK: Phones and calls
 
-    /// Registers or refreshes a contact.
-    public func register(_ contact: Contact) async throws { try await change { try $0.update(contact) } }
+    /// Registers or refreshes a contact. If its AoR is a URI, it gets the default form of the release.
+    public func register(_ contact: Contact) async throws { try await change { try $0.update(stored(contact)) } }
 
-    public func unregister(_ contact: Contact) async throws { try await change { try $0.delete(contact.key) } }
+    public func unregister(_ contact: Contact) async throws { try await change { try $0.delete(stored(contact).key) } }
+
+    private func stored(_ contact: Contact) -> Contact {
+        contact.spellings(usesDomains: release >= Release(4, 0, 0))[0]
+    }
 
     /// Begins an answered call, and returns its dialog. The counts of profiles stay as they are.
     @discardableResult
@@ -120,7 +124,7 @@ public struct TestCluster: Sendable {
     }
 
     public func contacts(of aor: String, table: String = "location") -> [Contact] {
-        members[0].replica.read { $0.contacts.values(of: $0.contacts.addressOfRecord(aor, domain: table)) }
+        members[0].replica.read { $0.contacts(of: aor, table: table, usesDomains: nil) { _ in true } }
     }
 
     public func size(ofProfile name: String, value: String? = nil) -> Int {

@@ -52,7 +52,7 @@ private struct FollowerBench {
 
     init() {
         follower.queueLimit = 1500
-        reader = follower.addReader(of: Self.kinds)
+        reader = follower.addReader(of: Self.kinds, isDetailed: true)
         tick()
     }
 
@@ -207,10 +207,10 @@ private struct FollowerBench {
     private mutating func read(batches: Int) throws(Violation) {
         for _ in 0..<batches {
             switch follower.take(for: reader) {
-            case .changes(let changes): try apply(changes)
+            case .changes(let changes, let details): try apply(changes, details)
             case .difference(var difference):
                 try require(!isCurrent || hadDoubt, "a difference came without a warning")
-                while let changes = difference.next() { try apply(changes) }
+                while let changes = difference.next() { try apply(changes, difference.details) }
             case nil:
                 return try require(
                     !isCurrent || !delayed.isEmpty || copied == served, "the copy \(copied) is not \(served)")
@@ -218,8 +218,12 @@ private struct FollowerBench {
         }
     }
 
-    private mutating func apply(_ changes: [ClusterChange]) throws(Violation) {
-        for change in changes {
+    private mutating func apply(_ changes: [ClusterChange], _ details: [ChangeDetails]) throws(Violation) {
+        try require(changes.count == details.count, "\(changes.count) changes have \(details.count) details")
+        for (change, details) in zip(changes, details) {
+            if case .updated(let record) = change, record.kind.subject != nil {
+                try require(details.previous == copy[record.id], "\(change) has a wrong previous value")
+            }
             if let record = change.record {
                 try require((copy[record.id] == nil) == (change.name == .added), "\(change) does not fit the copy")
             } else {

@@ -1,0 +1,39 @@
+/// What is known of a change besides its record.
+package struct ChangeDetails: Hashable, Sendable {
+    /// When the change arrived, or was found.
+    package var time: ReplicaTime
+    /// The time before which it cannot have happened, if the copy was stale and had been current before.
+    package var notBefore: ReplicaTime?
+    /// The sender of its packet.
+    package var node: Int32?
+    /// The state before an update of a contact or dialog, or the contact that an added one replaces.
+    package var previous: ClusterRecord?
+    /// Whether a comparison of two states has shown it.
+    package var wasFound = false
+    /// Whether a removed contact is added again with another Call-ID.
+    package var isReplaced = false
+}
+
+/// The time of a follower, and the latest one at which it cannot have had a gap without noticing it.
+struct ChangeClock: Sendable {
+    private(set) var now = ReplicaTime(milliseconds: 0)
+    /// How long a source may take to notice a gap, in milliseconds.
+    var patience: UInt64 = 0
+    /// The latest period without a tick, together with those that it follows closely.
+    private var pause: ClosedRange<UInt64> = 0...0
+
+    mutating func advance(to time: ReplicaTime) {
+        if now.milliseconds > 0, time > now.advanced(by: 1000) {
+            pause = min(watchedUntil, time.milliseconds)...time.milliseconds
+        }
+        now = time
+    }
+
+    /// The earliest start of a gap that is noticed now.
+    var earliestGap: ReplicaTime { ReplicaTime(milliseconds: max(watchedUntil, patience) - patience) }
+
+    private var watchedUntil: UInt64 {
+        let isAfterPause = ReplicaTime(milliseconds: pause.upperBound).advanced(by: patience) > now
+        return isAfterPause ? min(pause.lowerBound, now.milliseconds) : now.milliseconds
+    }
+}

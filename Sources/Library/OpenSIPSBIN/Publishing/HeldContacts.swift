@@ -1,0 +1,57 @@
+import BINMessages
+
+/// The contacts that a program keeps registered, with the times of their next renewals. Times are Unix seconds.
+struct HeldContacts: Sendable {
+    private struct Key: Hashable {
+        let aor: AddressOfRecord
+        let uri: String
+
+        init(_ contact: Contact) { (aor, uri) = (contact.aor, contact.uri) }
+    }
+
+    private var entries: [Key: (contact: Contact, due: UInt64)] = [:]
+    /// No renewal is due before this time.
+    private var earliest = UInt64.max
+    private var servers: Set<Int32> = []
+    private var checkedGaps = 0
+
+    var all: [Contact] { entries.values.map(\.contact) }
+
+    /// Notes contacts that are being sent. A fixed expiry becomes a lifetime.
+    /// - Parameter holds: whether to begin holding them. Otherwise they only replace held ones.
+    mutating func note(_ contacts: [Contact], holds: Bool, at now: UInt64) {
+        guard holds || !entries.isEmpty else { return }
+        for var contact in contacts where holds || entries[Key(contact)] != nil {
+            if contact.lifetime == 0, contact.expires > now {
+                contact.lifetime = UInt32(clamping: contact.expires - now)
+            }
+            let due = contact.lifetime == 0 ? .max : now + UInt64(max(contact.lifetime / 2, 1))
+            entries[Key(contact)] = (contact, due)
+            earliest = min(earliest, due)
+        }
+    }
+
+    mutating func remove(_ contacts: [Contact]) {
+        guard !entries.isEmpty else { return }
+        for contact in contacts { entries[Key(contact)] = nil }
+    }
+
+    /// Lets contacts be sent again after a failure.
+    mutating func repeatSoon(_ contacts: [Contact], at now: UInt64) {
+        for contact in contacts { entries[Key(contact)]?.due = now + 1 }
+        earliest = min(earliest, now + 1)
+    }
+
+    /// Returns the contacts that the servers may have lost in a gap. A short one can pass between two calls of ``due``.
+    /// - Parameter gaps: the number of gaps before the state was read.
+    mutating func unchecked(afterGaps gaps: Int) -> [Contact] { exchange(&checkedGaps, with: gaps) == gaps ? [] : all }
+
+    /// Returns the contacts to send now. A server that has come up may lack all of them.
+    /// - Parameter linked: the servers whose links have been up for a second.
+    mutating func due(linked: Set<Int32>, at now: UInt64) -> [Contact] {
+        guard linked.isSubset(of: exchange(&servers, with: linked)) else { return all }
+        guard earliest <= now else { return [] }
+        earliest = entries.values.lazy.map(\.due).filter { $0 > now }.min() ?? .max
+        return entries.values.filter { $0.due <= now }.map(\.contact)
+    }
+}
