@@ -110,6 +110,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/failover.py $(OPENSIPS)
 	@./Tests/LiveTests/recipes.py $(OPENSIPS)
 	@./Tests/LiveTests/bindings.py $(OPENSIPS)
+	@./Tests/LiveTests/publishing.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

@@ -93,16 +93,16 @@ osbin_task *osbin_encode(const char *record);
 
 /* Gives the packets, and a record with `notice` wherever the capture lacks bytes. Options: release; select, a list of field
  * names. With select, each record that is not a notice is a list of their values. There is one for each packet or synced record
- * that has all of them, which is several times as fast. */
+ * that has all of them, which is several times as fast. The names time and, beside others, message mean those of the packet. */
 osbin_task *osbin_read(const char *const *paths, size_t count, const char *options);
 
-/* Gives the changes, like osbin_changes(). Options: release, cluster. */
+/* Gives the changes, like osbin_changes(). Options: release, cluster, and those of osbin_some_changes(). */
 osbin_task *osbin_read_changes(const char *const *paths, size_t count, unsigned kinds, const char *options);
 
 /* Clusters. Opening one returns at once, and its tasks wait until it is open. */
 
 /* Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as a node that listens on an address. Options: cluster, release,
- * timeout in seconds, skips_down_servers, tables, matches_call_id, sip_address, bind_address, queue_limit in bytes; for
+ * timeout in seconds, skips_down_servers, tables, matches_call_id, sip_address, bind_address, queue_limit in bytes, log; for
  * bins:, the PEM files certificate, key and trust. */
 osbin_cluster *osbin_join(const char *servers, int32_t id, const char *address, const char *options);
 
@@ -115,12 +115,23 @@ osbin_cluster *osbin_test_servers(int count, const char *options);
 /* Ends when the cluster is open. For test servers, it gives a record with `servers` and `address` to join them as node 9. */
 osbin_task *osbin_opened(osbin_cluster *cluster);
 
+/* Gives the messages of a cluster that has the option log, with `level`, `message` and `details`. The latest 256 wait for it.
+ * Call it once. Without that option, errors go to the standard error. */
+osbin_task *osbin_log(osbin_cluster *cluster);
+
 /* Leaves the cluster, waits until its port is free, and frees it. Its tasks end, and must still be freed. Takes NULL, too. */
 void osbin_close(osbin_cluster *cluster);
 
 /* Gives the present records, then each change. `change` is added, updated, removed or expired, with `kind`, `id` and a member
- * named like the kind. Or it is stale, with `reason`: changes may be missing until the next one that is current. */
+ * named like the kind. Or it is stale, with `reason`: changes may be missing until the next one that is current.
+ *
+ * Each has `time`, in seconds since 1970. Where they apply, it also has `node`; `previous`, the record before an update; `found`, if
+ * only a read of the state has shown it, and then `not_before`; `replaced`, if a removed contact is added again with another
+ * Call-ID, and on that one `replaces` with the former id. */
 osbin_task *osbin_changes(osbin_cluster *cluster, unsigned kinds);
+
+/* The same without other contacts than those of the option aors, and without other dialogs than those of call_ids. */
+osbin_task *osbin_some_changes(osbin_cluster *cluster, unsigned kinds, const char *options);
 
 /* Questions wait until the copy is current. Records have the form of added changes, and sums have `count`. */
 osbin_task *osbin_records(osbin_cluster *cluster, unsigned kinds);
@@ -130,14 +141,19 @@ osbin_task *osbin_pipe_count(osbin_cluster *cluster, const char *name);
 
 /* Publishing ends when the servers have confirmed it. Tasks that run at the same time have no order. */
 
-/* Registers a contact for some seconds, or removes it if these are 0. */
+/* Registers a contact for some seconds, or removes it if these are 0. An AoR such as "sip:alice@example.org" gets the form of
+ * the servers. */
 osbin_task *osbin_register(osbin_cluster *cluster, const char *aor, const char *uri, int64_t seconds);
 
 /* `contacts` is a JSON list of objects with aor, contact and expires, and any other fields of a contact. If one would be
- * refused, none is sent. osbin_check() never sends. */
+ * refused, none is sent. osbin_check() never publishes. */
 osbin_task *osbin_publish(osbin_cluster *cluster, const char *contacts);
 osbin_task *osbin_remove(osbin_cluster *cluster, const char *contacts);
 osbin_task *osbin_check(osbin_cluster *cluster, const char *contacts);
+
+/* Publishes contacts, and keeps them registered until osbin_remove() or osbin_close(), also through restarts of the servers.
+ * Each renewal gives a contact the time that it has left now. */
+osbin_task *osbin_hold(osbin_cluster *cluster, const char *contacts);
 
 /* The library repeats a count until it is 0. The algorithm of a pipe has its name in scripts; NULL means TAILDROP. */
 osbin_task *osbin_set_profile(osbin_cluster *cluster, const char *name, const char *value_or_null, int64_t count);

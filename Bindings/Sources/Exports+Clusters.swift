@@ -17,9 +17,10 @@ private func task(on cluster: Handle?, _ work: @escaping @Sendable (Session.Subj
     _ servers: UnsafePointer<CChar>?, _ id: Int32, _ address: UnsafePointer<CChar>?, _ options: UnsafePointer<CChar>?
 ) -> UnsafeMutableRawPointer {
     let (servers, address, options) = (string(servers) ?? "", string(address) ?? "", copy(options))
+    let log = LogQueue()
     return retain(
-        Session { hold in
-            try await Cluster.join(servers, as: id, listeningOn: address, options: .init(json: options)) {
+        Session(log: log) { hold in
+            try await Cluster.join(servers, as: id, listeningOn: address, options: .init(json: options, log: log)) {
                 await hold(.cluster($0))
             }
         })
@@ -62,6 +63,22 @@ private func task(on cluster: Handle?, _ work: @escaping @Sendable (Session.Subj
     -> UnsafeMutableRawPointer
 {
     task(on: cluster) { try await $1.put($0.cluster.changes(of: kinds(bits))) }
+}
+
+@_cdecl("osbin_some_changes") public func someChanges(
+    _ cluster: UnsafeMutableRawPointer?, _ bits: UInt32, _ options: UnsafePointer<CChar>?
+) -> UnsafeMutableRawPointer {
+    task(on: cluster) { [options = copy(options)] subject, job in
+        let settings = try Settings(options, known: ClusterChanges.selectionNames)
+        try await job.put(subject.cluster.changes(of: kinds(bits)).only(settings))
+    }
+}
+
+@_cdecl("osbin_log") public func logMessages(_ cluster: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer {
+    let log = object(cluster, as: Session.self)?.log
+    return task(starting: { job in
+        for await record in try required(log, "the cluster").records.stream { try await job.put(Batch([record])) }
+    })
 }
 
 // MARK: Questions
@@ -135,6 +152,12 @@ private func contacts(in list: [UInt8]?) throws(Failure) -> [Contact] {
     -> UnsafeMutableRawPointer
 {
     task(on: cluster) { [list = copy(list)] subject, _ in try await subject.send(contacts(in: list), removing: false) }
+}
+
+@_cdecl("osbin_hold") public func holdContacts(_ cluster: UnsafeMutableRawPointer?, _ list: UnsafePointer<CChar>?)
+    -> UnsafeMutableRawPointer
+{
+    task(on: cluster) { [list = copy(list)] subject, _ in try await subject.cluster.hold(contacts(in: list)) }
 }
 
 @_cdecl("osbin_remove") public func removeContacts(_ cluster: UnsafeMutableRawPointer?, _ list: UnsafePointer<CChar>?)

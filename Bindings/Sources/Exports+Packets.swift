@@ -49,11 +49,13 @@ import OpenSIPSBIN
 ) -> UnsafeMutableRawPointer {
     let (paths, options) = (strings(paths, count), copy(options))
     return task(starting: { job in
-        let (paths, settings) = (try required(paths, "a path"), try Settings(options, known: ["release", "cluster"]))
+        let paths = try required(paths, "a path")
+        let settings = try Settings(options, known: ["release", "cluster"] + ClusterChanges.selectionNames)
         try await job.put(
             Cluster.changes(
                 in: { CaptureSet(paths, for: .streaming) }, of: kinds(bits), cluster: settings.number("cluster"),
-                release: settings.release))
+                release: settings.release
+            ).only(settings))
     })
 }
 

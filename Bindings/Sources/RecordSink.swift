@@ -12,6 +12,14 @@ struct RecordSink: PacketSink {
     private let selection: [String]?
     /// For each selected name, its latest field and the depth of the record that has it.
     private var found: [(node: FieldNode, depth: Int)?]
+    /// For each selected name, what stands in for a field of that name.
+    private let standIns: [StandIn?]
+    private var time = CaptureTime(nanosecondsSinceEpoch: 0)
+
+    /// The members of a packet that can be selected like fields.
+    private enum StandIn: String {
+        case time, message
+    }
 
     /// The positions of the selected names that a packet has had, as bits.
     private(set) var seen: UInt64 = 0
@@ -20,6 +28,8 @@ struct RecordSink: PacketSink {
         self.interpreter = interpreter
         self.selection = selection
         found = Array(repeating: nil, count: selection?.count ?? 0)
+        // Alone, this name means the field of generic messages.
+        standIns = selection == ["message"] ? [nil] : selection?.map(StandIn.init) ?? []
     }
 
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
@@ -31,8 +41,11 @@ struct RecordSink: PacketSink {
         if description.hasFailure {
             return note("\(origin.source) → \(origin.destination): \(description.failure?.description ?? "")")
         }
-        select(selection, from: description.nodes, bytes)
-        for packet in description.packets { select(selection, from: packet.description.nodes, packet.bytes.span.bytes) }
+        time = origin.time
+        select(selection, from: description.nodes, of: description.message, bytes)
+        for packet in description.packets {
+            select(selection, from: packet.description.nodes, of: packet.description.message, packet.bytes.span.bytes)
+        }
     }
 
     mutating func refuse(
@@ -52,7 +65,9 @@ struct RecordSink: PacketSink {
         count += 1
     }
 
-    private mutating func select(_ names: [String], from nodes: [FieldNode], _ bytes: RawSpan) {
+    private mutating func select(
+        _ names: [String], from nodes: [FieldNode], of message: StaticString?, _ bytes: RawSpan
+    ) {
         var depth = 0
         for node in nodes {
             if node.isField {
@@ -63,20 +78,33 @@ struct RecordSink: PacketSink {
             } else if node.kind == .beginRecord {
                 depth += 1
             } else if node.kind == .endRecord {
-                endRecord(at: depth, bytes)
+                endRecord(at: depth, of: message, bytes)
                 depth -= 1
             }
         }
-        endRecord(at: 0, bytes)
+        endRecord(at: 0, of: message, bytes)
     }
 
     /// Writes a row if the record that ends completes one. Fields of the records around it count, too.
-    private mutating func endRecord(at depth: Int, _ bytes: RawSpan) {
-        if found.allSatisfy({ $0 != nil }), found.contains(where: { $0?.depth == depth }) {
+    private mutating func endRecord(at depth: Int, of message: StaticString?, _ bytes: RawSpan) {
+        if found.indices.allSatisfy({ found[$0] != nil || standIns[$0] != nil }),
+            found.contains(where: { $0?.depth == depth }) || depth == 0 && !standIns.contains(nil)
+        {
             let values = FieldJSON(output)
             for index in found.indices {
                 output.append(UInt8(ascii: index == 0 ? "[" : ","))
-                if let node = found[index]?.node { values.value(node, bytes) }
+                seen |= 1 << index
+                if let node = found[index]?.node {
+                    values.value(node, bytes)
+                } else if standIns[index] == .time {
+                    output.append(seconds: time)
+                } else if let message {
+                    output.append(UInt8(ascii: "\""))
+                    output.append(message)
+                    output.append(UInt8(ascii: "\""))
+                } else {
+                    output.append("null" as StaticString)
+                }
             }
             output.append("]\n" as StaticString)
             count += 1

@@ -20,10 +20,15 @@ final class Session: Sendable {
     /// Ends after the cluster was left.
     private let life = Mutex<Job?>(nil)
     private let leaving = AsyncStream<Never>.makeStream()
+    let log: LogQueue
 
     /// - Parameter open: opens the cluster, and calls its argument, which returns when the cluster must be left.
-    init(_ open: @escaping @Sendable (@Sendable (Subject) async -> Void) async throws -> Void) {
+    init(
+        log: LogQueue = LogQueue(), _ open: @escaping @Sendable (@Sendable (Subject) async -> Void) async throws -> Void
+    ) {
+        self.log = log
         let job = Job(starting: { [self] _ in
+            defer { log.records.continuation.finish() }
             await withTaskGroup(of: Void.self) { group in
                 group.addTask { [self] in
                     do {
@@ -34,7 +39,9 @@ final class Session: Sendable {
                     } catch { settle(.failure(Failure(error))) }
                 }
                 for await _ in leaving.stream {}
+                let subject = state.withLock { $0.subject }
                 settle(.failure(.left))
+                if case .success(.cluster(let cluster))? = subject { await cluster.releaseContacts() }
                 group.cancelAll()
             }
         })
@@ -107,7 +114,7 @@ extension Session.Subject {
 
 extension Job {
     func put(_ changes: ClusterChanges) async throws {
-        var (iterator, waiting) = (changes.makeAsyncIterator(), [JSONValue]())
+        var (iterator, waiting) = (changes.detailed.makeAsyncIterator(), [JSONValue]())
         while let change = try await iterator.next() {
             waiting.append(.object(change.members))
             if iterator.isDrained || waiting.count == Self.batchLength {
@@ -128,4 +135,21 @@ extension Job {
     func put(count: Int) async throws { try await put(Batch([.object([("count", .of(count))])])) }
 
     private static let batchLength = 512
+}
+
+extension DetailedChange {
+    /// The members of `watch --json`, and the details that are known.
+    fileprivate var members: JSONMembers {
+        func seconds(_ time: ReplicaTime) -> JSONValue {
+            .number("\(time.seconds).\(String(1000 + time.milliseconds % 1000).dropFirst())")
+        }
+        var members = change.members + [("time", seconds(time))]
+        if let notBefore { members.append(("not_before", seconds(notBefore))) }
+        if let node, record != nil { members.append(("node", .of(node))) }
+        if wasFound { members.append(("found", .bool(true))) }
+        if isReplaced { members.append(("replaced", .bool(true))) }
+        guard let previous else { return members }
+        if case .added = change { members.append(("replaces", .array(previous.id.parts.map { .string($0) }))) }
+        return members + [("previous", previous.object)]
+    }
 }

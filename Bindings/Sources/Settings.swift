@@ -68,12 +68,13 @@ struct Settings {
 }
 
 extension Cluster.Options {
-    init(json: [UInt8]?) throws(Failure) {
+    /// - Parameter log: gets the messages if the option `log` is set.
+    init(json: [UInt8]?, log: LogQueue? = nil) throws(Failure) {
         let settings = try Settings(
             json,
             known: [
                 "cluster", "release", "timeout", "skips_down_servers", "tables", "matches_call_id", "bind_address",
-                "sip_address", "queue_limit", "certificate", "key", "trust",
+                "sip_address", "queue_limit", "certificate", "key", "trust", "log",
             ])
         self.init(cluster: try settings.number("cluster") ?? 1, release: try settings.release)
         timeout =
@@ -83,6 +84,7 @@ extension Cluster.Options {
         (skipsDownServers, matchesCallID) = (
             try settings.flag("skips_down_servers"), try settings.flag("matches_call_id")
         )
+        if try settings.flag("log") { logger = log?.logger }
         tables = try settings.texts("tables") ?? tables
         sipAddress = try settings.text("sip_address")
         bindAddress = try settings.text("bind_address")
@@ -95,6 +97,14 @@ extension Cluster.Options {
         #else
             throw Failure(.invalid, "this library has no TLS: build it with TRAITS=TLS")
         #endif
+    }
+}
+
+extension ClusterChanges {
+    static let selectionNames = ["aors", "call_ids"]
+
+    func only(_ settings: Settings) throws(Failure) -> ClusterChanges {
+        only(aors: try settings.texts("aors"), callIDs: try settings.texts("call_ids"))
     }
 }
 

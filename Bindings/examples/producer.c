@@ -17,7 +17,7 @@ int main(int argc, char **argv) {
     osbin_cluster *cluster = osbin_join(argv[1], atoi(argv[2]), argv[3], NULL);
     int ok = 1;
     for (int times = argc > 4 ? atoi(argv[4]) : 1; ok && times > 0; times--) {
-        ok = done(osbin_register(cluster, "alice", "sip:alice@192.0.2.1", 600)) &&
+        ok = done(osbin_register(cluster, "sip:alice@example.org", "sip:alice@192.0.2.1", 600)) &&
              done(osbin_set_profile(cluster, "tenant", "acme", 12));
     }
     osbin_close(cluster);

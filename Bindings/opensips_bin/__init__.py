@@ -1,6 +1,7 @@
 """Follow, publish, decode and encode the cluster traffic of OpenSIPS."""
 
-from .cluster import Changes, Cluster, TestServers, join, observe, read_changes
+from .changes import ChangeIterator, Changes
+from .cluster import Cluster, TestServers, join, observe, read_changes
 from .errors import (
     CaptureWarning,
     DecodeError,
@@ -14,11 +15,13 @@ from .errors import (
     UnavailableError,
 )
 from .packets import Decoder, Packet, decode, encode, read, select
-from .values import Change, Contact, Dialog, Kind, Pipe, ProfileCount, Record
+from .values import Algorithm, Change, Contact, Dialog, Kind, Pipe, ProfileCount, Record
 
 __all__ = [
+    "Algorithm",
     "CaptureWarning",
     "Change",
+    "ChangeIterator",
     "Changes",
     "Cluster",
     "Contact",

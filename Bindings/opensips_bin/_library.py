@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import ctypes
 import json
+import math
 import os
+import time
 from collections import deque
 from collections.abc import Iterator
 from ctypes import POINTER, c_char_p, c_int, c_int32, c_int64, c_size_t, c_uint, c_void_p
@@ -33,12 +35,14 @@ _FUNCTIONS: dict[str, list[Any]] = {
     "test_servers": [c_void_p, c_int, c_char_p],
     "opened": [c_void_p, c_void_p],
     "close": [None, c_void_p],
-    "changes": [c_void_p, c_void_p, c_uint],
+    "some_changes": [c_void_p, c_void_p, c_uint, c_char_p],
+    "log": [c_void_p, c_void_p],
     "records": [c_void_p, c_void_p, c_uint],
     "contacts": [c_void_p, c_void_p, c_char_p, c_char_p],
     "profile_size": [c_void_p, c_void_p, c_char_p, c_char_p],
     "pipe_count": [c_void_p, c_void_p, c_char_p],
     "publish": [c_void_p, c_void_p, c_char_p],
+    "hold": [c_void_p, c_void_p, c_char_p],
     "remove": [c_void_p, c_void_p, c_char_p],
     "check": [c_void_p, c_void_p, c_char_p],
     "set_profile": [c_void_p, c_void_p, c_char_p, c_char_p, c_int64],
@@ -92,6 +96,9 @@ class Owner:
 class Task(Owner):
     """An operation of the library. Its records come in batches, as lines of JSON."""
 
+    #: Keeps the cluster open while this task is in use.
+    owner: object = None
+
     def __init__(self, name: str, *arguments: Any) -> None:
         self._free = library.osbin_free
         self._waiting: deque[Any] = deque()
@@ -104,6 +111,7 @@ class Task(Owner):
         handle, self._handle = self._handle, None
         if handle:
             self._free(handle)
+        self.owner = None
 
     def _next(self, milliseconds: int) -> bytes | None:
         """Returns the next batch, which is empty if none came in time; None at the end."""
@@ -127,6 +135,35 @@ class Task(Owner):
     def __iter__(self) -> Iterator[Any]:
         for lines in self.batches():
             yield from parse(lines)
+
+    def wait_for_record(self, timeout: float | None) -> Any:
+        """Returns the next record. Neither a timeout nor an interruption loses anything."""
+        end = None if timeout is None or self._waiting else time.monotonic() + timeout
+        while not self._waiting:
+            left = 0.1 if end is None else min(max(end - time.monotonic(), 0), 0.1)
+            try:
+                lines = self._next(math.ceil(left * 1000)) if self._handle else None
+            except Error:
+                self.close()
+                raise
+            if lines is None:
+                self.close()
+                raise StopIteration
+            self._waiting.extend(parse(lines))
+            if not lines and left == 0:
+                raise TimeoutError(f"no change came within {timeout} seconds")
+        return self._waiting.popleft()
+
+    async def all_records(self) -> list[Any]:
+        """Waits for the end. A cancellation also ends the operation."""
+        records = []
+        try:
+            while True:
+                records.append(await self.next_record())
+        except StopAsyncIteration:
+            return records
+        finally:
+            self.close()
 
     async def next_record(self) -> Any:
         """Returns the next record. A cancellation loses nothing."""

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Sequence
-from typing import Any, TypeVar, cast, get_args
+from collections.abc import Iterable, Sequence
+from typing import Any, Literal, Optional, TypeVar, cast, get_args, overload
 
+from . import _logging
 from ._library import Owner, Task, as_json, call, library
+from .changes import Changes
 from .errors import EndedError, InvalidError
 from .packets import Path, Paths, _files
-from .values import Change, Contact, Dialog, Kind, Record
+from .values import Algorithm, Change, Contact, Dialog, Kind, Pipe, ProfileCount, Record
 
 _Self = TypeVar("_Self", bound="_Session")
+_Texts = Optional[Iterable[str]]
 
 
 def _bits(kinds: Iterable[Kind]) -> int:
@@ -28,27 +31,15 @@ def _list(contacts: Contact | Iterable[Contact], **replaced: Any) -> str:
     return as_json([{**contact._record(), **replaced} for contact in listed])
 
 
-class Changes:
-    """A stream of changes, for `for` and `async for`. Each loop begins with the present records."""
+def _selection(aors: _Texts, call_ids: _Texts) -> dict[str, list[str] | None]:
+    def listed(texts: _Texts) -> list[str] | None:
+        return None if texts is None else [texts] if isinstance(texts, str) else list(texts)
 
-    def __init__(self, start: Callable[[], Task]) -> None:
-        self._start = start
-
-    def __iter__(self) -> Iterator[Change]:
-        return map(Change._read, self._start())
-
-    def __aiter__(self) -> AsyncIterator[Change]:
-        return _AsyncChanges(self._start())
+    return {"aors": listed(aors), "call_ids": listed(call_ids)}
 
 
-class _AsyncChanges(AsyncIterator[Change]):
-    """Unlike a generator, this goes on after a step was cancelled, as by `asyncio.wait_for`."""
-
-    def __init__(self, task: Task) -> None:
-        self._task = task
-
-    async def __anext__(self) -> Change:
-        return Change._read(await self._task.next_record())
+def _records(lines: Iterable[Any]) -> list[Any]:
+    return [Change._read(line).record for line in lines]
 
 
 class _Session(Owner):
@@ -57,11 +48,16 @@ class _Session(Owner):
     def __init__(self, name: str, *arguments: Any) -> None:
         self._lock, self._close = threading.RLock(), library.osbin_close
         self._handle = call(name, *arguments)
+        if name == "join":
+            _logging.forward(Task("log", self._handle))
+
+    def _open(self: _Self) -> _Self:
         try:
             self._opening = self._run("opened")
         except BaseException:
             self.close()
             raise
+        return self
 
     def __enter__(self: _Self) -> _Self:
         return self
@@ -83,21 +79,30 @@ class _Session(Owner):
         with self._lock:
             if not self._handle:
                 raise EndedError("the cluster was left")
-            return Task(name, self._handle, *arguments)
+            task = Task(name, self._handle, *arguments)
+        task.owner = self
+        return task
 
     def _run(self, name: str, *arguments: Any) -> list[Any]:
         return list(self._task(name, *arguments))
 
-    def _records(self, name: str, *arguments: Any) -> list[Any]:
-        return [Change._read(line).record for line in self._task(name, *arguments)]
-
-    def records(self, *kinds: Kind) -> list[Record]:
+    @overload
+    def records(self, kind: Literal["contact"], /) -> list[Contact]: ...
+    @overload
+    def records(self, kind: Literal["dialog"], /) -> list[Dialog]: ...
+    @overload
+    def records(self, kind: Literal["profile"], /) -> list[ProfileCount]: ...
+    @overload
+    def records(self, kind: Literal["pipe"], /) -> list[Pipe]: ...
+    @overload
+    def records(self, *kinds: Kind) -> list[Record]: ...
+    def records(self, *kinds: Kind) -> list[Any]:
         """Returns all records of some kinds, or of all. Like each question, it waits until the copy is current."""
-        return self._records("records", _bits(kinds))
+        return _records(self._task("records", _bits(kinds)))
 
     def contacts(self, aor: str, *, table: str = "location") -> list[Contact]:
         """Returns the registered contacts of an address of record."""
-        return self._records("contacts", aor, table)
+        return _records(self._task("contacts", aor, table))
 
     def profile_size(self, name: str, *, value: str | None = None) -> int:
         """Returns the calls in a dialog profile on all nodes, including this one."""
@@ -119,7 +124,7 @@ class _Session(Owner):
         """Sets the calls of this node in a dialog profile. The library repeats the count until it is 0."""
         self._run("set_profile", name, value, count)
 
-    def set_pipe(self, name: str, *, count: int, limit: int, algorithm: str = "TAILDROP") -> None:
+    def set_pipe(self, name: str, *, count: int, limit: int, algorithm: Algorithm = "TAILDROP") -> None:
         """Sets the requests of this node in a rate-limit pipe during the last interval."""
         self._run("set_pipe", name, count, limit, algorithm)
 
@@ -130,13 +135,34 @@ class Cluster(_Session):
     # Keeps test servers running while the cluster is in use.
     _servers: TestServers | None = None
 
-    def changes(self, *kinds: Kind) -> Changes:
-        """Returns the present records as "added", then "current", and then each change."""
-        bits = _bits(kinds)
-        return Changes(lambda: self._task("changes", bits))
+    @overload
+    def changes(
+        self, kind: Literal["contact"], /, *, aors: _Texts = ..., call_ids: _Texts = ...
+    ) -> Changes[Contact]: ...
+    @overload
+    def changes(self, kind: Literal["dialog"], /, *, aors: _Texts = ..., call_ids: _Texts = ...) -> Changes[Dialog]: ...
+    @overload
+    def changes(
+        self, kind: Literal["profile"], /, *, aors: _Texts = ..., call_ids: _Texts = ...
+    ) -> Changes[ProfileCount]: ...
+    @overload
+    def changes(self, kind: Literal["pipe"], /, *, aors: _Texts = ..., call_ids: _Texts = ...) -> Changes[Pipe]: ...
+    @overload
+    def changes(self, *kinds: Kind, aors: _Texts = ..., call_ids: _Texts = ...) -> Changes[Record]: ...
+    def changes(self, *kinds: Kind, aors: _Texts = None, call_ids: _Texts = None) -> Changes[Any]:
+        """Returns the present records as "added", then "current", and then each change.
+
+        With `aors`, other contacts are left out, and with `call_ids` other dialogs.
+        """
+        arguments = (_bits(kinds), as_json(_selection(aors, call_ids)))
+        return Changes(lambda: self._task("some_changes", *arguments))
+
+    def hold(self, contacts: Contact | Iterable[Contact]) -> None:
+        """Publishes contacts, and keeps them registered until `remove` or `close`, also through restarts of servers."""
+        self._run("hold", _list(contacts))
 
     def check(self, contacts: Contact | Iterable[Contact]) -> None:
-        """Raises the error with which `publish` would refuse a contact. Sends nothing."""
+        """Raises the error with which `publish` would refuse a contact. Publishes nothing."""
         self._run("check", _list(contacts))
 
 
@@ -150,6 +176,7 @@ class TestServers(_Session):
 
     def __init__(self, count: int = 1, *, release: str | None = None) -> None:
         super().__init__("test_servers", count, as_json({"release": release}))
+        self._open()
         self._release = release
         #: The arguments with which node 9 joins.
         self.servers: str = self._opening[0]["servers"]
@@ -162,7 +189,7 @@ class TestServers(_Session):
         return cluster
 
     def begin_call(self, caller: str, callee: str) -> Dialog:
-        return cast(Dialog, self._records("begin_call", caller, callee)[0])
+        return cast(Dialog, _records(self._task("begin_call", caller, callee))[0])
 
     def end_call(self, dialog: Dialog) -> None:
         self._run("end_call", dialog.call_id)
@@ -194,16 +221,27 @@ def join(
 
     Each node that comes up makes servers with a backup sharing tag sync their dialogs. `observe` does not.
     """
-    options = {name: value for name, value in locals().items() if name not in ("servers", "id", "listen")}
-    return Cluster("join", servers, id, listen, as_json(options))
+    return _joining(**locals())._open()
+
+
+def _joining(servers: str, *, id: int, listen: str, **options: Any) -> Cluster:
+    return Cluster("join", servers, id, listen, as_json({**options, "log": True}))
 
 
 def observe(management: str | None = None, *, timeout: float = 30, matches_call_id: bool = False) -> Cluster:
     """Follows the server of this machine without joining. That needs libpcap, and root or CAP_NET_RAW."""
-    return Cluster("observe", management, as_json({"timeout": timeout, "matches_call_id": matches_call_id}))
+    return Cluster("observe", management, as_json({"timeout": timeout, "matches_call_id": matches_call_id}))._open()
 
 
-def read_changes(paths: Paths, *kinds: Kind, cluster: int | None = None, release: str | None = None) -> Changes:
+def read_changes(
+    paths: Paths,
+    *kinds: Kind,
+    cluster: int | None = None,
+    release: str | None = None,
+    aors: _Texts = None,
+    call_ids: _Texts = None,
+) -> Changes[Record]:
     """Returns the changes in a capture. It does not show the state before it, so they are never "current"."""
-    arguments = (*_files(paths), _bits(kinds), as_json({"cluster": cluster, "release": release}))
+    options = {"cluster": cluster, "release": release, **_selection(aors, call_ids)}
+    arguments = (*_files(paths), _bits(kinds), as_json(options))
     return Changes(lambda: Task("read_changes", *arguments))

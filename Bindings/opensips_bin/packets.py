@@ -114,7 +114,8 @@ def read(paths: Paths, *, release: str | None = None) -> Iterator[Packet]:
 def select(paths: Paths, *names: str, release: str | None = None) -> Iterator[list[Any]]:
     """Yields the values of some fields, for each packet or synced record that has them all. Much faster than `read`.
 
-    The names are keys of `Packet.fields`. One that the capture never has gives a CaptureWarning.
+    The names are keys of `Packet.fields`, "time" or, beside others, "message". One that the capture never has gives a
+    CaptureWarning.
     """
     for lines in Task("read", *_files(paths), as_json({"release": release, "select": names})).batches():
         if b'{"notice":' not in lines:

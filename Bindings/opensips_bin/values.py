@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, Union
 
 Kind = Literal["contact", "dialog", "profile", "pipe"]
+Algorithm = Literal["TAILDROP", "RED", "FEEDBACK", "NETWORK", "SBT"]
 
 
 def _text(value: Any) -> Any:
@@ -39,6 +40,8 @@ _CONTACT_NAMES = {
 class Contact:
     """A registration. `q` is its priority in thousandths, or -1.
 
+    An `aor` such as "sip:alice@example.org" gets the form of the servers, with or without the domain.
+
     It lasts `expires_in` seconds from each time that it is published. Without that, it ends at the Unix time `expires`,
     where 0 means never. Other fields that are None get defaults, and the Call-ID then follows from AoR and URI.
     """
@@ -46,7 +49,8 @@ class Contact:
     aor: str
     uri: str
     expires_in: float | None = None
-    expires: int | None = None
+    #: A contact of the cluster always has it, so type checkers need not ask for a test.
+    expires: int | Any = None
     table: str = "location"
     call_id: str | None = None
     cseq: int | None = None
@@ -64,6 +68,17 @@ class Contact:
     key_values: dict[str, str | int] = field(default_factory=dict)
     last_modified: int | None = None
     id: int | None = None
+
+    @property
+    def sharing_tag(self) -> str | None:
+        """The tag whose server pings the phone, if the servers have the `pinging_mode` "ownership"."""
+        tag = self.key_values.get("_st")
+        return tag if isinstance(tag, str) else None
+
+    @sharing_tag.setter
+    def sharing_tag(self, tag: str | None) -> None:
+        others = {key: value for key, value in self.key_values.items() if key != "_st"}
+        self.key_values = others if tag is None else {**others, "_st": tag}
 
     @classmethod
     def _read(cls, record: dict[str, Any]) -> Contact:
@@ -157,16 +172,42 @@ class Change:
     id: tuple[str, ...] = ()
     #: Why the stream is stale.
     reason: str | None = None
+    #: The Unix time at which the change arrived, also in a capture. If it was `found`, it happened no later.
+    time: float = field(default=0, compare=False)
+    #: The earliest time at which it can have happened, if the stream was stale and had been current before.
+    not_before: float | None = field(default=None, compare=False)
+    #: The node that has sent the change, or that a gap concerns.
+    node: int | None = field(default=None, compare=False)
+    #: Whether the change was found by reading the state, and not reported. The first records of a stream are.
+    found: bool = field(default=False, compare=False)
+    #: Whether this removed contact is added again with another Call-ID, as after a reboot. Its phone stays reachable.
+    replaced: bool = field(default=False, compare=False)
+    _previous: Any = field(default=None, compare=False, repr=False)
+    _replaces: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
-    def apply(self, copy: dict[tuple[str, ...], Record]) -> None:
-        """Makes the change in a copy of the records."""
+    @property
+    def previous(self) -> Record | None:
+        """The record before an update, or the contact that an added one replaces."""
+        return None if self._previous is None else _TYPES[self.id[0]]._read(self._previous)
+
+    def apply(self, copy: dict[tuple[str, ...], Any]) -> None:
+        """Makes the change in a copy of the records. A replaced contact stays in it until its successor arrives."""
         if self.change in ("removed", "expired"):
-            copy.pop(self.id, None)
+            if not self.replaced:
+                copy.pop(self.id, None)
         elif self.record is not None:
             copy[self.id] = self.record
+            copy.pop(self._replaces, None)
 
     @classmethod
     def _read(cls, line: dict[str, Any]) -> Change:
-        if kind := line.get("kind"):
-            return cls(line["change"], _TYPES[kind]._read(line[kind]), (kind, *line["id"]))
-        return cls(line["change"], reason=line.get("reason"))
+        get = line.get
+        when: tuple[Any, Any, Any] = (get("time", 0), get("not_before"), get("node"))
+        if not (kind := get("kind")):
+            return cls(line["change"], None, (), get("reason"), *when)
+        record, key = _TYPES[kind]._read(line[kind]), (kind, *line["id"])
+        change = cls(line["change"], record, key, None, *when)
+        change.found, change.replaced, change._previous = "found" in line, "replaced" in line, get("previous")
+        if "replaces" in line:
+            change._replaces = (kind, *line["replaces"])
+        return change

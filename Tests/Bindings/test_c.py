@@ -46,8 +46,11 @@ def test_the_library_exports_its_header_and_needs_no_swift(folder):
 def test_the_examples_have_no_leak_that_grows(run):
     with TestServers() as servers:
         node = (servers.servers, 9, servers.address)
+        # This phone shows that the servers use no domains, and is gone before the consumer starts.
+        servers.publish(known := Contact("bob", "sip:192.0.2.2", expires_in=3600, call_id="1"))
         leaks = [run("Bindings/examples/producer.c", *node, times)[1] for times in (1, 300)]
         assert leaks[1] < leaks[0] + 300
+        servers.remove(known)
         text, little = run("Bindings/examples/consumer.c", *node, 2)
         assert text == "added alice sip:alice@192.0.2.1\ncurrent\n"
         servers.publish(Contact(f"user{n}", "sip:192.0.2.1", expires_in=3600) for n in range(300))

@@ -1,15 +1,18 @@
 import asyncio
 import copy
+import logging
 import os
+import re
 import signal
 import subprocess
 import sys
 import threading
+import time
 from pathlib import Path
 
 import opensips_bin
 import pytest
-from opensips_bin import Contact, TestServers
+from opensips_bin import Contact, TestServers, aio
 
 ROOT = Path(__file__).parents[2]
 EXAMPLES = ROOT / "Bindings/examples"
@@ -37,6 +40,16 @@ def test_a_contact_keeps_all_its_fields(servers):
         assert cluster.contacts("caf\udce9") == cluster.records("contact") == [sent]
         cluster.remove(sent)
         assert cluster.records("contact") == []
+
+
+def test_a_held_contact_lasts_until_the_program_leaves(servers):
+    with servers.join() as cluster:
+        changes = iter(cluster.changes("contact"))
+        cluster.hold([Contact("alice", "sip:alice@192.0.2.1", expires_in=4), BOB])
+        end = time.time() + 6
+        until(changes, lambda change: change.record and change.record.aor == "alice" and change.record.expires > end)
+        assert servers.contacts("bob")
+    assert not servers.contacts("bob")
 
 
 def test_changes_of_all_kinds(servers):
@@ -84,6 +97,95 @@ def test_a_timeout_does_not_end_an_async_stream(servers):
 
     with servers.join() as cluster:
         assert asyncio.run(follow(cluster)) == "bob"
+
+
+def test_asyncio_has_all_calls(servers):
+    async def work():
+        async with aio.join(servers.servers, id=9, listen=servers.address) as cluster:
+            await asyncio.gather(cluster.hold(BOB), cluster.set_profile("tenant", value="acme", count=2))
+            await cluster.set_pipe("calls", count=3, limit=10)
+            assert (await cluster.profile_size("tenant"), await cluster.pipe_count("calls")) == (2, 3)
+            assert await cluster.contacts("bob") == await cluster.records("contact") != []
+            with pytest.raises(opensips_bin.RefusedError):
+                await cluster.check(Contact("eve", "nonsense", expires_in=60))
+            await cluster.publish(eve := Contact("eve", "sip:eve@test", expires_in=60))
+            await cluster.remove(eve)
+            async for change in cluster.changes("contact"):
+                if change.record:
+                    return change.record.aor
+
+    async def fail():
+        async with aio.join("sip1", id=9, listen=servers.address):
+            pass
+
+    assert asyncio.run(work()) == "bob"
+    assert servers.records("contact") == []
+    with pytest.raises(opensips_bin.InvalidError):
+        asyncio.run(fail())
+
+
+def test_a_loop_keeps_its_cluster_and_outlasts_a_timeout(servers):
+    changes = iter(servers.join().changes("contact"))
+    until(changes, lambda change: change.change == "current")
+    with pytest.raises(TimeoutError):
+        while not changes.next(timeout=0.05).record:
+            pass
+    servers.publish(BOB)
+    assert until(changes, lambda change: change.record).record.aor == "bob"
+
+
+def test_a_change_has_its_details_and_a_reboot_leaves_no_gap(servers):
+    def phone(call_id, cseq):
+        return Contact("bob", "sip:bob@192.0.2.2", expires_in=3600, call_id=call_id, cseq=cseq)
+
+    servers.publish([phone("1", 1), Contact("other", "sip:other@test", expires_in=3600)])
+    with servers.join() as cluster:
+        changes, held = (change for change in cluster.changes("contact", aors=["bob"]) if change.record), {}
+        (first := next(changes)).apply(held)
+        assert (first.record.aor, first.found, first.node, first.not_before) == ("bob", True, None, None)
+        before = time.time()
+        servers.publish([phone("1", 2), phone("2", 1)])
+        update, removal, addition = steps = [next(changes) for _ in range(3)]
+        for step in steps:
+            step.apply(held)
+            assert len(held) == 1
+        assert (update.node, update.previous.cseq, update.record.cseq, update.found) == (1, 1, 2, False)
+        assert before - 60 < update.time <= time.time()
+        assert (removal.replaced, addition.previous.call_id, list(held)) == (True, "1", [addition.id])
+
+
+def test_messages_go_to_logging(servers, caplog):
+    caplog.set_level(logging.INFO, "opensips_bin")
+    servers.publish(Contact("bob@example.org", "sip:bob@192.0.2.2", expires_in=3600, call_id="1"))
+    with servers.join() as cluster:
+        cluster.publish(Contact("eve", "sip:eve@test", expires_in=60))
+        end = time.monotonic() + 120
+        while "will not find 'eve'" not in caplog.text and time.monotonic() < end:
+            time.sleep(0.05)
+    assert {logging.INFO, logging.WARNING} <= {record.levelno for record in caplog.records}
+
+
+def test_children_inherit_no_socket(servers):
+    with servers.join() as cluster:
+        cluster.records("contact")
+        inherited = subprocess.run("ls -l /proc/self/fd/", shell=True, close_fds=False, capture_output=True, text=True)
+    assert not re.search(r"\b(?![012] )\d+ -> socket", inherited.stdout), inherited.stdout
+
+
+def test_types_narrow_by_kind(tmp_path):
+    (program := tmp_path / "typed.py").write_text("""import opensips_bin
+def use(cluster: opensips_bin.Cluster) -> None:
+    for change in cluster.changes("contact"):
+        if change.change == "updated" and change.previous:
+            print(change.record.aor, change.record.expires - change.previous.expires)
+    cluster.remove(cluster.records("contact"))
+    print([call.from_uri for call in cluster.records("dialog")])
+    cluster.changes("contacts")
+    cluster.set_pipe("a", count=1, limit=1, algorithm="TAILDORP")
+    print(next(iter(cluster.changes("dialog"))).record.call_id)
+""")
+    report = subprocess.run([sys.executable, "-m", "mypy", "--strict", program], cwd=tmp_path, capture_output=True)
+    assert re.findall(rb"typed.py:(\d+): error", report.stdout) == [b"8", b"9", b"10"], report.stdout
 
 
 def test_a_lifetime_counts_from_publishing_and_a_cluster_keeps_its_servers():
@@ -149,7 +251,9 @@ def test_the_examples_work_without_swift_and_end_with_ctrl_c(servers):
         command = [sys.executable, EXAMPLES / name, servers.servers, "9", servers.address]
         return subprocess.Popen(command, env={"PATH": os.devnull}, text=True, **options)
 
+    servers.publish(known := Contact("bob", "sip:192.0.2.2", expires_in=3600, call_id="1"))
     assert start("producer.py").wait(120) == 0
+    servers.remove(known)
     with start("consumer.py", stdout=subprocess.PIPE, stderr=subprocess.PIPE, restore_signals=True,
                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as consumer:  # fmt: skip
         assert [consumer.stdout.readline() for _ in range(2)] == ["added alice sip:alice@192.0.2.1\n", "current\n"]

@@ -91,6 +91,13 @@ def test_select_gives_the_fields_of_packets_and_of_synced_records():
         assert rows == [[r["aor"], r["contact"]] for r in records if "aor" in r and "contact" in r], path
 
 
+def test_select_gives_time_and_message_of_the_packet():
+    path = CAPTURES / "4.0.1/usrloc.pcap"
+    rows = [[p.time, p.message, p.fields["aor"]] for p in opensips_bin.read(path) if "aor" in p.fields]
+    assert [row for row in opensips_bin.select(path, "time", "message", "aor") if "sync" not in row[1]] == rows != []
+    assert list(opensips_bin.select(path, "time")) == [[packet.time] for packet in opensips_bin.read(path)]
+
+
 def test_select_warns_of_a_name_that_no_packet_has():
     with pytest.warns(CaptureWarning, match="'uri'"):
         assert list(opensips_bin.select(CAPTURES / "4.0.1/usrloc.pcap", "aor", "uri")) == []
@@ -100,6 +107,14 @@ def test_a_capture_gives_typed_changes():
     changes = list(opensips_bin.read_changes(CAPTURES / "4.0.1/dialog.pcap", "dialog"))
     assert [change.change for change in changes[:2]] == ["stale", "added"]
     assert (changes[1].record.call_id, changes[1].record.variables["var1"]) == ("call-1", "value one")
+
+
+def test_the_changes_of_a_capture_have_its_times():
+    path = CAPTURES / "4.0.1/dialog.pcap"
+    created = next(packet for packet in opensips_bin.read(path) if packet.fields.get("callid") == "call-1")
+    _, added, *rest = opensips_bin.read_changes(path, "dialog", call_ids=["call-1"])
+    assert added.time == pytest.approx(created.time, abs=0.002) and added.node
+    assert {change.record.call_id for change in rest} == {"call-1"}
 
 
 def test_bad_files_are_named(tmp_path):
