@@ -94,7 +94,7 @@ def test_select_gives_the_fields_of_packets_and_of_synced_records():
 def test_select_gives_time_and_message_of_the_packet():
     path = CAPTURES / "4.0.1/usrloc.pcap"
     rows = [[p.time, p.message, p.fields["aor"]] for p in opensips_bin.read(path) if "aor" in p.fields]
-    assert [row for row in opensips_bin.select(path, "time", "message", "aor") if "sync" not in row[1]] == rows != []
+    assert [row for row in opensips_bin.select(path, "time", "message", "aor") if row[1] != "SYNC"] == rows != []
     assert list(opensips_bin.select(path, "time")) == [[packet.time] for packet in opensips_bin.read(path)]
 
 

@@ -22,6 +22,7 @@ SEED = int(os.environ.get("SEED", 1))
 SIGNS = [*"@:;?=&[]<>,\"\\%+. /#", "\r\n", "é", "a", "0"]
 KEYS = ["_st", "_urec_kvs", "F", "T", "ru", "CID", "Con", "hop", "exp", "a", "", "é"]
 VALUES = [0, 3, -1, 2**31 - 1, "", "vip", "{}", '{"a":1}', '{"_st":1}', "[1]", "x" * 3000, "[" * 900, "[" * 60_000]
+USERS = ["a", "a:b", "a:1", "+49;x=y", "%41", "%c3%a4", "a" * 900, "a" * 1100, "a?b", "a;pn-prid=x"]
 PARAMETERS = "lr transport transport=tcp maddr=h ma pn-prid pn-prid=x pn-param=y pn-purr=z pn-provider r2=on gr ttl= x"
 
 
@@ -37,7 +38,7 @@ def damaged(dice, text):
 
 
 def uri(dice):
-    user = dice.choice(["", "a@", "a:b@", "a:1@", "+49;x=y@", "a?b@", "a;pn-prid=x@"])
+    user = dice.choice(["", *(name + "@" for name in USERS)])
     host = dice.choice(["192.0.2.1", "[2001:db8::1]", "host.example"]) + dice.choice(["", ":5060", ":65535"])
     parameters = "".join(";" + word for word in dice.sample(PARAMETERS.split(), dice.choice([0, 0, 1, 2])))
     start = dice.choice([f"sip:{user}{host}"] * 4 + [f"SIPS:{user}{host}", "tel:+4930123"])

@@ -43,6 +43,7 @@ import Testing
                 var wrong = [
                     "", "alice", "http://x", "sip:", "sip:a@", "sip:a b@x", "sip:a@x:port", "<sip:a@x>", "sip:a@x\0",
                     "sip:a:b:c@h", "sip:a@h;maddr=", "sip:a@h;x=a@b", "sip:a@h;pn-prid", "sip:a@h?a;b", "sip::b@h",
+                    "sip:%zz@h", "sip:%0a@h", "tel:+49%",
                 ]
                 .map { Contact(aor: "a", uri: $0, expiresIn: nil) }
                 wrong += [phone("known"), phone("a", for: .seconds(-1)), phone(String(repeating: "a", count: 70_000))]

@@ -140,12 +140,7 @@ package struct Follower: Sendable {
             changes.removeAll()
             isDone = replica.advance(to: now, limit: 4096, into: &changes)
             queueChanges(from: nil, formerPipes: pipes)
-            for change in changes.changes where lapsed != nil && change.action == .expired {
-                guard case .contact(let handle?, _) = change.subject,
-                    let contact = replica.contacts.exactCopy(of: handle)
-                else { continue }
-                lapsed?.insert(contact, at: uptime)
-            }
+            lapsed?.note(changes, in: replica.contacts, at: uptime)
         }
     }
 
@@ -260,6 +255,7 @@ package struct Follower: Sendable {
             if let loss = changes.loss { return note(ClusterGap("\(kind)s are lost: \(loss)"), in: [kind]) }
         }
         fresh.advance(to: replica.time, into: &changes)
+        lapsed?.note(changes, in: fresh.contacts, at: uptime)
         adopt(kind, of: fresh)
         if kind == .dialog { dialogBuckets = bucketOrder.size ?? dialogBuckets }
         if kind == .contact { doubted.noteRead(from: start, to: uptime, isCheck: recoveries[kind]?.gap == nil) }

@@ -18,7 +18,16 @@ package struct LapsedContacts: Sendable {
         return recent.contains(id) || earlier.contains(id)
     }
 
-    mutating func insert(_ contact: Contact, at uptime: Duration) {
+    mutating func note(_ changes: ReplicaChanges, in store: borrowing ContactStore, at uptime: Duration) {
+        for change in changes.changes where change.action == .expired {
+            guard case .contact(let handle?, _) = change.subject, let contact = store.exactCopy(of: handle) else {
+                continue
+            }
+            insert(contact, at: uptime)
+        }
+    }
+
+    private mutating func insert(_ contact: Contact, at uptime: Duration) {
         if uptime - turnedAt > Self.memory || recent.count >= Self.limit {
             (earlier, recent, turnedAt) = (recent, [], uptime)
         }

@@ -18,7 +18,7 @@ enum SIPSyntax {
         else { return false }
         switch scheme.lowercased {
         case "sip", "sips": return isHostAndPort(host)
-        case "tel": return !host.isEmpty && !host.has(anyOf: "[]:&")
+        case "tel": return !host.isEmpty && !host.has(anyOf: "[]:&") && unescaped(host) != nil
         default: return false
         }
     }
@@ -26,25 +26,32 @@ enum SIPSyntax {
     /// Returns the parts of a SIP URI as a registrar stores them: the user without escapes, the host in lower case.
     static func userAndHost(of text: String) -> (user: String, host: String)? {
         let bytes = text.binBytes[...]
-        guard isURI(bytes), let (head, tail) = bytes.cut(at: ":")?.1.cut(at: "@") else { return nil }
-        var (rest, user) = (head.cut(at: ":")?.0 ?? head, [UInt8]())
-        while let byte = rest.popFirst() {
-            let isEscape = byte == UInt8(ascii: "%") && rest.prefix(2).count(where: \.isAlphanumeric) == 2
-            guard isEscape, let value = UInt8(rest.prefix(2).lowercased, radix: 16) else {
-                user.append(byte)
-                continue
-            }
-            user.append(value)
-            rest = rest.dropFirst(2)
-        }
+        guard isURI(bytes), let (head, tail) = bytes.cut(at: ":")?.1.cut(at: "@"),
+            let user = unescaped(head.cut(at: ":")?.0 ?? head)
+        else { return nil }
         let place = tail.prefix { !";?".utf8.contains($0) }
         let port = place.last == UInt8(ascii: "]") ? nil : place.lastIndex(of: UInt8(ascii: ":"))
         return (String(binBytes: user), place[..<(port ?? place.endIndex)].lowercased)
     }
 
+    /// Returns nil for a user that servers cannot compare. They would add its contact again with each update.
+    private static func unescaped(_ user: Bytes) -> [UInt8]? {
+        var (rest, plain) = (user, [UInt8]())
+        while var byte = rest.popFirst() {
+            if byte == UInt8(ascii: "%") {
+                guard rest.prefix(2).count(where: \.isAlphanumeric) == 2,
+                    let value = UInt8(rest.prefix(2).lowercased, radix: 16), (32...126).contains(value)
+                else { return nil }
+                (byte, rest) = (value, rest.dropFirst(2))
+            }
+            plain.append(byte)
+        }
+        return user.count < 1000 ? plain : nil
+    }
+
     private static func isUser(_ bytes: Bytes) -> Bool {
         let (name, password) = bytes.cut(at: ":") ?? (bytes, [])
-        return !name.isEmpty && !bytes.has(anyOf: "[]") && !password.has(anyOf: ":;?")
+        return !name.isEmpty && unescaped(name) != nil && !bytes.has(anyOf: "[]") && !password.has(anyOf: ":;?")
             // A server takes these for parameters until it meets the @.
             && areParameters(name.cut(at: ";")?.1 ?? [])
     }
