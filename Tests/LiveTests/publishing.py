@@ -245,6 +245,29 @@ def branch_flags_need_no_earlier_traffic(cluster):
         wait("the flags are set", lambda: all(flags(s) == ["NAT"] * (1 + has_names) for s in cluster.servers), 2)
 
 
+def a_removed_server_is_not_awaited_and_a_bad_name_is_told(cluster):
+    def publishes():
+        with contextlib.suppress(opensips_bin.NotConfirmedError):
+            program.publish(opensips_bin.Contact(cluster.user(), "sip:a@192.0.2.1", 600))
+            return True
+
+    with default_servers(cluster):
+        try:
+            opensips_bin.join(f"1={url(1)}", id=20, listen="bin:app.invalid:5555", bind_address=url(20), timeout=8)
+            raise AssertionError("the program has joined")
+        except opensips_bin.UnavailableError as error:
+            assert "app.invalid has no address" in str(error), error
+        with join() as program:
+            assert publishes()
+            cluster.servers[1].kill()
+            assert not publishes()
+            cluster.servers[0].ask("clusterer_remove_node", cluster_id=1, node_id=2)
+            wait("publishing works again", publishes, 5)
+            cluster.servers[0].ask("clusterer_remove_node", cluster_id=1, node_id=MEMBER)
+            time.sleep(1)
+            wait("the program is back after its own removal", lambda: cluster.servers[0].link(MEMBER) == "Up", 30)
+
+
 if __name__ == "__main__":
     if importlib.util.find_spec("opensips_bin"):
         import opensips_bin
@@ -256,6 +279,7 @@ if __name__ == "__main__":
             held_contacts_outlast_restarts,
             default_servers_find_a_published_phone,
             branch_flags_need_no_earlier_traffic,
+            a_removed_server_is_not_awaited_and_a_bad_name_is_told,
         ]
         sys.exit(live.main(busy.Cluster, scenarios))
     print("tests of publishing skipped: the Python package is not installed")

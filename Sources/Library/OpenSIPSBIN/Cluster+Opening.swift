@@ -26,6 +26,7 @@ extension Cluster {
             cluster: options.cluster, node: id, url: try endpoint(address), release: options.release ?? .newest)
         member.nodes = try nodes(servers)
         (member.discoversNodes, member.admitsStrangers) = (true, false)
+        member.permissions.removesNodes = true
         member.sipAddress = options.sipAddress ?? ""
         var configuration = ClusterNode.Configuration(member: member)
         configuration.listen = try options.bindAddress.map(endpoint)
@@ -39,6 +40,7 @@ extension Cluster {
         return try await follow(outlet.source, follower, options, outlet: outlet) { cluster in
             async let _: Void = outlet.repeatCounts()
             async let _: Void = outlet.renewContacts()
+            async let _: Void = outlet.outlastRemovals()
             do {
                 let result = try await body(cluster)
                 await outlet.releaseContacts()
@@ -106,13 +108,8 @@ extension Cluster {
 
     /// Returns why joining has failed. A server that cannot resolve a name behaves as if the id were in use.
     private static func cause(of error: any Error, at url: BINEndpoint?) async -> String {
-        guard let url, IPAddress(url.host) == nil else { return "\(error)" }
-        switch error as? SessionError {
-        case .blocked(.idInUse)?, .notReached(.notLinkedBack)?:
-            guard await url.resolve() == nil else { return "\(error). Or the servers cannot resolve \(url.host)" }
-            return "the servers cannot connect to \(url), because that name has no address"
-        default: return "\(error)"
-        }
+        guard let url, !(error is SessionError), await url.resolve() == nil else { return "\(error)" }
+        return "the name \(url.host) has no address, so the servers probably cannot connect to this node; \(error)"
     }
 
     static func endpoint(_ text: String) throws(ClusterError) -> BINEndpoint {

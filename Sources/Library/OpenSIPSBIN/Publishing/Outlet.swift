@@ -58,6 +58,11 @@ final class Outlet: Sendable {
         }
     }
 
+    /// Lets the member go on after `clusterer_remove_node` has named it. Only its program ends it.
+    func outlastRemovals() async {
+        for await report in node.events() { if case .removed = report.event { await node.setEnabled(true) } }
+    }
+
     /// Returns all servers of a kind, and the other linked members that may keep a copy.
     func receivers(of kind: ClusterRecord.Kind) -> [Receiver] {
         let roster = source.roster
