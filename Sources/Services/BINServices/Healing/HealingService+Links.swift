@@ -8,11 +8,12 @@ import BINMessages
 import BINProvisioning
 import BINQuestions
 import BINSources
+import BINWeb
 import ManagementProtocol
 
 extension HealingService {
-    /// Frees the links that the doctor has found stuck at the own server, each at most once a minute (HE-29).
-    func freeLinks(_ place: Place, _ packets: RecordPackets, _ own: OwnHost) async throws {
+    /// Frees the links that a doctor has found stuck at the own server, each at most once a minute (HE-29).
+    func freeLinks(_ place: Place, _ packets: RecordPackets, _ own: OwnHost, _ others: OtherHosts) async throws {
         var tried: [Int32: ContinuousClock.Instant] = [:]
         while true {
             try await Task.sleep(for: .seconds(1))
@@ -22,9 +23,14 @@ extension HealingService {
             guard !probed.isEmpty, let member = own.logs.members.member(in: place.cluster)?.node,
                 let doctor = own.doctors.first(where: { $0.id == place.cluster })
             else { continue }
-            // The other rules tell a link that really fails from one that is stuck.
-            for finding in doctor.cluster.findings() where finding.rule == "stuck-link" {
-                guard let link = finding.place.link, link.from == place.node, probed.contains(link.to) else { continue }
+            // The other rules tell a link that really fails from one that is stuck. Here, one of them may hide it for good,
+            // because a stuck link has no traffic that would end an earlier finding.
+            let reported = others.table.act { $0.hosts }.values.filter(\.isKnown).flatMap(\.report.findings)
+                .compactMap(Finding.init(json:)).filter { $0.place.cluster ?? own.console.doctor.id == place.cluster }
+            for finding in doctor.cluster.findings() + reported where finding.rule == "stuck-link" {
+                guard let link = finding.place.link, link.from == place.node, probed.contains(link.to),
+                    tried[link.to] == nil
+                else { continue }
                 tried[link.to] = .now
                 await pass([packets.repair(freeingLinkTo: link.to, among: Array(peers.keys))], by: member, place)
             }

@@ -114,7 +114,7 @@ final class HealingService: Sendable {
                     { try await self.readServer(place, packets, own) }, { try await self.write(place, own) },
                     { try await self.save(to: file, place.release, output) }, { try await self.tell(output, own) },
                     { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
-                    { try await self.beat() }, { try await self.freeLinks(place, packets, own) },
+                    { try await self.beat() }, { try await self.freeLinks(place, packets, own, others) },
                     { try await self.correctSharers(place, own, others) },
                 ]
                 try await race(tasks)
