@@ -93,7 +93,8 @@ package struct JSONScanner: ~Escapable {
             position += 1
         }
         let hasLeadingZero = position > digits && text.uint8(uncheckedAt: digits) == UInt8(ascii: "0")
-        guard position > digits, !hasLeadingZero || (position == digits + 1 && !isNegative),
+        let isWhole = next != UInt8(ascii: ".") && next != UInt8(ascii: "e") && next != UInt8(ascii: "E")
+        guard position > digits, isWhole, !hasLeadingZero || (position == digits + 1 && !isNegative),
             let integer = Int32(exactly: isNegative ? -value : value)
         else {
             position = start
