@@ -44,10 +44,11 @@ import Testing
         return try Data(contentsOf: output)
     }
 
-    /// Loads itself again until an event and a packet have arrived, at most for half a minute.
+    /// Loads itself again until the members, an event and a packet have arrived, at most for half a minute.
     private static let late = """
         window.rounds = (window.rounds || 0) + 1;
-        var hasArrived = id("events").textContent.includes("key") && id("packets").textContent.includes("SUMMARY");
+        var hasArrived = id("events").textContent.includes("key") && id("packets").textContent.includes("SUMMARY")
+            && id("title").textContent.startsWith("Node");
         if (hasArrived || rounds > 300) document.body.dataset.width = document.documentElement.scrollWidth;
         else document.write('<script src="late"></' + 'script>');
         """
