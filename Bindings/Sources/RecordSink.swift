@@ -12,7 +12,7 @@ struct RecordSink: PacketSink {
     private let selection: [String]?
     /// For each selected name, its latest field and the depth of the record that has it.
     private var found: [(node: FieldNode, depth: Int)?]
-    /// For each selected name, what stands in for a field of that name.
+    /// For each selected name, the member of the packet that is written if no field has that name.
     private let standIns: [StandIn?]
     private var time = CaptureTime(nanosecondsSinceEpoch: 0)
 

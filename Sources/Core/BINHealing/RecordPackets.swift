@@ -219,10 +219,11 @@ package struct RecordPackets: Sendable {
     }
 
     /// Returns a CAP_UPDATE that a node has made itself; nil for other packets.
+    /// - Parameter node: nil for any node.
     func update(in packet: [UInt8], by node: Int32?) -> CapabilityUpdate? {
         guard let (kind, body, _) = message(in: packet), kind == .capabilityUpdate,
             let update = decode(CapabilityUpdate.self, packet, body, sync),
-            node ?? update.origin.source == update.origin.source
+            node == nil || update.origin.source == node
         else { return nil }
         return update
     }

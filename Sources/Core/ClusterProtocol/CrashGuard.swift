@@ -84,7 +84,7 @@ package struct CrashGuard: Sendable {
 
     /// Reads a packet of the modules `dialog` and `ratelimit` into ``description``. Returns nil for other packets.
     private mutating func read(_ packet: RawSpan, _ header: PacketHeader) -> MessageKind? {
-        // The first letter spares bulk transfers of contacts the string.
+        // Contacts come in bulk, so their first letter rules them out before a string is made.
         guard let name = try? header.capability.bytes(in: packet), !name.isEmpty,
             name.uint8(uncheckedAt: 0) != UInt8(ascii: "u"), let name = name.validatedString(),
             name.hasPrefix("dialog") || name.hasPrefix("ratelimit")

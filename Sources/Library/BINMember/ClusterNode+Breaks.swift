@@ -21,8 +21,8 @@ extension ClusterNode {
 
     /// Notes the end of the connection to a node.
     ///
-    /// An overloaded server closes it, too (TR-9), and goes on sending on its own one. On one host, the next attempt to
-    /// connect tells that from its end at once (GU-9).
+    /// An overloaded server closes it, too (TR-9), but still runs. Beside the server, the next attempt to connect shows at
+    /// once whether it has ended (GU-9).
     func noteClose(by node: Int32) {
         guard member.configuration.sharesID, senderConnections[node] != nil else { return noteRestart(of: node) }
         unexplainedCloses.insert(node)

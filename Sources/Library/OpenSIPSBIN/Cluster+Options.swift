@@ -23,7 +23,7 @@ extension Cluster {
         public var bindAddress: String?
         /// The memory of the changes that may wait for one reader, in bytes.
         public var queueLimit = 32 << 20
-        /// Gets the connections, refused packets and warnings of a member; nil for few messages on the standard error.
+        /// Gets the connections, refused packets and warnings of a member; without it, only problems go to the standard error.
         public var logger: Logger?
         #if TLS
             /// The certificates for `bins:` addresses.

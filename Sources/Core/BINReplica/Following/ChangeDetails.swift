@@ -1,4 +1,4 @@
-/// What is known of a change besides its record.
+/// The time, the sender and the previous value of a change.
 package struct ChangeDetails: Hashable, Sendable {
     /// When the change arrived, or was found.
     package var time: ReplicaTime
@@ -14,7 +14,7 @@ package struct ChangeDetails: Hashable, Sendable {
     package var isReplaced = false
 }
 
-/// The time of a follower, and the latest one at which it cannot have had a gap without noticing it.
+/// The clock of a follower. It also tells how long ago a gap can have begun that is noticed now.
 struct ChangeClock: Sendable {
     private(set) var now = ReplicaTime(milliseconds: 0)
     /// How long a source may take to notice a gap, in milliseconds.

@@ -47,7 +47,7 @@ struct HeldContacts: Sendable {
     mutating func unchecked(afterGaps gaps: Int) -> [Contact] { exchange(&checkedGaps, with: gaps) == gaps ? [] : all }
 
     /// Returns the contacts to send now. A server that has come up may lack all of them.
-    /// - Parameter linked: the servers whose links have been up for a second.
+    /// - Parameter linked: the servers whose links have settled.
     mutating func due(linked: Set<Int32>, at now: UInt64) -> [Contact] {
         guard linked.isSubset(of: exchange(&servers, with: linked)) else { return all }
         guard earliest <= now else { return [] }
