@@ -245,6 +245,17 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(places(cluster) == ["wrong-cluster-id": Finding.Place(node: 1)])
     }
 
+    @Test(arguments: [false, true])
+    func `an idle connection that lasts ends the finding of dropped ones`(isClosed: Bool) {
+        var state = ObservedConnections(port: 5555)
+        for port in UInt16(1)...4 {
+            state.noteAcceptance(of: port, at: time(Double(port)))
+            if port < 4 || isClosed { state.noteClosure(of: port, at: time(Double(port) + 0.1)) }
+        }
+        #expect(state.aged(to: time(4.5)).failure != nil)
+        #expect((state.aged(to: time(8)).failure != nil) == isClosed)
+    }
+
     @Test func `a node whose clock differs is named`() {
         var cluster = cluster(1, 2, 3)
         for (id, offset) in [(1, -0.2), (2, 93.0), (3, -0.9)] as [(Int32, Double)] {

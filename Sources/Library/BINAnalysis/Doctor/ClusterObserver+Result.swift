@@ -69,7 +69,8 @@ extension ClusterObserver {
     }
 
     private func addConnections(to cluster: inout ObservedCluster, _ directory: NodeDirectory) {
-        let services = connections.sorted { one, other in
+        let end = cluster.end
+        let services = connections.map { (key: $0.key, value: $0.value.aged(to: end)) }.sorted { one, other in
             let (left, right) = (one.key.route, other.key.route)
             if left.to != right.to { return left.to.isBefore(right.to) }
             return one.key.port == other.key.port ? left.from.isBefore(right.from) : one.key.port < other.key.port

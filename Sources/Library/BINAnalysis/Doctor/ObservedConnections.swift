@@ -93,6 +93,13 @@ public struct ObservedConnections: Sendable {
         if dropped != nil, let lastAccepted, time.seconds(since: lastAccepted) > 3 { dropped = nil }
     }
 
+    /// Returns the state at a later time. An idle connection that has lasted proves as much as one that carries bytes.
+    func aged(to time: CaptureTime) -> ObservedConnections {
+        var state = self
+        if newest != nil, let lastAccepted, time.seconds(since: lastAccepted) > 3 { state.dropped = nil }
+        return state
+    }
+
     mutating func noteRepetition(ofLostSize size: Int, at time: CaptureTime) {
         unacknowledged.add(time)
         guard size > 0 else { return }
