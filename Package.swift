@@ -67,7 +67,7 @@ let core = [
 
 let access = [
     module("Access/BINCapture", ["BINWire", "LibC"], settings: wireSettings),
-    module("Access/BINFormats", ["BINMessages", "BINCapture"]),
+    module("Access/BINFormats", ["BINReplica", "BINCapture"]),
     module(
         "Access/BINTransport",
         [
@@ -98,7 +98,7 @@ let library = [
     module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"]),
     module("Library/BINQuestions", ["BINSources", "BINAnalysis"]),
     .target(
-        name: "Bindings", dependencies: ["OpenSIPSBIN", "BINStore"], path: "Bindings/Sources",
+        name: "Bindings", dependencies: ["OpenSIPSBIN"], path: "Bindings/Sources",
         swiftSettings: commonSettings),
 ]
 

@@ -101,6 +101,10 @@ osbin_task *osbin_read_changes(const char *const *paths, size_t count, unsigned 
 
 /* Clusters. Opening one returns at once, and its tasks wait until it is open. */
 
+/* Uses agents such as "sip1:5580, sip2:5580", or that of this machine for NULL. The servers do not notice the program. Options:
+ * token, timeout in seconds, skips_down_servers, tables, log; for https://, the PEM files trust, certificate and key. */
+osbin_cluster *osbin_connect(const char *agents_or_null, const char *options);
+
 /* Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as a node that listens on an address. Options: cluster, release,
  * timeout in seconds, skips_down_servers, tables, matches_call_id, sip_address, bind_address, queue_limit in bytes, log; for
  * bins:, the PEM files certificate, key and trust. */
@@ -130,7 +134,10 @@ void osbin_close(osbin_cluster *cluster);
  * Call-ID, and on that one `replaces` with the former id. */
 osbin_task *osbin_changes(osbin_cluster *cluster, unsigned kinds);
 
-/* The same without other contacts than those of the option aors, and without other dialogs than those of call_ids. */
+/* The same without other contacts than those of the option aors, and without other dialogs than those of call_ids.
+ *
+ * Through an agent, changes have a `cursor`, and the option after goes on from one. If that is impossible, the stream begins with a
+ * stale that has `reset`: forget all records. The calls that have ended meanwhile follow, some perhaps again, and then the records. */
 osbin_task *osbin_some_changes(osbin_cluster *cluster, unsigned kinds, const char *options);
 
 /* Questions wait until the copy is current. Records have the form of added changes, and sums have `count`. */
@@ -139,13 +146,17 @@ osbin_task *osbin_contacts(osbin_cluster *cluster, const char *aor, const char *
 osbin_task *osbin_profile_size(osbin_cluster *cluster, const char *name, const char *value_or_null);
 osbin_task *osbin_pipe_count(osbin_cluster *cluster, const char *name);
 
+/* Gives one record with `current`, `reason`, and `servers` with id, state, address, release and tags. The kinds 0 mean those in
+ * use. */
+osbin_task *osbin_status(osbin_cluster *cluster, unsigned kinds);
+
 /* Publishing ends when the servers have confirmed it. Tasks that run at the same time have no order. */
 
 /* Registers a contact for some seconds, or removes it if these are 0. An AoR such as "sip:alice@example.org" gets the form of
  * the servers. */
 osbin_task *osbin_register(osbin_cluster *cluster, const char *aor, const char *uri, int64_t seconds);
 
-/* `contacts` is a JSON list of objects with aor, contact and expires, and any other fields of a contact. If one would be
+/* `contacts` is a JSON list of objects with aor, contact, and expires or lifetime, and any other fields of a contact. If one would be
  * refused, none is sent. osbin_check() never publishes. */
 osbin_task *osbin_publish(osbin_cluster *cluster, const char *contacts);
 osbin_task *osbin_remove(osbin_cluster *cluster, const char *contacts);
@@ -158,6 +169,31 @@ osbin_task *osbin_hold(osbin_cluster *cluster, const char *contacts);
 /* The library repeats a count until it is 0. The algorithm of a pipe has its name in scripts; NULL means TAILDROP. */
 osbin_task *osbin_set_profile(osbin_cluster *cluster, const char *name, const char *value_or_null, int64_t count);
 osbin_task *osbin_set_pipe(osbin_cluster *cluster, const char *name, int64_t count, int64_t limit, const char *algorithm);
+
+/* Signals. Gives the present gateways and entries of the shared cache, then their changes and the messages of scripts. `signal` is
+ *   message, with node, text, tag and request;
+ *   gateway, with module, partition, set, name and state: working, failed, off or removed;
+ *   cache, with collection, key, expires and value, which is null for an entry that is gone;
+ *   stale with reason, or current, as for changes.
+ * Later versions may add others. Option: kinds, a list of the first three. */
+osbin_task *osbin_signals(osbin_cluster *cluster, const char *options);
+
+/* Sends a generic message to the script of a server. With the tag of a request, it is the reply to that. */
+osbin_task *osbin_send(osbin_cluster *cluster, int32_t server, const char *text, const char *tag_or_null);
+
+/* Sends one, and gives a record with the `text` of the reply. */
+osbin_task *osbin_request(osbin_cluster *cluster, int32_t server, const char *text);
+
+/* Only through agents. Their shared state: a record with `value`, which may be null. NULL deletes, and 0 seconds mean no end. */
+osbin_task *osbin_shared_value(osbin_cluster *cluster, const char *key);
+osbin_task *osbin_share(osbin_cluster *cluster, const char *key, const char *value_or_null, int32_t seconds);
+
+/* Gives a record with `fence` once this program holds a lease, and OSBIN_UNAVAILABLE if it loses it. osbin_free() releases it. */
+osbin_task *osbin_lease(osbin_cluster *cluster, const char *name);
+
+/* Only for test servers. Runs a stand-in for an agent until the task is freed, and gives a record with its `address`. The port 0
+ * means any. */
+osbin_task *osbin_test_agent(osbin_cluster *servers, int32_t port);
 
 /* Only for test servers. A call that begins gives its dialog as a record. The server 0 means all. */
 osbin_task *osbin_begin_call(osbin_cluster *servers, const char *caller, const char *callee);

@@ -3,6 +3,7 @@ import BINFormats
 import BINManagement
 import BINMessages
 import BINWire
+import OpenSIPSBIN
 import Synchronization
 
 /// Reads the packets of a capture in batches.
@@ -25,7 +26,7 @@ final class CapturedPackets: Sendable {
     private let warnings = Warnings()
     private let state: Mutex<State>
 
-    init(_ paths: [String], options: [UInt8]?) throws(Failure) {
+    init(_ paths: [String], options: [UInt8]?) throws {
         let settings = try Settings(options, known: ["release", "select"])
         selection = try settings.texts("select")
         guard (1...64).contains(selection?.count ?? 1) else { throw Failure(.invalid, "select needs 1 to 64 fields") }

@@ -6,7 +6,7 @@ import OpenSIPSBIN
 // The functions of opensips-bin.h for clusters.
 
 /// Returns the handle of a task that begins when a cluster is open.
-private func task(on cluster: Handle?, _ work: @escaping @Sendable (Session.Subject, Job) async throws -> Void)
+func task(on cluster: Handle?, _ work: @escaping @Sendable (Session.Subject, Job) async throws -> Void)
     -> Handle
 {
     let session = object(cluster, as: Session.self)
@@ -69,8 +69,9 @@ private func task(on cluster: Handle?, _ work: @escaping @Sendable (Session.Subj
     _ cluster: UnsafeMutableRawPointer?, _ bits: UInt32, _ options: UnsafePointer<CChar>?
 ) -> UnsafeMutableRawPointer {
     task(on: cluster) { [options = copy(options)] subject, job in
-        let settings = try Settings(options, known: ClusterChanges.selectionNames)
-        try await job.put(subject.cluster.changes(of: kinds(bits)).only(settings))
+        let settings = try Settings(options, known: ClusterChanges.selectionNames + ["after"])
+        let cursor = try settings.text("after").map(ChangeCursor.init(checking:))
+        try await job.put(subject.cluster.changes(of: kinds(bits)).only(settings), after: cursor)
     }
 }
 
@@ -144,8 +145,8 @@ private func task(on cluster: Handle?, _ work: @escaping @Sendable (Session.Subj
     }
 }
 
-private func contacts(in list: [UInt8]?) throws(Failure) -> [Contact] {
-    try required(Settings.parse(required(list, "the text")).array, "a list of contacts").map(Contact.init(json:))
+private func contacts(in list: [UInt8]?) throws -> [Contact] {
+    try required(Settings.parse(required(list, "the text")).array, "a list of contacts").map { try Contact(json: $0) }
 }
 
 @_cdecl("osbin_publish") public func publish(_ cluster: UnsafeMutableRawPointer?, _ list: UnsafePointer<CChar>?)
@@ -190,14 +191,10 @@ private func contacts(in list: [UInt8]?) throws(Failure) -> [Contact] {
     _ cluster: UnsafeMutableRawPointer?, _ name: UnsafePointer<CChar>?, _ count: Int64, _ limit: Int64,
     _ algorithm: UnsafePointer<CChar>?
 ) -> UnsafeMutableRawPointer {
-    let (name, word) = (string(name), string(algorithm) ?? "TAILDROP")
+    let (name, word) = (string(name), string(algorithm))
     let (count, limit) = (Int(clamping: count), Int(clamping: limit))
     return task(on: cluster) { subject, _ in
-        guard let algorithm = PipeAlgorithm.allCases.first(where: { $0.scriptName == word.uppercased() }) else {
-            throw Failure(
-                .invalid,
-                "the algorithms are \(PipeAlgorithm.allCases.compactMap(\.scriptName).joined(separator: ", "))")
-        }
+        let algorithm = try PipeAlgorithm(word: word)
         switch (subject, try required(name, "the name")) {
         case (.cluster(let cluster), let name):
             try await cluster.setPipe(name, count: count, limit: limit, algorithm: algorithm)

@@ -1,6 +1,7 @@
 import BINFormats
 import BINMessages
 import BINWire
+import OpenSIPSBIN
 import Synchronization
 
 /// The state behind an `osbin_decoder`.
@@ -29,7 +30,7 @@ final class PacketDecoder: Sendable {
             state = Mutex(.success(State(interpreter: Interpreter(release: release), splitter: splitter)))
         } catch {
             framing = nil
-            state = Mutex(.failure(error))
+            state = Mutex(.failure(Failure(error)))
         }
     }
 

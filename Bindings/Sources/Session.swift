@@ -1,6 +1,5 @@
 import BINFormats
 import BINReplica
-import BINStore
 import OpenSIPSBIN
 import Synchronization
 
@@ -113,10 +112,10 @@ extension Session.Subject {
 }
 
 extension Job {
-    func put(_ changes: ClusterChanges) async throws {
-        var (iterator, waiting) = (changes.detailed.makeAsyncIterator(), [JSONValue]())
+    func put(_ changes: ClusterChanges, after cursor: ChangeCursor? = nil) async throws {
+        var (iterator, waiting) = (changes.resuming(after: cursor).makeAsyncIterator(), [JSONValue]())
         while let change = try await iterator.next() {
-            waiting.append(.object(change.members))
+            waiting.append(change.json)
             if iterator.isDrained || waiting.count == Self.batchLength {
                 try await put(Batch(exchange(&waiting, with: [])))
             }
@@ -135,21 +134,4 @@ extension Job {
     func put(count: Int) async throws { try await put(Batch([.object([("count", .of(count))])])) }
 
     private static let batchLength = 512
-}
-
-extension DetailedChange {
-    /// The members of `watch --json`, and the details that are known.
-    fileprivate var members: JSONMembers {
-        func seconds(_ time: ReplicaTime) -> JSONValue {
-            .number("\(time.seconds).\(String(1000 + time.milliseconds % 1000).dropFirst())")
-        }
-        var members = change.members + [("time", seconds(time))]
-        if let notBefore { members.append(("not_before", seconds(notBefore))) }
-        if let node, record != nil { members.append(("node", .of(node))) }
-        if wasFound { members.append(("found", .bool(true))) }
-        if isReplaced { members.append(("replaced", .bool(true))) }
-        guard let previous else { return members }
-        if case .added = change { members.append(("replaces", .array(previous.id.parts.map { .string($0) }))) }
-        return members + [("previous", previous.object)]
-    }
 }

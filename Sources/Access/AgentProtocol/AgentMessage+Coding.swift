@@ -22,6 +22,8 @@ extension AgentMessage {
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
         if case .ledger(let page) = content { bytes += page.bytes }
+        if case .askSite(_, _, _, let body) = content { bytes += body }
+        if case .site(_, let body) = content { bytes += body }
         guard bytes.count > Self.sizeLimit else { return bytes }
         guard case .report(var report) = content, !report.findings.isEmpty || report.examination != nil else {
             throw .tooLong
@@ -53,6 +55,9 @@ extension AgentMessage {
         case .changes(let page): ("changes", page.members)
         case .askLedger(let request): ("ask-ledger", request.members)
         case .ledger(let page): ("ledger", page.members)
+        case .askSite(let method, let target, let type, _):
+            ("ask-site", [("method", .string(method)), ("target", .string(target)), ("content", .string(type))])
+        case .site(let status, _): ("site", [("status", .of(status))])
         case .refusal(let reason): ("refusal", [("reason", .string(reason))])
         case .unknown: ("", [])
         }
@@ -103,6 +108,13 @@ extension AgentMessage {
         case "changes": return .changes(try ChangePage(object, packets: rest))
         case "ask-ledger": return .askLedger(try LedgerRequest(object))
         case "ledger": return .ledger(try LedgerPage(object, bytes: rest))
+        case "ask-site":
+            return .askSite(
+                method: object.text(of: "method"), target: object.text(of: "target"), type: object.text(of: "content"),
+                body: Array(rest))
+        case "site":
+            guard let status = object["status"]?.int32, (100..<600).contains(status) else { throw .malformed }
+            return .site(status: status, body: Array(rest))
         case "refusal": return .refusal(String(object.text(of: "reason").unicodeScalars.prefix(1000)))
         default: return nil
         }

@@ -19,6 +19,9 @@ package struct AgentMessage: Equatable, Sendable {
         case changes(ChangePage)
         case askLedger(LedgerRequest)
         case ledger(LedgerPage)
+        /// The request of a program, which another agent passes on (PG-12), and its answer.
+        case askSite(method: String, target: String, type: String, body: [UInt8])
+        case site(status: Int32, body: [UInt8])
         /// The reason why a request is not answered, as a phrase after "because".
         case refusal(String)
         /// A message of a later version.
@@ -26,8 +29,8 @@ package struct AgentMessage: Equatable, Sendable {
 
         package var isAnswer: Bool {
             switch self {
-            case .askReport, .askReading, .compare, .search, .askChanges, .askLedger: false
-            case .report, .compared, .found, .changes, .ledger, .refusal: true
+            case .askReport, .askReading, .compare, .search, .askChanges, .askLedger, .askSite: false
+            case .report, .compared, .found, .changes, .ledger, .site, .refusal: true
             case .unknown(let isAnswer): isAnswer
             }
         }

@@ -106,7 +106,8 @@ public struct HTTPCall: Sendable {
         }
     }
 
-    private func exchange(
+    /// Sends a request, and passes each part of the response until `take` returns false. It has no timeout.
+    package func exchange(
         _ method: HTTPMethod, _ path: String, _ body: [UInt8]?, _ type: String,
         _ take: (HTTPClientResponsePart) async throws -> Bool
     ) async throws {

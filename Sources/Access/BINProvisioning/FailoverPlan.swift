@@ -99,9 +99,14 @@ package struct FailoverPlan: Sendable {
         }
         member.groups = sites.filter { $0.nodes.contains(node.id) }.map(\.name)
         member.site = member.groups.first ?? ""
-        // Rounds carry only the orders of operators and the state of the nodes. Leases have their own messages.
-        member.timing = GossipTiming(interval: lease / 4)
-        member.timing.lease = lease
+        member.timing = timing
         return member
+    }
+
+    package var timing: GossipTiming {
+        // Rounds carry only the orders of operators and the state of the nodes. Leases have their own messages.
+        var timing = GossipTiming(interval: lease / 4)
+        timing.lease = lease
+        return timing
     }
 }

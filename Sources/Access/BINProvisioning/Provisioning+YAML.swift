@@ -23,7 +23,7 @@ extension Provisioning {
         enum Key: String, CaseIterable {
             case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
             case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover, heal
-            case state
+            case state, programs
             case sipAddress = "sip-address"
             case pingRetries = "ping-retries"
             case bridgesIn = "bridges-in"
@@ -78,6 +78,7 @@ extension Provisioning {
                 sockets = Dictionary(tagged) { first, _ in first }
             case .agent: agent = try AgentSettings(value)
             case .state: state = try StateSettings(value)
+            case .programs: programs = try ProgramSettings(value)
             case .heal: heal = try HealSettings(value)
             case .mirror: mirror = value.isNull ? nil : try value.text()
             case .relays: relays = try value.list(NodeConfiguration.init)

@@ -53,6 +53,7 @@ package struct Provisioning: Sendable {
     package var heal = HealSettings()
     /// Nil unless the routing script of the agent's server gets the shared state.
     package var state: StateSettings?
+    package var programs = ProgramSettings()
     /// The store that an agent keeps equal to its server.
     package var mirror: String?
 

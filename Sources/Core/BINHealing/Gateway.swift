@@ -3,7 +3,7 @@ import BINWire
 
 /// A gateway or carrier of `drouting`, or a destination of `dispatcher` or `load_balancer`.
 package struct Gateway: Hashable, Sendable {
-    enum Module: UInt8, CaseIterable, Sendable {
+    package enum Module: UInt8, CaseIterable, Sendable {
         case dispatcher, gateway, carrier, balancer
 
         var capability: String {
@@ -15,7 +15,7 @@ package struct Gateway: Hashable, Sendable {
         }
     }
 
-    enum State: Int64, Sendable {
+    package enum State: Int64, Sendable {
         case working
         /// Probes or calls have failed. The server uses it again once it answers a probe.
         case failed
@@ -31,13 +31,13 @@ package struct Gateway: Hashable, Sendable {
         var flags: Int32 { self == .working ? 0 : self == .failed ? 4 : 12 }
     }
 
-    let module: Module
-    var partition: [UInt8] = []
+    package let module: Module
+    package var partition: [UInt8] = []
     /// The set or group; 0 in `drouting`.
-    var number: Int32 = 0
+    package var number: Int32 = 0
     /// The URI, or the id in `drouting`.
-    let name: [UInt8]
-    let state: State
+    package let name: [UInt8]
+    package let state: State
 
     /// The capabilities that replicate states of gateways.
     package static let capabilities = [Module.dispatcher, .gateway, .balancer].map(\.capability)

@@ -7,7 +7,7 @@ extension RecordPackets {
     private static let capabilities = Gateway.Module.allCases.map { (module: $0, name: Array($0.capability.utf8)) }
 
     /// Returns the state that a packet sets; nil for other packets.
-    func gateway(in packet: [UInt8]) -> Gateway? {
+    package func gateway(in packet: [UInt8]) -> Gateway? {
         func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
         guard let (kind, body, header) = message(in: packet), kind == .other, header.version == 1,
             let module = Self.capabilities.first(where: { $0.name[...] == packet[header.capability.range] })?.module
@@ -38,7 +38,7 @@ extension RecordPackets {
     }
 
     /// Returns the state in a chunk of a sync; nil if that is damaged, or has no gateway.
-    func gateway(inChunk chunk: [UInt8], of capability: String) -> Gateway? {
+    package func gateway(inChunk chunk: [UInt8], of capability: String) -> Gateway? {
         func text(_ text: Text) -> [UInt8] { Array(chunk[text.range]) }
         switch capability {
         case Gateway.Module.dispatcher.capability:

@@ -192,17 +192,12 @@ package struct RecordPackets: Sendable {
 
     /// Returns the records in a packet of a sync; nil if it is damaged, or in the layout of another release.
     package func versions(inSync packet: [UInt8]) -> [RecordVersion]? {
-        guard let (kind, body, _) = message(in: packet), kind == .syncPacket,
-            let content = decode(SyncPacket.self, packet, body, sync)
-        else { return nil }
-        let chunks = SyncChunks(packet.span.bytes, range: content.chunks.range, isSized: true)
-        let capability = String(wire: Array(packet[content.capability.range]))
+        guard let (capability, dataVersion, chunks) = chunks(inSync: packet) else { return nil }
         var versions: [RecordVersion] = []
-        for range in chunks.contents where !range.isEmpty {
-            let chunk = Array(packet[range])
+        for chunk in chunks {
             let single: [UInt8]?
             if capability == CapabilityName.contacts {
-                guard content.dataVersion == ContactSyncChunk.identity(in: contacts)?.version.map(Int32.init),
+                guard dataVersion == ContactSyncChunk.identity(in: contacts)?.version.map(Int32.init),
                     let message = decode(ContactSyncChunk.self, chunk, chunk.indices, contacts)
                 else { return nil }
                 single = message.kind == 0 ? nil : encode(message.contact, contacts, chunk)
@@ -215,7 +210,20 @@ package struct RecordPackets: Sendable {
             }
             if let version = single.flatMap(version), !version.isRemoval { versions.append(version) }
         }
-        return chunks.failure == nil ? versions : nil
+        return versions
+    }
+
+    /// Returns the chunks in a packet of a sync; nil if it is damaged, or in the layout of another release.
+    package func chunks(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [[UInt8]])? {
+        guard let (kind, body, _) = message(in: packet), kind == .syncPacket,
+            let content = decode(SyncPacket.self, packet, body, sync),
+            case let chunks = SyncChunks(packet.span.bytes, range: content.chunks.range, isSized: true),
+            chunks.failure == nil
+        else { return nil }
+        return (
+            String(wire: Array(packet[content.capability.range])), content.dataVersion,
+            chunks.contents.filter { !$0.isEmpty }.map { Array(packet[$0]) }
+        )
     }
 
     /// Returns a CAP_UPDATE that a node has made itself; nil for other packets.

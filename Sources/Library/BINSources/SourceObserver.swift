@@ -63,6 +63,11 @@ package enum SourceEvent: Sendable {
     /// No further change is waiting.
     case pause
 
+    /// A member has got a packet of one of its further capabilities.
+    case other([UInt8], capability: String, from: Int32)
+    /// The script of a server has sent a message to a member.
+    case message(ScriptMessage)
+
     // MARK: Nodes
 
     /// The user has stated the release of a node.

@@ -7,12 +7,45 @@ import BINTransport
 import BINWire
 import ClusterProtocol
 import Logging
+import NIOHTTP1
 
 extension Cluster {
+    /// Uses the agents of a cluster while `body` runs. The servers do not notice the program.
+    ///
+    /// If an agent fails, streams and calls go on with the next one. Publishing needs the permission of the agents.
+    /// - Parameters:
+    ///   - agents: the addresses of their API, such as `sip1:5580, sip2:5580`; nil for the agent of this machine.
+    ///   - token: the content of their token file. For the agent of this machine, the packaged one is read if it can be.
+    /// - Throws: ``ClusterError``, or the error of `body`.
+    public nonisolated(nonsending) static func connect<Result>(
+        _ agents: String? = nil, token: String? = nil, options: Options = Options(),
+        _ body: nonisolated(nonsending) (Cluster) async throws -> Result
+    ) async throws -> Result {
+        let access = AgentAccess(try AgentClient(agents, token: token, options), options)
+        defer { access.client.end() }
+        _ = try await access.client.ask(AgentRequest(.GET, ProgramRoute.cluster))
+        async let _: Void = access.repeatCounts()
+        async let _: Void = access.renewContacts()
+        return try await Cluster(access: access, timeout: options.timeout).releasingContacts(after: body)
+    }
+
+    private nonisolated(nonsending) func releasingContacts<Result>(
+        after body: nonisolated(nonsending) (Cluster) async throws -> Result
+    ) async throws -> Result {
+        do {
+            let result = try await body(self)
+            await releaseContacts()
+            return result
+        } catch {
+            await releaseContacts()
+            throw error
+        }
+    }
+
     /// Joins a cluster as a member, calls `body`, and leaves.
     ///
     /// > Warning: Each node that comes up makes servers with a backup sharing tag sync their dialogs, unless their
-    /// > parameter `cluster_auto_sync` is 0. ``observe(_:options:_:)`` has no such effect.
+    /// > parameter `cluster_auto_sync` is 0. ``connect(_:token:options:_:)`` and ``observe(_:options:_:)`` have no such effect.
     /// - Parameters:
     ///   - servers: one or more servers, such as `1=bin:sip1:5555, 2=bin:sip2:5555`. One must answer. It names the others.
     ///   - id: the node id of this program. No other node may have it.
@@ -26,7 +59,7 @@ extension Cluster {
             cluster: options.cluster, node: id, url: try endpoint(address), release: options.release ?? .newest)
         member.nodes = try nodes(servers)
         (member.discoversNodes, member.admitsStrangers) = (true, false)
-        member.permissions.removesNodes = true
+        (member.permissions.removesNodes, member.permissions.genericMessages) = (true, true)
         member.sipAddress = options.sipAddress ?? ""
         var configuration = ClusterNode.Configuration(member: member)
         configuration.listen = try options.bindAddress.map(endpoint)
@@ -37,18 +70,13 @@ extension Cluster {
         #endif
         let follower = LiveFollower(options.follower)
         let outlet = try Outlet(configuration, follower, options)
-        return try await follow(outlet.source, follower, options, outlet: outlet) { cluster in
+        let board = SignalBoard()
+        return try await follow(outlet.source, follower, options, member: (outlet, board)) { cluster in
             async let _: Void = outlet.repeatCounts()
             async let _: Void = outlet.renewContacts()
             async let _: Void = outlet.outlastRemovals()
-            do {
-                let result = try await body(cluster)
-                await outlet.releaseContacts()
-                return result
-            } catch {
-                await outlet.releaseContacts()
-                throw error
-            }
+            async let _: Void = board.run(members: { [outlet.source] })
+            return try await cluster.releasingContacts(after: body)
         }
     }
 
@@ -74,15 +102,11 @@ extension Cluster {
 
     /// Runs a live source and its follower while `body` runs.
     nonisolated(nonsending) static func follow<Result>(
-        _ source: any ClusterSource, _ follower: LiveFollower, _ options: Options, outlet: Outlet? = nil,
+        _ source: any ClusterSource, _ follower: LiveFollower, _ options: Options,
+        member: (outlet: Outlet, board: SignalBoard)? = nil,
         _ body: nonisolated(nonsending) (Cluster) async throws -> Result
     ) async throws -> Result {
-        follower.act {
-            $0.aorForms = AoRForms()
-            // A member waits up to nine seconds for the PONG of a busy server, and a cut without traffic shows after ten.
-            $0.expectGaps(withinMilliseconds: 11_000)
-        }
-        follower.attach(to: source)
+        follower.serve(from: source)
         defer { follower.end() }
         let (outcomes, outcome) = AsyncStream.makeStream(of: ClusterError?.self)
         async let _: Void = {
@@ -103,7 +127,8 @@ extension Cluster {
             throw ClusterError.ended
         }
         if let failure { throw failure }
-        return try await body(Cluster(follower: follower, source: source, options: options, outlet: outlet))
+        let access = LocalAccess(follower: follower, source: source, timeout: options.timeout, member: member)
+        return try await body(Cluster(access: access, timeout: options.timeout))
     }
 
     /// Returns why joining has failed. A server that cannot resolve a name behaves as if the id were in use.

@@ -1,5 +1,5 @@
 public import BINMessages
-import BINReplica
+package import BINReplica
 public import Logging
 
 extension Cluster {
@@ -9,7 +9,7 @@ extension Cluster {
         public var cluster: Int32
         /// The release of the servers; nil to detect that of each. Joining servers before 3.3 needs it.
         public var release: Release?
-        /// The timeout for joining, for a current copy, and for each confirmation.
+        /// The timeout for connecting or joining, for a current copy, and for each confirmation.
         public var timeout: Duration
         /// Whether contacts count as published although a server is down. It gets them only if it syncs later.
         public var skipsDownServers = false
@@ -26,7 +26,7 @@ extension Cluster {
         /// Gets the connections, refused packets and warnings of a member; without it, only problems go to the standard error.
         public var logger: Logger?
         #if TLS
-            /// The certificates for `bins:` addresses.
+            /// The certificates for `bins:` addresses, and for agents at `https://`.
             public var tls: TLSOptions?
         #endif
 
@@ -36,7 +36,7 @@ extension Cluster {
             self.timeout = timeout
         }
 
-        var follower: Follower {
+        package var follower: Follower {
             var follower = Follower(release: release, matchesCallID: matchesCallID, seed: .random(in: 0 ... .max))
             follower.queueLimit = queueLimit
             return follower

@@ -2,48 +2,52 @@ import BINMember
 import BINMessages
 public import BINReplica
 import BINSources
+import BINWire
 
 /// The changes of a ``Cluster``. It ends when the task is cancelled or the cluster is left.
 public struct ClusterChanges: AsyncSequence, Sendable {
-    private var selection = Selection()
-    let makeReader: @Sendable (_ isDetailed: Bool) -> ChangeReader
+    private var selection = ChangeSelection()
+    private var cursor: ChangeCursor?
+    private let makeReader: @Sendable (ChangeCursor?, _ isDetailed: Bool) -> any BatchReader
 
-    init(makeReader: @escaping @Sendable (Bool) -> ChangeReader) { self.makeReader = makeReader }
+    init(resuming makeReader: @escaping @Sendable (ChangeCursor?, Bool) -> any BatchReader) {
+        self.makeReader = makeReader
+    }
+
+    /// Creates a stream that has no cursors.
+    init(makeReader: @escaping @Sendable (Bool) -> ChangeReader) {
+        self.init(resuming: { cursor, isDetailed -> any BatchReader in
+            guard cursor == nil else { return Feed<ChangeQueue.Batch>(failing: .needsAgent) }
+            return makeReader(isDetailed)
+        })
+    }
 
     /// The same changes, each with its time, its node and the previous value.
     public var detailed: DetailedChanges { DetailedChanges(changes: self) }
+
+    /// Returns the detailed changes after a place in the stream of an earlier run. This needs an agent.
+    ///
+    /// If no agent has all of them, the stream begins with a change that ``DetailedChange/isReset``.
+    /// - Parameter cursor: the latest ``DetailedChange/cursor`` that the program has stored; nil to begin with the records.
+    public func resuming(after cursor: ChangeCursor?) -> DetailedChanges {
+        var changes = self
+        changes.cursor = cursor
+        return changes.detailed
+    }
 
     /// Returns the stream without the contacts of other addresses of record, and without the dialogs of other calls.
     /// - Parameters:
     ///   - aors: URIs, or names in the form of the servers; nil for all contacts.
     ///   - callIDs: nil for all dialogs.
     public func only(aors: [String]? = nil, callIDs: [String]? = nil) -> ClusterChanges {
-        func narrowed(_ former: Set<[UInt8]>?, to texts: [String]?) -> Set<[UInt8]>? {
-            texts.map { Set($0.map(\.binBytes)) }.map { former?.intersection($0) ?? $0 } ?? former
-        }
         var changes = self
-        let names = aors?.flatMap { PhoneAddress.names(of: $0, usesDomains: nil) }
-        changes.selection = Selection(
-            aors: narrowed(selection.aors, to: names), callIDs: narrowed(selection.callIDs, to: callIDs))
+        changes.selection = selection.only(aors: aors, callIDs: callIDs)
         return changes
     }
 
-    fileprivate struct Selection: Sendable {
-        var aors: Set<[UInt8]>?
-        var callIDs: Set<[UInt8]>?
-
-        func admits(_ change: ClusterChange) -> Bool {
-            switch change.record {
-            case .contact(let contact): aors?.contains(contact.aor.name.binBytes) != false
-            case .dialog(let dialog): callIDs?.contains(dialog.callID.binBytes) != false
-            default: true
-            }
-        }
-    }
-
     public struct AsyncIterator: AsyncIteratorProtocol {
-        fileprivate let reader: ChangeReader
-        fileprivate let selection: Selection
+        fileprivate let reader: any BatchReader
+        fileprivate let selection: ChangeSelection
         fileprivate var changes: ArraySlice<ClusterChange> = []
         /// The details of the change that was returned last, and of ``changes``. The caller takes them.
         var details: ArraySlice<ChangeDetails> = []
@@ -85,12 +89,44 @@ public struct ClusterChanges: AsyncSequence, Sendable {
     public func makeAsyncIterator() -> AsyncIterator { makeAsyncIterator(isDetailed: false) }
 
     func makeAsyncIterator(isDetailed: Bool) -> AsyncIterator {
-        AsyncIterator(reader: makeReader(isDetailed), selection: selection)
+        AsyncIterator(reader: makeReader(cursor, isDetailed), selection: selection)
     }
 }
 
-/// The position of one loop in a stream of changes.
-final class ChangeReader: Sendable {
+/// The phones and calls that a stream is limited to.
+struct ChangeSelection: Sendable {
+    var aors: Set<[UInt8]>?
+    var callIDs: Set<[UInt8]>?
+
+    func only(aors texts: [String]?, callIDs ids: [String]?) -> ChangeSelection {
+        func narrowed(_ former: Set<[UInt8]>?, to texts: [String]?) -> Set<[UInt8]>? {
+            texts.map { Set($0.map(\.binBytes)) }.map { former?.intersection($0) ?? $0 } ?? former
+        }
+        let names = texts?.flatMap { PhoneAddress.names(of: $0, usesDomains: nil) }
+        return ChangeSelection(aors: narrowed(aors, to: names), callIDs: narrowed(callIDs, to: ids))
+    }
+
+    func admits(_ change: ClusterChange) -> Bool {
+        guard aors != nil || callIDs != nil else { return true }
+        return switch change.record {
+        case .contact(let contact): aors?.contains(contact.aor.name.binBytes) != false
+        case .dialog(let dialog): callIDs?.contains(dialog.callID.binBytes) != false
+        default: true
+        }
+    }
+}
+
+extension ChangeCursor {
+    package init(checking text: String) throws(ClusterError) {
+        guard let cursor = ChangeCursor(text) else {
+            throw ClusterError(.invalidSetting, "'\(String(text.prefix(80)).printable)' is not the cursor of a change")
+        }
+        self = cursor
+    }
+}
+
+/// The position of one loop in the changes of a follower.
+final class ChangeReader: BatchReader {
     private let follower: LiveFollower
     private let source: any ClusterSource
     private let number: Int
@@ -117,7 +153,6 @@ final class ChangeReader: Sendable {
 
     deinit { follower.act { $0.removeReader(number) } }
 
-    /// Returns the next batch; nil at the end.
     func next() async throws(ClusterError) -> ChangeQueue.Batch? {
         guard !source.isLive else { return await follower.next(for: number) }
         let batch = SharedValue<ChangeQueue.Batch?>(nil)

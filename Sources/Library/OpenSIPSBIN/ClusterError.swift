@@ -3,7 +3,7 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
     public enum Kind: String, Hashable, Sendable {
         /// An argument or option is wrong.
         case invalidSetting
-        /// The cluster, the local server or the capture cannot be reached or read.
+        /// The cluster, an agent, the local server or the capture cannot be reached or read; or a lease is lost.
         case unavailable
         /// Servers would refuse a value, so nothing was sent.
         case refused
@@ -23,11 +23,16 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The same as ``description``. Foundation would give only a number.
     public var localizedDescription: String { description }
 
-    init(_ kind: Kind, _ description: String, nodes: [Int32] = []) {
+    /// Whether its only node is down. An agent tells the others so.
+    var isDown = false
+
+    package init(_ kind: Kind, _ description: String, nodes: [Int32] = []) {
         self.kind = kind
         self.nodes = nodes
         self.description = description
     }
+
+    static let needsAgent = ClusterError(.invalidSetting, "only agents offer this: use Cluster.connect")
 
     static var ended: ClusterError { ClusterError(.ended, Task.isCancelled ? "cancelled" : "the cluster was left") }
 }

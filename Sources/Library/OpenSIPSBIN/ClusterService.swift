@@ -16,7 +16,13 @@ public final class ClusterService: Service {
         }
     }
 
-    /// The cluster. This waits until ``run()`` has joined it, and throws if that has failed or ended.
+    /// The arguments are those of ``Cluster/connect(_:token:options:_:)``.
+    public init(connectingTo agents: String? = nil, token: String? = nil, options: Cluster.Options = Cluster.Options())
+    {
+        open = { hold in try await Cluster.connect(agents, token: token, options: options) { await hold($0) } }
+    }
+
+    /// The cluster. This waits until ``run()`` has reached it, and throws if that has failed or ended.
     public var cluster: Cluster {
         get async throws(ClusterError) {
             repeat {

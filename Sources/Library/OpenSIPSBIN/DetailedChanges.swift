@@ -22,11 +22,18 @@ public struct DetailedChange: Hashable, Sendable, CustomStringConvertible {
     public var wasFound: Bool { details.wasFound }
     /// Whether this removed contact is added again with another Call-ID, as after a reboot. Its phone stays reachable.
     public var isReplaced: Bool { details.isReplaced }
+    /// The place after this change, for ``ClusterChanges/resuming(after:)``; nil without an agent, and among the first records.
+    public var cursor: ChangeCursor? { details.cursor }
+    /// Whether this `stale` ends a stream that cannot be resumed: forget all records, because the present ones follow.
+    ///
+    /// The calls that have ended since the cursor come first, as far as the agent has them. Some may come a second time.
+    public var isReset: Bool { details.isReset }
 
     public var description: String { change.description }
 
     /// Brings a copy up to date. A replaced contact stays in it until its successor arrives.
     public func apply(to copy: inout [ClusterRecord.ID: ClusterRecord]) {
+        if isReset { copy = [:] }
         if case .added = change, let previous { copy[previous.id] = nil }
         if !isReplaced { change.apply(to: &copy) }
     }
@@ -38,8 +45,7 @@ public struct DetailedChanges: AsyncSequence, Sendable {
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         fileprivate var changes: ClusterChanges.AsyncIterator
-        /// The counters as this loop has got them. Their stores have no former states, because they sum up on request.
-        fileprivate var counters: [ClusterRecord.ID: ClusterRecord] = [:]
+        fileprivate var refiner = DetailRefiner()
 
         /// Whether the next change may take a while. Output should be flushed before it.
         package var isDrained: Bool { changes.isDrained }
@@ -48,24 +54,35 @@ public struct DetailedChanges: AsyncSequence, Sendable {
 
         public mutating func next(isolation actor: isolated (any Actor)?) async throws(ClusterError) -> DetailedChange?
         {
-            guard let change = try await changes.next(isolation: actor), var details = changes.details.popFirst() else {
+            guard let change = try await changes.next(isolation: actor), let details = changes.details.popFirst() else {
                 return nil
             }
-            switch change {
-            case .expired(.contact(let contact)):
-                details.time = Swift.min(details.time, ReplicaTime(seconds: contact.expires))
-                details.notBefore = details.notBefore.map { Swift.min($0, details.time) }
-            case .removed(.dialog(let call)), .expired(.dialog(let call)):
-                details.notBefore = details.notBefore.map { Swift.min(Swift.max($0, call.start), details.time) }
-            case .updated(let record) where record.kind.subject == nil: details.previous = counters[record.id]
-            default: break
-            }
-            if change.record?.kind == .profile || change.record?.kind == .pipe { change.apply(to: &counters) }
-            return DetailedChange(change: change, details: details)
+            return refiner.refine(change, details)
         }
     }
 
     public func makeAsyncIterator() -> AsyncIterator {
         AsyncIterator(changes: changes.makeAsyncIterator(isDetailed: true))
+    }
+}
+
+/// Completes the details of the changes of one loop.
+struct DetailRefiner {
+    /// The counters as the loop has got them. Their stores have no former states, because they sum up on request.
+    private var counters: [ClusterRecord.ID: ClusterRecord] = [:]
+
+    mutating func refine(_ change: ClusterChange, _ details: ChangeDetails) -> DetailedChange {
+        var details = details
+        switch change {
+        case .expired(.contact(let contact)):
+            details.time = Swift.min(details.time, ReplicaTime(seconds: contact.expires))
+            details.notBefore = details.notBefore.map { Swift.min($0, details.time) }
+        case .removed(.dialog(let call)), .expired(.dialog(let call)):
+            details.notBefore = details.notBefore.map { Swift.min(Swift.max($0, call.start), details.time) }
+        case .updated(let record) where record.kind.subject == nil: details.previous = counters[record.id]
+        default: break
+        }
+        if change.record?.kind == .profile || change.record?.kind == .pipe { change.apply(to: &counters) }
+        return DetailedChange(change: change, details: details)
     }
 }

@@ -10,6 +10,7 @@
 @_exported public import struct BINMessages.PipeFlags
 @_exported public import struct BINMessages.Release
 @_exported public import struct BINMessages.SIPMethods
+@_exported public import struct BINReplica.ChangeCursor
 @_exported public import enum BINReplica.ClusterChange
 @_exported public import struct BINReplica.ClusterGap
 @_exported public import enum BINReplica.ClusterRecord

@@ -1,4 +1,5 @@
 import BINMessages
+import BINReplica
 
 /// An address of record that a program has written as a SIP URI, to leave its form to the servers (UL-51).
 struct PhoneAddress {

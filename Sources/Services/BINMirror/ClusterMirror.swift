@@ -38,7 +38,8 @@ public final class ClusterMirror: Sendable {
     private static let batchLimit = 25_000
 
     private let follower: LiveFollower
-    private let source: any ClusterSource
+    /// Nil for a cluster behind agents, which cannot be mirrored.
+    private let source: (any ClusterSource)?
     private let store: any MirrorStore
     private let replaces: Bool
     private let restoration: Restoration?
@@ -54,13 +55,14 @@ public final class ClusterMirror: Sendable {
     ///   Otherwise, if it lacks more than half of the contacts, all are kept, because the servers have probably lost them.
     public convenience init(of cluster: Cluster, to store: any RecordSink, replaces: Bool = false) {
         self.init(
-            cluster.follower, of: cluster.source, to: store as? any MirrorStore ?? PlainStore(store), replaces: replaces
+            cluster.copy?.follower ?? LiveFollower(Cluster.Options().follower), of: cluster.copy?.source,
+            to: store as? any MirrorStore ?? PlainStore(store), replaces: replaces
         )
     }
 
     /// - Parameter restoration: gives the cluster the stored records that the first sync lacks.
     package init(
-        _ follower: LiveFollower, of source: any ClusterSource, to store: any MirrorStore, replaces: Bool = false,
+        _ follower: LiveFollower, of source: (any ClusterSource)?, to store: any MirrorStore, replaces: Bool = false,
         restoration: Restoration? = nil, say: @escaping @Sendable (MirrorNotice) -> Void = { _ in }
     ) {
         (self.follower, self.source, self.store) = (follower, source, store)
@@ -107,6 +109,10 @@ public final class ClusterMirror: Sendable {
     /// Writes changes until the task is cancelled or the cluster is left, then tries once more to write the remaining ones.
     /// - Throws: the reason why the store cannot be used at the start, such as that another mirror writes the file.
     public func run() async throws(StoreFailure) {
+        guard let source else {
+            throw StoreFailure(
+                "a mirror needs Cluster.join or Cluster.observe; an agent keeps one with its key 'mirror'")
+        }
         try await withTaskExecutorPreference(executor) { () async throws(StoreFailure) in
             try await store.claim(cluster: source.clusters.first ?? 1)
             state.act { $0.isRunning = true }
@@ -125,7 +131,7 @@ public final class ClusterMirror: Sendable {
 
     private func recall() async {
         let now = CaptureTime.now.secondsSinceEpoch
-        guard source.member == nil else {
+        guard source?.member == nil else {
             // A sync lacks only sockets, so the mirror starts without them if the store cannot be read.
             let found = try? await store.recoverable(.contacts, at: now)
             return state.act { $0.stored[.contact] = found?.records }
@@ -300,7 +306,7 @@ public final class ClusterMirror: Sendable {
     }
 
     private func adaptTables() async {
-        let ids = source.servers
+        let ids = source?.servers ?? []
         let (releases, buckets) = follower.act { (ids.map($0.releases.possible), $0.dialogBuckets) }
         await writer.insist { () throws(StoreFailure) in try await store.adapt(to: releases, dialogBuckets: buckets) }
     }

@@ -1,3 +1,4 @@
+import BINHTTPClient
 import BINTransport
 import BINWire
 import HTTPTypes
@@ -9,6 +10,10 @@ import Synchronization
 
 /// Serves the connections of an ``HTTPListener``: reads a request, checks its length and host name, and responds.
 struct HTTPResponder: ServerChildChannel {
+    // The module HTTPTypes has the same names.
+    typealias HTTPRequest = BINHTTPClient.HTTPRequest
+    typealias HTTPResponse = BINHTTPClient.HTTPResponse
+
     private let configuration: HTTPListener.Configuration
     private let connections: HTTPConnections
     private let respond: @Sendable (HTTPRequest) async -> HTTPResponse
@@ -115,18 +120,5 @@ struct HTTPResponder: ServerChildChannel {
     private func isOurs(_ text: String) -> Bool {
         guard let host = (try? HostAndPort(parsing: text, defaultPort: 80))?.host else { return false }
         return host == "localhost" || host == configuration.address.host || IPAddress(host) != nil
-    }
-}
-
-extension HTTPResponse.Body {
-    fileprivate func write(_ write: HTTPResponse.Write) async throws {
-        switch self {
-        case .bytes(let bytes):
-            var rest = ByteBuffer(bytes: bytes)
-            while rest.readableBytes > 0, let piece = rest.readSlice(length: min(64 << 10, rest.readableBytes)) {
-                try await write(piece)
-            }
-        case .stream(let body): try await body(write)
-        }
     }
 }

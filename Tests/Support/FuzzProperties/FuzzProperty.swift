@@ -59,7 +59,7 @@ extension FuzzProperty {
         .envelope,
         .sync, .dialogText, .keyValues, .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address,
         .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .serverScript, .pastedText, .text,
-        .json, .jsonInput, .keyTables, .duties,
+        .json, .jsonInput, .keyTables, .duties, .sipSyntax, .frames, .streams,
     ]
 
     private static let encrypted: [FuzzProperty] = {

@@ -12,6 +12,14 @@ package struct ChangeDetails: Hashable, Sendable {
     package var wasFound = false
     /// Whether a removed contact is added again with another Call-ID.
     package var isReplaced = false
+    /// Whether the reader must forget its records, because the state follows anew.
+    package var isReset = false
+    /// Whether the reader has this record from before its restart, so that only a ``StreamCopy`` needs it.
+    var isSilent = false
+    /// Whether this mark ends the records with which a stream begins.
+    var endsState = false
+    /// The place after this change in the stream of an agent.
+    package var cursor: ChangeCursor?
 }
 
 /// The clock of a follower. It also tells how long ago a gap can have begun that is noticed now.

@@ -40,7 +40,7 @@ package struct Follower: Sendable {
     package private(set) var dialogBuckets: UInt32?
     private var bucketOrder = BucketOrder()
     private var gapCounts: [Kind: Int] = [:]
-    private var followed: [Kind] = []
+    package private(set) var followed: [Kind] = []
     private var recoveries: [Kind: Recovery] = [:]
     /// The earliest times of the next reads, which keep a donor from being busy with this follower.
     private var rests: [Kind: Duration] = [:]
@@ -132,7 +132,7 @@ package struct Follower: Sendable {
     package mutating func advance(to now: ReplicaTime, uptime: Duration) {
         self.uptime = uptime
         clock.advance(to: now)
-        if recoveries[.contact] == nil, doubted.needsCheck(at: uptime) { recoveries[.contact] = Recovery(nil) }
+        if doubted.needsCheck(at: uptime) { check(.contact) }
         for kind in followed { recoveries[kind]?.tick(at: uptime) }
         var isDone = now.seconds == replica.time.seconds
         while !isDone {
@@ -187,6 +187,11 @@ package struct Follower: Sendable {
         followed.filter { recoveries[$0]?.isDue(at: uptime) == true && uptime >= rests[$0] ?? .zero }
     }
 
+    /// Lets the state of a followed kind be read again. The copy stays current meanwhile.
+    package mutating func check(_ kind: Kind) {
+        if followed.contains(kind), recoveries[kind] == nil { recoveries[kind] = Recovery(nil) }
+    }
+
     package func isReading(_ kind: Kind) -> Bool { recoveries[kind]?.readingSince != nil }
 
     package mutating func beginReading(_ kind: Kind) {
@@ -218,11 +223,17 @@ package struct Follower: Sendable {
     /// - Returns: false if the record is lost.
     @discardableResult
     package mutating func read(listed record: ClusterRecord, from node: Int32, release: Release?) -> Bool {
-        guard var fresh = recoveries[record.kind]?.fresh.take() else { return true }
         hasLists = true
         if case .dialog(let dialog) = record { bucketOrder.append(dialog) }
+        return read(whole: replica.completing(record, of: release), from: node)
+    }
+
+    /// Adds a record that has all its fields to the running read.
+    /// - Returns: false if the record is lost.
+    package mutating func read(whole record: ClusterRecord, from node: Int32) -> Bool {
+        guard var fresh = recoveries[record.kind]?.fresh.take() else { return true }
         changes.removeAll()
-        fresh.insert(listed: replica.completing(record, of: release), from: node, keepsBucket: false, into: &changes)
+        fresh.insert(listed: record, from: node, keepsBucket: false, into: &changes)
         return putBack(fresh, of: record.kind, from: node)
     }
 

@@ -42,9 +42,10 @@ extension FailoverNode {
 
     func announceReasons() async {
         let flags = await gossip.read { member, _ in
-            member.configuration.flags.filter { $0.preferred.contains(member.configuration.node) }.map {
-                (name: $0.name, hasOwner: member.owner(of: $0.name) != nil, setback: member.setback(of: $0.name))
-            }
+            member.configuration.flags.filter { !$0.isOfPrograms && $0.preferred.contains(member.configuration.node) }
+                .map {
+                    (name: $0.name, hasOwner: member.owner(of: $0.name) != nil, setback: member.setback(of: $0.name))
+                }
         }
         var remarks = trunkFaults.map { TagRemarks.Remark(.trunks, $0.key, $0.value) }
         for (tag, hasOwner, setback) in flags {

@@ -11,7 +11,7 @@ extension GossipNode {
     func wasRequested(_ tag: WireName) -> Bool { member.wasRequested(tag) }
 
     func peerViews() -> [(WireName, PeerView)] {
-        let flags = configuration.member.flags
+        let flags = configuration.member.flags.filter { !$0.isOfPrograms }
         let others = Set(flags.flatMap(\.preferred)).subtracting([configuration.member.node]).filter(isAlive)
         let reports = Dictionary(uniqueKeysWithValues: others.compactMap { id in tagReport(of: id).map { (id, $0) } })
         return flags.map { flag in

@@ -69,6 +69,9 @@ package final class LiveCopies: SourceObserver {
         return "it waits for a new reading after a gap (\(gap.reason))"
     }
 
+    /// The copies with all changes so far; nil while a reading holds changes back.
+    package var settledData: ClusterData? { state.act { $0.held == nil ? keeper?.data() : nil } }
+
     /// Whether the latest reading has given the records of all kinds and nodes.
     package var wereAllRead: Bool { state.act { $0.unread.isEmpty } }
 

@@ -81,6 +81,9 @@ package final class LoopbackMembers: SourceObserver {
 
     package func source(in cluster: Int32) -> MemberSource? { state.act { $0.seats[cluster]?.member?.source } }
 
+    /// Lets the healing log a packet as a change of the server.
+    package func log(asOwn packet: [UInt8], in cluster: Int32) { tap?.receive(packet, cluster) }
+
     /// Returns whether the member of a cluster and its server have links to each other.
     package func isLinked(in cluster: Int32) -> Bool {
         source(in: cluster)?.roster.peers.contains(where: \.isLinked) ?? false
@@ -206,6 +209,7 @@ package final class LoopbackMembers: SourceObserver {
         var node = NodeConfiguration(node: id, url: end)
         node.addresses = ends.compactMap { IPAddress($0.host) }
         (member.nodes, member.sharesID, member.comesUp) = ([node], true, false)
+        member.permissions.genericMessages = true
         do {
             // The agent would otherwise speak in the name of a server.
             if let listed = server.clusters[cluster]?.peers[row.node]?.url,
@@ -219,7 +223,7 @@ package final class LoopbackMembers: SourceObserver {
             var configuration = ClusterNode.Configuration(member: member)
             try prepare(&configuration)
             var options = MemberSource.Options()
-            options.others = tap == nil ? [] : Gateway.capabilities
+            options.others = MemberSource.signalCapabilities
             let source = try MemberSource(configuration, options)
             source.add(Listener(cluster: cluster, members: self))
             state.act { $0.seats[cluster]?.member = (source, end) }
@@ -251,16 +255,17 @@ package final class LoopbackMembers: SourceObserver {
             members.tap?.receive(bytes.array, cluster)
         }
 
-        func change(_ bytes: RawSpan, _: PacketHeader, of kind: Kind?, by _: Int32, at _: IPAddress) {
+        func change(_ bytes: RawSpan, _: PacketHeader, of _: Kind?, by _: Int32, at _: IPAddress) {
             let packet = bytes.array
             members.tap?.receive(packet, cluster)
-            guard kind != nil else { return }
             members.state.act { $0.log.append(packet, at: members.uptime) }
         }
 
         func note(_ event: SourceEvent) {
             switch event {
             case .gap(let gap, _), .unproved(let gap?, _): members.note(gap: gap.reason, in: cluster)
+            case .other(let packet, let capability, _) where Gateway.capabilities.contains(capability):
+                members.tap?.receive(packet, cluster)
             case .replaced: members.tap?.receive(nil, cluster)
             case .tick:
                 for kind in Kind.allCases {

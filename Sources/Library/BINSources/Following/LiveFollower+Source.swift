@@ -57,13 +57,14 @@ extension LiveFollower: SourceObserver {
     /// Reads the state of each kind whenever that is due, until the task is cancelled or the follower ends.
     ///
     /// Time passes only with the ticks of the source, so a source that hangs lets no copy become current.
-    package func recover(from source: any ClusterSource) async {
+    /// - Parameter copy: gives the records in the place of the donors.
+    package func recover(from source: any ClusterSource, copying copy: Copying? = nil) async {
         await withDiscardingTaskGroup { tasks in
             for await _ in ticks.stream {
                 tick()
                 for kind in act({ $0.due }) {
                     guard let donor = beginReading(kind, from: source) else { continue }
-                    tasks.addTask { await self.read(kind, from: donor, of: source) }
+                    tasks.addTask { await self.read(kind, from: donor, of: source, copy) }
                 }
             }
             tasks.cancelAll()
@@ -87,12 +88,18 @@ extension LiveFollower: SourceObserver {
         }
     }
 
-    private func read(_ kind: ClusterRecord.Kind, from donor: SourceNode, of source: any ClusterSource) async {
+    private func read(
+        _ kind: ClusterRecord.Kind, from donor: SourceNode, of source: any ClusterSource, _ copy: Copying?
+    ) async {
         let id = donor.id ?? 0
         var failure: ClusterGap?
         var hasLoss = false
         do {
-            hasLoss = try await !load(kind, from: donor, of: source)
+            if let copy {
+                hasLoss = await !load(kind, of: try await copy(), from: id)
+            } else {
+                hasLoss = try await !load(kind, from: donor, of: source)
+            }
         } catch {
             failure = ClusterGap("cannot read the \(kind)s of node \(id): \(error)", node: id)
         }

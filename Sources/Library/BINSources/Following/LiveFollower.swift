@@ -1,4 +1,4 @@
-import BINMember
+package import BINMember
 package import BINReplica
 import Synchronization
 
@@ -14,6 +14,8 @@ package final class LiveFollower: Sendable {
 
     let reads: SharedValue<[Follower.Kind: ReadHistory]>
     let ticks = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    /// Is called after changes, and with each tick.
+    package let onProgress = SharedValue<(@Sendable () -> Void)?>(nil)
     private let state: Mutex<State>
     private let start = ContinuousClock.now
 
@@ -44,11 +46,15 @@ package final class LiveFollower: Sendable {
     /// Uses the follower without waking readers, which costs more than a packet. ``wakeReaders()`` must follow.
     func actQuietly(_ body: (inout Follower) -> Void) { state.withLock { body(&$0.follower) } }
 
-    func wakeReaders() { act { _ in } }
+    func wakeReaders() {
+        act { _ in }
+        onProgress.act { $0 }?()
+    }
 
     /// Tells the follower the time.
     package func tick() {
         act { $0.advance(to: ReplicaTime(milliseconds: NodeClock.unixMilliseconds), uptime: .now - start) }
+        onProgress.act { $0 }?()
     }
 
     /// Waits for the next changes of a reader. Returns nil after ``end()``, or if the task is cancelled.

@@ -23,6 +23,8 @@ final class MemberFeed: LinkObserver {
         var federationDoubt: ClusterGap?
         var pauses = PauseWatch()
         var guards: [Int32: CrashGuard] = [:]
+        /// For each node, a random number that changes with each break of its link.
+        var epochs: [Int32: Int32] = [:]
         /// The running syncs, by their capabilities.
         var reads: [String: Read] = [:]
         /// For each kind, the server that was last asked for a sync.
@@ -96,6 +98,7 @@ final class MemberFeed: LinkObserver {
     func note(_ event: ClusterEvent) {
         switch event {
         case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
+        case .message(let message): observers.note(.message(message))
         case .sync(let name, let step): state.act { $0.reads["\(name)"] }?.steps.yield(step)
         case .capabilityChanged(let node, let name, isSynced: true):
             // A server does not pass on the records that it gets in a sync. Only the donor's records make up the copy.
@@ -107,7 +110,7 @@ final class MemberFeed: LinkObserver {
 
     func noteBreak(_ cause: LinkBreak, of node: Int32) {
         let (observers, kinds): (SourceObservers, [Kind]) = state.act { state in
-            state.guards[node] = nil
+            (state.guards[node], state.epochs[node]) = (nil, nil)
             if state.roster.peers.contains(where: { $0.id == node && $0.isServer }) {
                 return (state.observers, Kind.allCases)
             }
@@ -127,8 +130,9 @@ final class MemberFeed: LinkObserver {
 
         func receive(_ delivery: Delivery, on connection: PacketConnection?) {
             let (packet, header, node) = (delivery.packet, delivery.header, delivery.source)
+            guard let kind else { return feed.observers.note(.other(packet, capability: capability, from: node)) }
             let observers = feed.state.act { state in
-                if let kind { state.senders[kind, default: SortedIDs()].insert(node) }
+                state.senders[kind, default: SortedIDs()].insert(node)
                 if kind == .profile { state.guards[node, default: CrashGuard()].learn(from: packet.span.bytes, header) }
                 return state.observers
             }

@@ -1,10 +1,12 @@
 import BINCapture
+import BINHealing
 import BINManagement
 package import BINMember
 package import BINMessages
 package import BINReplica
 package import BINWire
 package import ClusterProtocol
+import ServerFacts
 
 /// A node that joins the cluster to look at it. It gets every field of every change, and takes no work from the servers.
 package final class MemberSource: ClusterSource {
@@ -32,6 +34,9 @@ package final class MemberSource: ClusterSource {
 
         package init() {}
     }
+
+    /// The capabilities with the states of gateways, and with the shared cache.
+    package static let signalCapabilities = Gateway.capabilities + [SharedData.cache]
 
     package let node: ClusterNode
     let configuration: ClusterNode.Configuration
@@ -98,6 +103,17 @@ package final class MemberSource: ClusterSource {
 
     /// Returns a guard that knows the profiles which a node has broadcast since its link came up.
     package func crashGuard(of node: Int32) -> CrashGuard { feed.state.act { $0.guards[node] } ?? CrashGuard() }
+
+    /// For each server that takes packets, a random number that lasts until its link breaks. It may then have restarted.
+    package var epochs: [Int32] {
+        feed.state.act { state in
+            state.roster.servers(of: CapabilityName.contacts).filter(\.isNeighbour).map { peer in
+                let epoch = state.epochs[peer.id] ?? .random(in: 0 ... .max)
+                state.epochs[peer.id] = epoch
+                return epoch
+            }
+        }
+    }
 
     package func add(_ observer: any SourceObserver) {
         feed.state.act { $0.observers.add(observer) }

@@ -35,6 +35,12 @@ package final class ServerPoll: Sendable {
     /// The servers that have answered at some time, ordered by id.
     var servers: [Server] { state.act { $0.servers.sorted { $0.key < $1.key }.map(\.value) } }
 
+    /// The servers that have answered the latest request.
+    var answering: [Server] {
+        let errors = state.act { $0.errors }
+        return servers.filter { $0.id.flatMap { errors[$0] ?? nil } == nil }
+    }
+
     /// Returns why a server cannot know and show all changes, by its latest answer.
     func obstacles(of id: Int32) -> [SourceEvent] {
         func gap(_ reason: String) -> ClusterGap { ClusterGap("node \(id) \(reason)", node: id) }

@@ -51,6 +51,8 @@ package final class ServerSource: ClusterSource {
 
     package var order: ChangeOrder { .server }
     package var servers: [Int32] { traffic.act { [$0?.server.id].compactMap { $0 } } }
+    /// The servers that have answered the latest request.
+    package var answering: [Server] { poll.answering }
     package var failures: [String] { group.failureSentences }
 
     package func add(_ observer: any SourceObserver) {
@@ -62,6 +64,18 @@ package final class ServerSource: ClusterSource {
         let interests = observers.act { $0.interests }
         while !interests.isEmpty, !hasStarted.act({ $0 }) { try await Task.sleep(for: .milliseconds(5)) }
         return interests.contains(.health) ? try await poll.waitForAnswer() : true
+    }
+
+    /// Tells the observers of contacts that the agent has written to its server. Neither traffic nor logs show them.
+    /// - Parameter packets: the changes as the server would send them to the agent's member.
+    package func note(written packets: [[UInt8]], by node: Int32, in cluster: Int32) {
+        let observers = observers.act { $0 }
+        let address = logs?.members.member(in: cluster).flatMap { IPAddress($0.server.host) } ?? .unspecified
+        for packet in packets {
+            guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { continue }
+            observers.change(packet.span.bytes, header, of: .contact, by: node, at: address)
+        }
+        observers.note(.pause)
     }
 
     // MARK: Traffic

@@ -15,6 +15,7 @@ struct HeldContacts: Sendable {
     private var servers: Set<Int32> = []
     private var checkedGaps = 0
 
+    var isEmpty: Bool { entries.isEmpty }
     var all: [Contact] { entries.values.map(\.contact) }
 
     /// Notes contacts that are being sent. A fixed expiry becomes a lifetime.
@@ -47,7 +48,7 @@ struct HeldContacts: Sendable {
     mutating func unchecked(afterGaps gaps: Int) -> [Contact] { exchange(&checkedGaps, with: gaps) == gaps ? [] : all }
 
     /// Returns the contacts to send now. A server that has come up may lack all of them.
-    /// - Parameter linked: the servers whose links have settled.
+    /// - Parameter linked: a number for each server that can get them, which changes if it may have restarted.
     mutating func due(linked: Set<Int32>, at now: UInt64) -> [Contact] {
         guard linked.isSubset(of: exchange(&servers, with: linked)) else { return all }
         guard earliest <= now else { return [] }

@@ -12,11 +12,18 @@ extension Outlet {
         case publish, hold, remove
     }
 
+    /// The settings of one change. An agent has others for each program.
+    struct Terms: Sendable {
+        var tables: [String]
+        var skipsDown: Bool
+        var keeper: ContactKeeper?
+    }
+
     /// The Unix time in seconds.
     static var now: UInt64 { NodeClock.unixMilliseconds / 1000 }
 
-    func check(_ contacts: [Contact]) throws(ClusterError) {
-        _ = try plan(contacts, removing: false, for: receivers(of: contacts))
+    func check(_ contacts: [Contact], tables: [String]? = nil) throws(ClusterError) {
+        _ = try plan(contacts, removing: false, for: receivers(of: contacts), tables: tables ?? options.tables)
     }
 
     /// Returns the receivers, each with a release whose layout has the branch flags of the contacts.
@@ -27,27 +34,29 @@ extension Outlet {
         return receivers
     }
 
-    func send(_ contacts: [Contact], as intent: Intent) async throws(ClusterError) {
+    func send(_ contacts: [Contact], as intent: Intent, _ terms: Terms? = nil) async throws(ClusterError) {
         await turns.take()
         defer { turns.pass() }
         if intent != .remove { await learnReleases(for: contacts) }
-        try await sendInTurn(contacts, as: intent)
+        try await sendInTurn(contacts, as: intent, terms)
     }
 
     /// The caller must have the turn.
-    func sendInTurn(_ contacts: [Contact], as intent: Intent) async throws(ClusterError) {
+    func sendInTurn(_ contacts: [Contact], as intent: Intent, _ terms: Terms? = nil) async throws(ClusterError) {
         guard !Task.isCancelled else { throw .ended }
+        let terms = terms ?? Terms(tables: options.tables, skipsDown: options.skipsDownServers)
         if intent == .remove { held.act { $0.remove(contacts) } }
         let receivers = receivers(of: contacts)
-        let steps = try plan(contacts, removing: intent == .remove, for: receivers)
+        let steps = try plan(contacts, removing: intent == .remove, for: receivers, tables: terms.tables)
         if intent != .remove { held.act { $0.note(contacts, holds: intent == .hold, at: Self.now) } }
         let gaps = follower.act { $0.gapCount(of: .contact) }
-        async let kept: Void = keep(steps, in: receivers.filter(\.peer.isServer).map(\.release).max() ?? .newest)
+        async let kept: Void = keep(
+            steps, in: receivers.filter(\.peer.isServer).map(\.release).max() ?? .newest, by: terms.keeper)
         var failure: ClusterError?
         let reached = SharedValue<[Int32]>([])
         do throws(ClusterError) {
             // A server gets the held contacts when it returns.
-            try await deliver(to: receivers, skipsDown: options.skipsDownServers || intent == .hold) {
+            try await deliver(to: receivers, skipsDown: terms.skipsDown || intent == .hold) {
                 [node] receiver in
                 do {
                     try await Self.packets(of: steps, receiver.release, receiver.routing) { packets in
@@ -79,15 +88,18 @@ extension Outlet {
         let wasExpected =
             failure?.kind != .ended
             && !receivers.contains { $0.peer.isAlive && failure?.nodes.contains($0.peer.id) == true }
-        follower.act {
-            guard !wasExpected || $0.gapCount(of: .contact) != gaps else { return }
-            $0.note(ClusterGap("published contacts may not have reached the servers"), in: [.contact])
+        if let keeper = terms.keeper {
+            // The copy of an agent gets the change itself, also during a gap.
+            if failure != nil { keeper.doubt() }
+        } else if !wasExpected || follower.act({ $0.gapCount(of: .contact) }) != gaps {
+            follower.act { $0.note(ClusterGap("published contacts may not have reached the servers"), in: [.contact]) }
         }
         if let failure { throw failure }
     }
 
     /// Applies the changes to the copy of this node.
-    private func keep(_ steps: [Step], in release: Release) async {
+    private func keep(_ steps: [Step], in release: Release, by keeper: ContactKeeper?) async {
+        if let keeper { return (try? await Self.packets(of: steps, keeper.release, keeper.routing, keeper.keep)) ?? () }
         try? await Self.packets(of: steps, release, own) { packets in
             follower.act { $0.receive(own: packets, of: .contact, from: own.source, in: release) }
             await Task.yield()
@@ -114,7 +126,9 @@ extension Outlet {
     }
 
     /// Decides what to send for each contact, and refuses what a server would ignore.
-    private func plan(_ contacts: [Contact], removing: Bool, for receivers: [Receiver]) throws(ClusterError) -> [Step] {
+    private func plan(_ contacts: [Contact], removing: Bool, for receivers: [Receiver], tables: [String])
+        throws(ClusterError) -> [Step]
+    {
         try requireServer(of: .contact, among: receivers)
         let (store, lapsed, usesDomains, isCurrent) = follower.act {
             ($0.replica.contacts, $0.lapsed, $0.aorForms?.usesDomains, $0.gap(in: [.contact]) == nil)
@@ -127,7 +141,7 @@ extension Outlet {
                 wanted.contains { $0.aor == twin.aor } || store.siblings(of: twin).contains { $0.callID == twin.callID }
             }
         }
-        let (tables, now) = (options.tables + store.tables, Self.now)
+        let (tables, now) = (tables + store.tables, Self.now)
         var steps: [Step] = []
         var inserted = Set<ContactID>(minimumCapacity: contacts.count)
         steps.reserveCapacity(contacts.count)
@@ -176,7 +190,7 @@ extension Outlet {
         }
     }
 
-    private static func refusal(_ contact: Contact, _ reason: String, nodes: [Int32] = []) -> ClusterError {
+    static func refusal(_ contact: Contact, _ reason: String, nodes: [Int32] = []) -> ClusterError {
         let name = "'\(contact.uri.prefix(200))' of '\(contact.aor.name.prefix(200))'"
         return ClusterError(.refused, "the contact \(name) is refused: \(reason)".printable, nodes: nodes)
     }

@@ -25,7 +25,7 @@ extension Outlet {
         }
         guard case .profile(let profile) = count else { return }
         // Only a server that was heard for a while has shown all its profiles.
-        try await Cluster(follower: follower, source: source, options: options, outlet: nil).read(.profile) { _ in }
+        try await follower.answer(.profile, within: options.timeout) { _ in }
         for peer in source.roster.servers(of: CapabilityName.profiles) where peer.isLinked {
             let reason: String
             switch source.crashGuard(of: peer.id).verdict(onProfile: profile.profile, hasValue: profile.value != nil) {
@@ -59,7 +59,7 @@ extension Outlet {
         while (try? await Task.sleep(for: .milliseconds(500))) != nil { await sendRound(on: node) }
     }
 
-    private func sendRound(on node: isolated ClusterNode) {
+    func sendRound(on node: isolated ClusterNode) {
         for (kind, counts) in Dictionary(grouping: counts.act { $0.round() }, by: \.kind) {
             keep(counts, of: kind)
             let neighbours = receivers(of: kind).filter(\.peer.isNeighbour)

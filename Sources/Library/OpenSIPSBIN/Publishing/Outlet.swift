@@ -29,7 +29,18 @@ final class Outlet: Sendable {
     /// Gives all servers the changes of contacts in the same order.
     let turns = Turns()
 
-    init(_ configuration: ClusterNode.Configuration, _ follower: LiveFollower, _ options: Cluster.Options)
+    /// Creates an outlet over a member that another part runs.
+    init(over source: MemberSource, _ follower: LiveFollower, _ options: Cluster.Options) {
+        (self.source, node, self.follower, self.options) = (source, source.node, follower, options)
+        let (cluster, id) = (source.member?.cluster ?? 1, source.member?.node ?? 0)
+        own = Routing(cluster: cluster, source: id, destination: id)
+        follower.act {
+            $0.lapsed = $0.lapsed ?? LapsedContacts()
+            $0.follow([.profile, .pipe])
+        }
+    }
+
+    convenience init(_ configuration: ClusterNode.Configuration, _ follower: LiveFollower, _ options: Cluster.Options)
         throws(ClusterError)
     {
         let member = configuration.member
@@ -46,16 +57,23 @@ final class Outlet: Sendable {
         configuration.window = 200 - OwnCounts.packetLimit
         var looking = MemberSource.Options()
         looking.timeout = options.timeout
+        looking.others = MemberSource.signalCapabilities
+        let source: MemberSource
         do { source = try MemberSource(configuration, looking) } catch {
             throw ClusterError(.invalidSetting, "\(error)")
         }
-        node = source.node
-        (self.follower, self.options) = (follower, options)
-        own = Routing(cluster: member.cluster, source: member.node, destination: member.node)
-        follower.act {
-            $0.lapsed = LapsedContacts()
-            $0.follow([.profile, .pipe])
-        }
+        self.init(over: source, follower, options)
+    }
+
+    /// Waits for the first state of a kind, which tells the servers, their releases and their profiles.
+    func learnState(of kind: ClusterRecord.Kind) async throws(ClusterError) {
+        guard !follower.isEnded else { throw .ended }
+        guard !known.act({ $0.contains(kind) }) else { return }
+        // Publishing does not depend on later changes.
+        try await follower.answer(
+            kind, within: options.timeout, unless: { $0.hasRead(kind) ? nil : $0.gap(in: [kind]) }
+        ) { _ in }
+        known.act { _ = $0.insert(kind) }
     }
 
     /// Lets the member go on after `clusterer_remove_node` has named it. Only its program ends it.

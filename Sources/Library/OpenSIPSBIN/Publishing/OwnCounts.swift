@@ -3,7 +3,7 @@ import BINReplica
 import BINWire
 
 /// A count that this node adds to those of the servers.
-enum OwnCount: Sendable {
+enum OwnCount: Equatable, Sendable {
     case profile(ProfileCount)
     case pipe(PipeCount)
 
@@ -19,8 +19,10 @@ enum OwnCount: Sendable {
     }
 
     /// Servers add the counts of all nodes in 32 bits.
+    private static let highest = 1_000_000_000
+
     private static func number(_ number: Int) throws(ClusterError) -> Int32 {
-        if (0...1_000_000_000).contains(number) { return Int32(number) }
+        if (0...highest).contains(number) { return Int32(number) }
         throw ClusterError(.refused, "\(number) is not a count or limit from 0 to 1,000,000,000")
     }
 
@@ -35,10 +37,24 @@ enum OwnCount: Sendable {
         }
     }
 
-    var isZero: Bool {
+    var count: Int {
         switch self {
-        case .profile(let count): count.count == 0
-        case .pipe(let pipe): pipe.count == 0
+        case .profile(let count): Int(count.count)
+        case .pipe(let pipe): Int(pipe.count)
+        }
+    }
+
+    var isZero: Bool { count == 0 }
+
+    func with(count: Int) -> OwnCount {
+        let number = Int32(min(count, Self.highest))
+        switch self {
+        case .profile(var profile):
+            profile.count = number
+            return .profile(profile)
+        case .pipe(var pipe):
+            pipe.count = number
+            return .pipe(pipe)
         }
     }
 

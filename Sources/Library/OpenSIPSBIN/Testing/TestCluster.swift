@@ -10,7 +10,8 @@ import ClusterProtocol
 public struct TestCluster: Sendable {
     /// The servers, as ``Cluster/join(_:as:listeningOn:options:_:)`` takes them.
     public let servers: String
-    private let members: [TestServer]
+    let agents = SharedValue(TestAgents())
+    let members: [TestServer]
     private let release: Release
     private let network = "127.\(Int.random(in: 64...254)).\(Int.random(in: 0...255))"
     private let counts = SharedValue<[[String]: OwnCount]>([:])
@@ -116,6 +117,9 @@ public struct TestCluster: Sendable {
     public func setReachable(_ isReachable: Bool, server: Int32? = nil) async {
         for member in members where server ?? member.id == member.id { await member.node.setEnabled(isReachable) }
     }
+
+    /// Sends packets of server 1 to the programs that have joined.
+    package func send(packets: [[UInt8]]) async { await send(packets, from: members[0].node) }
 
     // MARK: The state of the servers
 

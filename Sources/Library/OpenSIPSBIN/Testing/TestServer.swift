@@ -14,7 +14,7 @@ struct TestServer: Sendable {
     init(_ own: NodeConfiguration, among all: [NodeConfiguration], release: Release) throws {
         var member = MemberConfiguration(cluster: 1, node: own.node, url: own.url, release: release)
         member.nodes = all.filter { $0 != own }
-        member.discoversNodes = true
+        (member.discoversNodes, member.permissions.genericMessages) = (true, true)
         member.timing.pingInterval = .seconds(1)
         member.timing.nodeTimeout = .seconds(1)
         member.capabilities = ClusterRecord.Kind.allCases.map { kind in

@@ -11,6 +11,7 @@ import BINSources
 import BINWeb
 import ManagementProtocol
 import NIOHTTP1
+import OpenSIPSBIN
 
 /// The cluster as an agent shows it. Until the agent has found its server, that is the only finding.
 final class AgentConsole: ConsoleModel {
@@ -65,12 +66,14 @@ final class AgentConsole: ConsoleModel {
     }
 
     /// Why the agent has no view of the cluster, as a phrase after "because".
-    private var absence: String {
+    var absence: String {
         guard case .witness(let node) = state.act({ $0 }) else { return "the agent waits for its server" }
         return "this agent is the witness \(node), which only votes"
     }
 
     private var live: LiveConsole? { if case .running(let own, _) = state.act({ $0 }) { own.console } else { nil } }
+
+    var desk: ProgramDesk? { if case .running(let own, _) = state.act({ $0 }) { own.desk.act { $0 } } else { nil } }
 
     var isLive: Bool { true }
     var period: ClosedRange<CaptureTime> { live?.period ?? start...max(start, .now) }
@@ -136,6 +139,8 @@ final class AgentConsole: ConsoleModel {
         guard request.method == .POST, var message = try? AgentMessage(decoding: request.body),
             !message.content.isAnswer
         else { return .text(.badRequest, "this path takes the request of an agent, with POST") }
+        // A page of another site can send a POST request.
+        if case .askSite = message.content { return .text(.badRequest, "programs have paths of their own") }
         switch (state.act { $0 }, message.content) {
         case (.waiting, _), (.witness, _): message.content = .refusal(absence)
         case (.running(let own, _), let asked) where own.node == message.node: message.content = await own.answer(asked)

@@ -27,13 +27,14 @@ final class AgentLink: Sendable {
     let gossip: GossipNode
     /// The requests of this agent that wait for their answer, by their numbers.
     private let waiting = SharedValue<[Int32: (node: Int32, answers: AsyncStream<Content>.Continuation)]>([:])
-    /// Searches and ledgers have queues of their own, so that their long requests do not make this host look dead.
+    /// Searches, ledgers and the writes of programs have queues of their own, so that their long requests do not make this host look dead.
     private let queues: [AsyncStream<Request>]
 
     init(_ configuration: GossipNode.Configuration) throws {
         let reports = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
         let others = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
         let ledgers = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
+        let writes = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
         var configuration = configuration
         configuration.takePayload = { [waiting, own = configuration.member.node] bytes, connection in
             guard let message = try? AgentMessage(decoding: bytes) else { return }
@@ -45,12 +46,13 @@ final class AgentLink: Sendable {
                     switch message.content {
                     case .compare, .search: others
                     case .askLedger: ledgers
+                    case .askSite(let method, _, _, _) where method != "GET": writes
                     default: reports
                     }
                 queue.continuation.yield((message, connection))
             }
         }
-        queues = [reports.stream, others.stream, ledgers.stream]
+        queues = [reports.stream, others.stream, ledgers.stream, writes.stream]
         gossip = try GossipNode(configuration)
     }
 

@@ -35,6 +35,7 @@ extension AgentService {
         } then: { seat in
             let configuration = try gossip(at: seat)
             let link = try AgentLink(configuration)
+            for lease in settings.programs.leases { await link.gossip.setCandidate(false, for: lease.name) }
             model.parts.act { $0.gossip = link.gossip }
             output.complain("other agents reach this one at \(seat.url)")
             var services: [any Service] = [
@@ -93,6 +94,11 @@ extension AgentService {
         configuration.memory = stateFolder.map { "\($0)/agent-\(seat.cluster)-\(seat.node)" }
         if let plan = seat.plan {
             configuration = try failoverService(of: seat.node).gossip(plan, plan.node(seat.node))
+        }
+        if !settings.programs.leases.isEmpty {
+            // All voters need the same timing, also those that move no tags.
+            configuration.member.timing = (plan ?? settings.failover.common).timing
+            configuration.member.flags += settings.programs.leases
         }
         configuration.member.neighbours += settings.agent.neighbours.filter { $0 != seat.url }
         configuration.member.site = settings.agent.site ?? configuration.member.site

@@ -17,10 +17,11 @@ package import Logging
 import ManagementProtocol
 import Metrics
 import NIOHTTP1
+import OpenSIPSBIN
 import ServiceLifecycle
 
 /// The settings of an agent, from which its part is assembled: a console of the local server, a member of that server, the
-/// link to the other agents, healing, failover, and a mirror.
+/// link to the other agents, healing, failover, a mirror, and the API for programs.
 package struct AgentService: Sendable {
     /// The configuration file, with the options applied.
     package var settings: Provisioning
@@ -119,6 +120,10 @@ package struct AgentService: Sendable {
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await failover?.respond(request)
                     ?? .text(.notFound, "this agent moves no tags; 'opensips-bin agent check' says why")
+            case let path where ProgramRoute.serves(path):
+                if let refusal = access.refusal(of: request) { return refusal }
+                return await model.desk?.respond(request)
+                    ?? ProgramDesk.response(to: ClusterError(.unavailable, model.absence))
             case let path where GossipSite.serves(path):
                 if let refusal = access.refusal(of: request) { return refusal }
                 guard let gossip = model.parts.act({ $0.gossip }) else {
@@ -223,6 +228,9 @@ package struct AgentService: Sendable {
             model.parts.act { $0.healing = healing }
             if settings.heal.mode == .on { live.doctor.noteHealing() }
         }
+        let programs = AgentHost(own, others, source, settings) { model.parts.act { $0.gossip } }.desk()
+        own.desk.act { $0 = programs.desk }
+        services += programs.services
         model.state.act { $0 = .running(own, others) }
         return services + ServicePart.source(source).services
     }

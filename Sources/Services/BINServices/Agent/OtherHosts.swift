@@ -111,13 +111,11 @@ final class OtherHosts: Sendable {
         do { return try await link.ask(peer, request, within: .seconds(4)) } catch { return .refusal("\(error)") }
     }
 
-    /// Returns a page of another agent's ledger, or a refusal. An agent is also asked while it has no report.
-    func askForLedger(_ request: LedgerRequest, of node: Int32) async -> AgentMessage.Content {
+    /// Like ``pass(_:to:)``, but an agent is also asked while it has no report.
+    func ask(_ request: AgentMessage.Content, of node: Int32, within timeout: Duration) async -> AgentMessage.Content {
         let (url, absence) = table.act { ($0.hosts[node]?.url, $0.absence) }
         guard let link = link.act({ $0 }), let url else { return .refusal(absence) }
-        do {
-            return try await link.ask(AgentLink.Peer(node: node, url: url), .askLedger(request), within: .seconds(2))
-        } catch {
+        do { return try await link.ask(AgentLink.Peer(node: node, url: url), request, within: timeout) } catch {
             return .refusal("\(error)")
         }
     }

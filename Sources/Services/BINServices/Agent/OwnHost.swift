@@ -12,6 +12,7 @@ import BINWire
 import LibC
 import ManagementProtocol
 import NIOPosix
+import OpenSIPSBIN
 
 /// What an agent knows at first hand, and its answers to the other agents.
 final class OwnHost: SourceObserver {
@@ -23,6 +24,8 @@ final class OwnHost: SourceObserver {
     let healing: HealingService?
     /// The observers of the server's other clusters. The console shows only their findings.
     let otherDoctors: [ClusterDoctor]
+    /// Answers the requests of programs that other agents pass on.
+    let desk = SharedValue<ProgramDesk?>(nil)
     private let latest = SharedValue<(server: Server, time: ContinuousClock.Instant)?>(nil)
     private let guests = SharedValue<Set<Int32>>([])
     private let known: SharedValue<HostReport>
@@ -175,6 +178,9 @@ final class OwnHost: SourceObserver {
             case .askChanges(let reader, let next): return logs.changes(for: reader, from: next)
             case .askLedger(let request):
                 return try await healing?.page(for: request) ?? .refusal("its agent does not heal")
+            case .askSite(let method, let target, let type, let body):
+                return await desk.act { $0 }?.answer(method: method, target: target, type: type, body: body)
+                    ?? .refusal("its agent has just started")
             default: return .refusal("the agent of node \(node) has an earlier version")
             }
         } catch {

@@ -165,7 +165,7 @@ final class HealingService: Sendable {
     /// Returns whether further entries or counts may wait.
     private func readPage(of node: Int32, _ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws -> Bool {
         guard let (request, askedAt) = try await thread.act({ ($0.request(to: node), $1) }) else { return false }
-        let answer = await others.askForLedger(request, of: node)
+        let answer = await others.ask(.askLedger(request), of: node, within: .seconds(2))
         guard case .ledger(let page) = answer else {
             let reason = if case .refusal(let reason) = answer { reason } else { "\(AgentFault.malformed)" }
             try await thread.act { healer, _ in healer.noteFailure(reason, of: node) }

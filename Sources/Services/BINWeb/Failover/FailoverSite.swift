@@ -130,7 +130,7 @@ public struct FailoverSite: Sendable {
     ) async -> [(cluster: Cluster, flag: FlagConfiguration)] {
         var found: [(Cluster, FlagConfiguration)] = []
         for cluster in clusters where id == nil || id == cluster.id {
-            if let flag = await cluster.gossip.owners.map(\.flag).first(where: matches) {
+            if let flag = await cluster.gossip.owners.map(\.flag).first(where: { !$0.isOfPrograms && matches($0) }) {
                 found.append((cluster, flag))
             }
         }

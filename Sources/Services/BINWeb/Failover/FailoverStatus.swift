@@ -35,7 +35,7 @@ struct FailoverStatus: Sendable {
         drains = await source.gossip.drains
         var reports: [Int32: TagReport] = [:]
         for member in members { reports[member.node] = await source.gossip.tagReport(of: member.node) }
-        for (flag, owner) in await source.gossip.owners {
+        for (flag, owner) in await source.gossip.owners where !flag.isOfPrograms {
             tags.append(
                 Tag(
                     flag: flag, owner: owner, states: reports.compactMapValues { $0[flag.name] },

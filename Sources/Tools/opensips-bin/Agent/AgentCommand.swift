@@ -24,7 +24,7 @@ struct AgentRunCommand: AsyncParsableCommand {
 
             Finds the server of this machine, or waits for it. Serves a page at http://127.0.0.1:5580, with /openapi.json, \
             /metrics and /healthz. 'opensips-bin status' prints the same. Reading the traffic needs root, or CAP_NET_RAW. \
-            The agent changes nothing, unless it is told to heal, or to move tags.
+            The agent changes nothing, unless it is told to heal, to move tags, or to let programs publish.
 
             With the same key on all hosts, the agents find each other by the servers' lists of nodes, at UDP and TCP port \
             5581. Each then shows all servers, searches their phones and calls, and reports those that differ.
@@ -32,7 +32,8 @@ struct AgentRunCommand: AsyncParsableCommand {
             If the servers list one node at bin:127.0.0.1:PORT, each agent joins its own server as that node. It then needs \
             neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
 
-            The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'tags' and 'failover':
+            The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'programs', 'tags' and \
+            'failover':
 
             \(Self.example)
 

@@ -108,6 +108,8 @@ struct AgentOptions: ParsableArguments {
                 "agents talk to each other, and move tags, only with a key: name its file with --key-file")
         } else if service.settings.state != nil {
             throw ValidationError("agents share state only with a key: name its file with --key-file")
+        } else if !service.settings.programs.leases.isEmpty {
+            throw ValidationError("agents grant leases only with a key: name its file with --key-file")
         } else if service.settings.heal.mode != .off {
             throw ValidationError("agents heal only with a key: name its file with --key-file")
         }

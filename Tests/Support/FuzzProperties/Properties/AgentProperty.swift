@@ -44,6 +44,7 @@ extension FuzzProperty {
         #""type":"changes","run":1,"first":2,"now":30,"more":true,"changes":[[20,0],[10,0]]"#,
         #""type":"ask-ledger","reader":1,"now":3,"run":5,"next":7,"announcement":1"#,
         #""type":"ledger","release":"3.6.8","run":5,"next":8,"now":9,"gaps":0,"path":"none","breaks":1,"announcements":[0]"#,
+        #""type":"ask-site","method":"PUT","target":"/v1/published","content":"a/b""#, #""type":"site","status":200"#,
         #""type":"search","kind":"dialog","text":"a","user":true,"after":"10","limit":5"#,
         #""type":"report","host":"h","release":"3.6.8","contacts":1,"findings":[{"rule":"r"}],"cluster":{"tags":{"v":true},"#
             + #""peers":[{"node":1,"url":"bin:h:1","link":"Up","enabled":true}],"links":[{"node":2,"neighbours":[1]}]}"#,

@@ -1,4 +1,3 @@
-package import BINFormats
 import BINMessages
 package import BINReplica
 import BINWire

@@ -18,7 +18,7 @@ public struct HTTPRequest: Sendable {
     public func value(_ name: String) -> String? { query.first { $0.name == name }?.value }
 
     /// Returns nil if `target` is not a valid path with an optional query.
-    init?(_ method: HTTPMethod, target: String, body: [UInt8]) {
+    package init?(_ method: HTTPMethod, target: String, body: [UInt8]) {
         guard let target = RequestTarget(target) else { return nil }
         self.method = method
         path = target.path
@@ -77,11 +77,6 @@ public struct HTTPResponse: Sendable {
         return HTTPResponse(status: .ok, type: "application/json", body: body)
     }
 
-    static func metrics(_ registry: PrometheusRegistry) -> HTTPResponse {
-        HTTPResponse(
-            status: .ok, type: "text/plain; version=0.0.4; charset=utf-8", body: .bytes(Array(registry.text.utf8)))
-    }
-
     /// The response to other methods than GET where nothing can be changed.
     package static let onlyGET: HTTPResponse = {
         var response = HTTPResponse.text(.methodNotAllowed, "only GET requests are supported here")
@@ -92,5 +87,18 @@ public struct HTTPResponse: Sendable {
     /// Returns a response with one line of text.
     public static func text(_ status: HTTPResponseStatus, _ text: String) -> HTTPResponse {
         HTTPResponse(status: status, type: "text/plain; charset=utf-8", body: .bytes(Array((text + "\n").utf8)))
+    }
+}
+
+extension HTTPResponse.Body {
+    package func write(_ write: HTTPResponse.Write) async throws {
+        switch self {
+        case .bytes(let bytes):
+            var rest = ByteBuffer(bytes: bytes)
+            while rest.readableBytes > 0, let piece = rest.readSlice(length: min(64 << 10, rest.readableBytes)) {
+                try await write(piece)
+            }
+        case .stream(let body): try await body(write)
+        }
     }
 }

@@ -1,13 +1,13 @@
 import BINWire
 
 /// The forms of URIs and paths that servers store (UL-50). They drop a contact with another one.
-enum SIPSyntax {
+package enum SIPSyntax {
     private typealias Bytes = ArraySlice<UInt8>
 
     /// The parameters of push notifications, which need a value.
     private static let pushParameters = ["pn-prid", "pn-param", "pn-purr"]
 
-    static func isURI(_ text: String) -> Bool { isURI(Array(text.utf8)[...]) }
+    package static func isURI(_ text: String) -> Bool { isURI(Array(text.utf8)[...]) }
 
     private static func isURI(_ bytes: Bytes) -> Bool {
         guard bytes.allSatisfy({ $0 > 0x20 }), let (scheme, rest) = bytes.cut(at: ":") else { return false }
@@ -24,14 +24,14 @@ enum SIPSyntax {
     }
 
     /// Returns the parts of a SIP URI as a registrar stores them: the user without escapes, the host in lower case.
-    static func userAndHost(of text: String) -> (user: String, host: String)? {
-        let bytes = text.binBytes[...]
+    package static func userAndHost(of text: String) -> (user: String, host: String)? {
+        let bytes = text.wireBytes[...]
         guard isURI(bytes), let (head, tail) = bytes.cut(at: ":")?.1.cut(at: "@"),
             let user = unescaped(head.cut(at: ":")?.0 ?? head)
         else { return nil }
         let place = tail.prefix { !";?".utf8.contains($0) }
         let port = place.last == UInt8(ascii: "]") ? nil : place.lastIndex(of: UInt8(ascii: ":"))
-        return (String(binBytes: user), place[..<(port ?? place.endIndex)].lowercased)
+        return (String(wire: user), place[..<(port ?? place.endIndex)].lowercased)
     }
 
     /// Returns nil for a user that servers cannot compare. They would add its contact again with each update.
@@ -81,7 +81,7 @@ enum SIPSyntax {
     }
 
     /// Returns whether a text has hops such as `"name" <URI>;key=value`, with commas between them.
-    static func isPath(_ text: String) -> Bool {
+    package static func isPath(_ text: String) -> Bool {
         var rest = Array(text.utf8)[...]
         guard rest.allSatisfy({ $0 >= 0x20 || $0 == UInt8(ascii: "\t") }) else { return false }
         repeat {

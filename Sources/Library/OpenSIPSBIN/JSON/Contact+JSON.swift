@@ -1,0 +1,54 @@
+package import BINFormats
+package import BINMessages
+import BINWire
+
+extension Contact {
+    private static var textFields: [(name: String, path: WritableKeyPath<Contact, String>)] {
+        [
+            ("callid", \.callID), ("userAgent", \.userAgent), ("path", \.path), ("attr", \.attributes),
+            ("received", \.received), ("instance", \.instance), ("sock", \.socket),
+        ]
+    }
+
+    /// Reads a contact in the form in which changes have it.
+    /// - Parameter needsEnd: whether it must have `expires` or `lifetime`.
+    package init(json: JSONValue, needsEnd: Bool = true) throws(ClusterError) {
+        let others = [
+            "domain", "aor", "contact", "contactId", "expires", "q", "cseq", "flags", "cflags", "methods",
+            "lastModified", "kv", "lifetime",
+        ]
+        let settings = try Settings(json, known: others + Self.textFields.map(\.name))
+        let (end, seconds): (UInt64?, UInt32?) = (try settings.number("expires"), try settings.number("lifetime"))
+        guard let aor = try settings.text("aor"), let uri = try settings.text("contact"),
+            end != nil || seconds != nil || !needsEnd
+        else {
+            throw ClusterError(
+                .invalidSetting,
+                "a contact needs aor, contact and expires: a Unix time, or 0 for never; or lifetime, in seconds")
+        }
+        self.init(
+            aor: aor, uri: uri, expiresIn: seconds.map { .seconds($0) },
+            table: try settings.text("domain") ?? "location")
+        if let end, seconds == nil { expires = end }
+        for (name, path) in Self.textFields { if let text = try settings.text(name) { self[keyPath: path] = text } }
+        id = try settings.value("contactId", "a number") { $0.bits64.map { ContactID(UInt64(bitPattern: $0)) } }
+        (q, cseq) = (try settings.number("q") ?? q, try settings.number("cseq") ?? cseq)
+        lastModified = try settings.number("lastModified") ?? lastModified
+        let fields = JSONFields(json, PacketComposer())
+        func bits(_ name: String, _ meaning: Meaning) throws(ClusterError) -> Int32? {
+            try settings.value(name, "a list of known names") { _ in
+                fields.integer(name, meaning).map { Int32(truncatingIfNeeded: $0) }
+            }
+        }
+        flags = try bits("flags", .contactFlags).map(ContactFlags.init) ?? flags
+        methods = try bits("methods", .methods).map(SIPMethods.init) ?? methods
+        branchFlags =
+            json["cflags"]?.array == nil
+            ? BranchFlags(bits: try settings.number("cflags") ?? 0, names: [])
+            : BranchFlags(bits: 0, names: try settings.texts("cflags") ?? [])
+        let pairs = try settings.value("kv", "an object of texts and numbers") { _ in
+            fields.bytes("kv", .keyValues).flatMap { $0.isEmpty ? KeyValues() : KeyValues($0.span.bytes) }
+        }
+        if let pairs { keyValues = pairs }
+    }
+}

@@ -1,0 +1,183 @@
+import BINFormats
+import BINHTTPClient
+import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import BINSources
+import BINTransport
+import BINWire
+import ManagementProtocol
+import NIOCore
+import NIOHTTP1
+
+extension ProgramDesk {
+    private static let lines = "application/x-ndjson"
+
+    private func kinds(in request: HTTPRequest, _ name: String) throws(ClusterError) -> [ClusterRecord.Kind] {
+        let kinds = try request.list(name).map { word throws(ClusterError) in
+            guard let kind = ClusterRecord.Kind(rawValue: word) else {
+                throw ClusterError(.invalidSetting, "the kinds of records are contact, dialog, profile and pipe")
+            }
+            return kind
+        }
+        return ClusterRecord.Kind.allCases.filter(kinds.contains)
+    }
+
+    func status(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) -> HTTPResponse {
+        try request.allow("kinds", "epochs")
+        let kinds = try kinds(in: request, "kinds")
+        hub.follow(kinds)
+        let status = ClusterStatus(
+            servers: isPassedOn ? [] : await host.servers(), gap: access.follower.gap(using: kinds))
+        var members = status.members + [("earliest", .string("\(hub.earliest)"))]
+        if request.isSet("epochs") { members.append(("epochs", .array(await epochs(ofPeers: !isPassedOn)))) }
+        return .json(JSONValue.object(members).text)
+    }
+
+    private func epochs(ofPeers: Bool) async -> [JSONValue] {
+        let own = ((try? host.member(sharing: .contact))?.epochs ?? []).map { JSONValue.of($0) }
+        let peers = ofPeers ? host.peers(sharing: .contact).filter { !$0.isDown }.map(\.id) : []
+        let answers = try? await peers.concurrentMap { node in
+            await self.briefly(AgentRequest(.GET, ProgramRoute.cluster, ["epochs": "1"]), node)?["epochs"]?.array ?? []
+        }
+        return own + (answers ?? []).joined()
+    }
+
+    /// Returns the answer of a peer's agent; nil if it has none within a second.
+    private func briefly(_ request: AgentRequest, _ node: Int32) async -> JSONValue? {
+        let tasks: [@Sendable () async throws -> JSONValue?] = [
+            { try JSONParser.parse(try await self.pass(request, to: node)) },
+            {
+                try await Task.sleep(for: .seconds(1))
+                return nil
+            },
+        ]
+        return try? await race(tasks)
+    }
+
+    // MARK: Records
+
+    func records(_ request: HTTPRequest) async throws(ClusterError) -> HTTPResponse {
+        try request.allow("kind", "aor", "table", "name", "value", "form")
+        guard case let kinds = try kinds(in: request, "kind"), kinds.count == 1, let kind = kinds.first else {
+            throw ClusterError(.invalidSetting, "the parameter 'kind' needs one of contact, dialog, profile and pipe")
+        }
+        guard request.value("name") == nil || kind.subject == nil, request.value("aor") == nil || kind == .contact
+        else {
+            throw ClusterError(.invalidSetting, "'aor' selects contacts, and 'name' a profile or a pipe")
+        }
+        if let name = request.value("name") {
+            return .json("{\"count\":\(try await access.count(of: kind, named: name, value: request.value("value")))}")
+        }
+        let isBinary = request.value("form") == "frames"
+        @Sendable func bytes(of records: [ClusterRecord]) -> [UInt8] {
+            isBinary
+                ? ChangeFrame.bytes(of: records)
+                : records.flatMap { (JSONValue.object(ClusterChange.added($0).members).text + "\n").utf8 }
+        }
+        let type = isBinary ? ProgramRoute.frames : Self.lines
+        if let aor = request.value("aor") {
+            let contacts = try await access.contacts(of: aor, table: request.value("table") ?? "location")
+            return HTTPResponse(status: .ok, type: type, body: .bytes(bytes(of: contacts.map(ClusterRecord.contact))))
+        }
+        let replica = try await access.follower.answer(kind, within: Self.patience) { $0.replica }
+        let body = HTTPResponse.Body.stream { write in
+            var difference = ReplicaDifference(from: Replica(replica.configuration), to: replica, of: [kind])
+            while let changes = difference.next() {
+                if !changes.isEmpty { try await write(ByteBuffer(bytes: bytes(of: changes.compactMap(\.record)))) }
+            }
+        }
+        return HTTPResponse(status: .ok, type: type, body: body)
+    }
+
+    // MARK: Streams
+
+    func changes(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
+        try request.allow("kinds", "after", "aor", "callid", "form", "copy")
+        let text = request.value("after").flatMap { $0.isEmpty ? nil : $0 }
+        let cursor = try text.map { text throws(ClusterError) in try ChangeCursor(checking: text) }
+        let isBinary = request.value("form") == "frames"
+        let reader = JournalReader(
+            of: try kinds(in: request, "kinds").orAll, after: cursor, wantsCopy: isBinary && request.isSet("copy"))
+        func values(_ name: String) -> [String]? {
+            request.value(name) == nil ? nil : request.query.filter { $0.name == name }.map(\.value)
+        }
+        let selection = ChangeSelection().only(aors: values("aor"), callIDs: values("callid"))
+        let body = HTTPResponse.Body.stream { [hub] write in
+            var (bytes, refiner, toldAt) = ([UInt8](), DetailRefiner(), ContinuousClock.now)
+            try await hub.read(reader) { list in
+                for index in list.indices where selection.admits(list.changes[index]) {
+                    if isBinary {
+                        ChangeFrame.append(list.changes[index], list.details[index], to: &bytes)
+                    } else {
+                        bytes += (refiner.refine(list.changes[index], list.details[index]).json.text + "\n").utf8
+                    }
+                    guard bytes.count >= 64 << 10 else { continue }
+                    try await write(ByteBuffer(bytes: bytes))
+                    bytes.removeAll(keepingCapacity: true)
+                }
+                // A sign of life also reveals a closed connection.
+                if bytes.isEmpty, list.isEmpty || .now - toldAt > .seconds(1) {
+                    bytes = isBinary ? ChangeFrame.beat : [10]
+                }
+                guard !bytes.isEmpty else { return }
+                try await write(ByteBuffer(bytes: bytes))
+                bytes.removeAll(keepingCapacity: true)
+                toldAt = .now
+            }
+        }
+        return HTTPResponse(status: .ok, type: isBinary ? ProgramRoute.frames : Self.lines, body: body)
+    }
+
+    func signals(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
+        try request.allow("kinds", "form")
+        let kinds = try ClusterSignal.Kind.checked(request.list("kinds").map(ClusterSignal.Kind.init))
+        _ = try host.member(sharing: nil)
+        let body = HTTPResponse.Body.stream { [board] write in
+            var filter = request.value("form") == "whole" ? nil : SignalFilter()
+            let feed = board.subscribe(to: kinds)
+            while let batch = try await feed.next() {
+                let lines = (filter?.take(batch) ?? batch).map(\.json.text)
+                for start in stride(from: 0, to: max(lines.count, 1), by: 256) {
+                    try await write(ByteBuffer(string: lines[start...].prefix(256).joined(separator: "\n") + "\n"))
+                }
+            }
+        }
+        return HTTPResponse(status: .ok, type: Self.lines, body: body)
+    }
+
+    // MARK: The signals of other servers
+
+    func signalLog(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
+        if let obstacle = SignalBoard.obstacle(to: host.members) { throw ClusterError(.unavailable, obstacle) }
+        let numbers = ["run", "next"].compactMap { request.value($0).flatMap { Int64($0) } }
+        let place = numbers.count == 2 ? SignalLog.Place(run: numbers[0], next: numbers[1]) : nil
+        return .json(board.log.act { $0.page(after: place) }.text)
+    }
+
+    /// Passes the new signals of the other agents to the board.
+    func fetchSignals(_ places: inout [Int32: SignalLog.Place]) async {
+        let peers = host.peers(sharing: nil).filter { !$0.isDown }.map(\.id)
+        let reached = try? await peers.concurrentMap { [places] node -> (Int32, SignalLog.Place?) in
+            var place = places[node]
+            for _ in 0..<100 {
+                let request = AgentRequest(
+                    .GET, ProgramRoute.signalLog,
+                    ["run": place.map { "\($0.run)" }, "next": place.map { "\($0.next)" }])
+                guard let page = await self.briefly(request, node), let run = page["run"]?.integer,
+                    let next = page["next"]?.integer
+                else {
+                    self.board.noteGap("the signals of node \(node) do not arrive; it needs an agent with the row")
+                    break
+                }
+                if page["whole"] != .bool(true) { self.board.noteGap("signals of node \(node) may be missing") }
+                self.board.take((page["signals"]?.array ?? []).compactMap(ClusterSignal.init(json:)))
+                place = SignalLog.Place(run: run, next: next)
+                if page["more"] != .bool(true) { break }
+            }
+            return (node, place)
+        }
+        for (node, place) in reached ?? [] { places[node] = place }
+    }
+}

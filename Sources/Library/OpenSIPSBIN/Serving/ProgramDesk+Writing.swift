@@ -1,0 +1,226 @@
+import BINFormats
+import BINHTTPClient
+import BINManagement
+import BINMember
+import BINMessages
+import BINReplica
+import BINSources
+import BINTransport
+import BINWire
+import ClusterProtocol
+import ManagementProtocol
+import NIOHTTP1
+
+// Each agent writes to its own server. The one that a program asks passes the request on to the others (PG-12).
+
+extension ProgramDesk {
+    private typealias Work = @Sendable () async throws -> Void
+
+    private func requirePermission() throws(ClusterError) {
+        guard !publishes else { return }
+        let agent = host.node.map { "the agent of node \($0)" } ?? "the agent"
+        throw ClusterError(
+            .refused, "\(agent) lets no program publish; its configuration file needs 'programs: {publish: true}'")
+    }
+
+    /// Returns the way to the own server. It waits briefly for the first state, but also works without one.
+    private func outlet(for kind: ClusterRecord.Kind) async throws(ClusterError) -> Outlet {
+        let member = try host.member(sharing: kind)
+        let outlet = outlets.act { outlets in
+            if let known = outlets.first(where: { $0.source === member }) { return known }
+            let running = host.members
+            outlets = outlets.filter { old in running.contains { $0 === old.source } }
+            outlets.append(Outlet(over: member, access.follower, Cluster.Options(timeout: Self.patience)))
+            return outlets[outlets.count - 1]
+        }
+        try? await outlet.learnState(of: kind)
+        outlet.known.act { _ = $0.insert(kind) }
+        return outlet
+    }
+
+    private func objects(in request: HTTPRequest) throws(ClusterError) -> [JSONValue] {
+        let value = try Settings.parse(request.body)
+        return value.array ?? [value]
+    }
+
+    /// Returns the failure of writing to the own server, which gets three seconds.
+    private func failure(of work: @escaping Work, through member: MemberSource) async -> ClusterError? {
+        let own = host.node ?? 0
+        guard host.node == nil || member.roster.peers.contains(where: \.isNeighbour) else { return .down(own) }
+        let late: Work = {
+            try await Task.sleep(for: .seconds(3))
+            throw ClusterError(.notConfirmed, "node \(own) did not confirm the change in time", nodes: [own])
+        }
+        do { try await race(host.node == nil ? [work] : [work, late]) } catch {
+            return error as? ClusterError ?? .ended
+        }
+        return nil
+    }
+
+    /// Returns the failure of each peer; nil for one that has confirmed all requests.
+    private func failures(passing requests: [AgentRequest], to peers: [(id: Int32, isDown: Bool)]) async
+        -> [ClusterError?]
+    {
+        let failures: [ClusterError?]? = try? await peers.concurrentMap { peer in
+            guard !peer.isDown else { return .down(peer.id) }
+            do throws(ClusterError) {
+                for request in requests { _ = try await self.pass(request, to: peer.id) }
+                return nil
+            } catch {
+                return error
+            }
+        }
+        return failures ?? [.ended]
+    }
+
+    /// Throws one error for the failures of all servers.
+    /// - Parameter skipsDown: whether a server that is down may miss the change, as long as another gets it.
+    private func judge(_ outcomes: [ClusterError?], skipsDown: Bool) throws(ClusterError) {
+        let isPartial = outcomes.contains(nil)
+        let failures = outcomes.compactMap(\.self).filter { !($0.isDown && skipsDown && isPartial) }
+        guard let first = failures.first else { return }
+        if outcomes.count == 1 || !isPartial && first.kind == .refused { throw first }
+        throw ClusterError(
+            .notConfirmed, failures.map(\.description).joined(separator: "; "), nodes: failures.flatMap(\.nodes))
+    }
+
+    // MARK: Contacts
+
+    func publish(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
+        try requirePermission()
+        try request.allow("tables", "check", "skips-down", "origin")
+        let intent: Outlet.Intent = request.method == .DELETE ? .remove : .publish
+        var contacts = try contacts(in: request, isRemoval: intent == .remove)
+        let outlet = try await outlet(for: .contact)
+        let tables = request.value("tables") == nil ? ["location"] : request.list("tables")
+        if intent == .publish, !isPassedOn {
+            // All servers get the same names and times.
+            let usesDomains = access.follower.act { $0.aorForms?.usesDomains }
+            contacts = contacts.flatMap { $0.fixed(at: Outlet.now).spellings(usesDomains: usesDomains) }
+            await outlet.learnReleases(for: contacts)
+            try outlet.check(contacts, tables: tables)
+        }
+        guard !request.isSet("check") else { return }
+        let (peers, pieces) = isPassedOn ? ([], []) : (host.peers(sharing: .contact), try contacts.pieces())
+        if !isPassedOn { await turns.take() }
+        defer { if !isPassedOn { turns.pass() } }
+        let running = (outlet.source.epochs.isEmpty ? [] : [host.node]) + peers.filter { !$0.isDown }.map(\.id)
+        let origin = isPassedOn ? request.value("origin").flatMap { Int32($0) } : running.first ?? nil
+        let requests = pieces.map { piece in
+            var passed = AgentRequest(
+                request.method, request.path, ["tables": tables.joined(separator: ","), "origin": "\(origin ?? 0)"])
+            (passed.body, passed.type) = (piece, ProgramRoute.frames)
+            return passed
+        }
+        let terms = Outlet.Terms(
+            tables: tables, skipsDown: request.isSet("skips-down"),
+            keeper: host.keeper(for: outlet.source, isOrigin: origin == host.node))
+        let work: Work = { [contacts] in try await outlet.send(contacts, as: intent, terms) }
+        let outcomes = try? await [true, false].concurrentMap { isOwn in
+            isOwn
+                ? [await self.failure(of: work, through: outlet.source)]
+                : await self.failures(passing: requests, to: peers)
+        }
+        try judge(outcomes?.flatMap(\.self) ?? [.ended], skipsDown: terms.skipsDown)
+    }
+
+    private func contacts(in request: HTTPRequest, isRemoval: Bool) throws(ClusterError) -> [Contact] {
+        guard request.headers["content-type"] == ProgramRoute.frames else {
+            return try objects(in: request).map { json throws(ClusterError) in
+                try Contact(json: json, needsEnd: !isRemoval)
+            }
+        }
+        guard let records = ChangeFrame.records(in: request.body) else {
+            throw ClusterError(.invalidSetting, "the frames of the request cannot be read")
+        }
+        return records.compactMap(\.contact)
+    }
+
+    // MARK: Counts
+
+    func count(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
+        try requirePermission()
+        try request.allow("program")
+        let (program, all) = (try request.program, try objects(in: request).map(OwnCount.init(json:)))
+        guard request.body.count <= ProgramRoute.pieceLimit else {
+            throw ClusterError(.refused, "agents take at most \(ProgramRoute.pieceLimit) bytes of counts at a time")
+        }
+        for (kind, given) in Dictionary(grouping: all, by: \.kind) {
+            let outlet = try await outlet(for: kind)
+            let own = await failure(
+                of: { try await self.set(given, of: program, through: outlet) }, through: outlet.source)
+            if let own, own.kind == .refused || own.kind == .stale { throw own }
+            var passed = AgentRequest(.PUT, request.path, ["program": program])
+            passed.body = Array(JSONValue.array(given.map(\.json)).text.utf8)
+            let others = isPassedOn ? [] : await failures(passing: [passed], to: host.peers(sharing: kind))
+            try judge([own] + others, skipsDown: true)
+        }
+    }
+
+    private func set(_ given: [OwnCount], of program: String, through outlet: Outlet) async throws {
+        var refusal: (any Error)?
+        for count in given {
+            guard let sum = counts.act({ $0.set(count, of: program, at: uptime) }) else {
+                throw ClusterError(.refused, "the programs have too many counts; set unused ones to 0")
+            }
+            guard outlet.counts.act({ $0[sum.key] }) != sum else { continue }
+            do { try await outlet.set(sum) } catch {
+                guard error.kind == .refused else { throw error }
+                counts.act { _ = $0.set(count.with(count: 0), of: program, at: uptime) }
+                refusal = error
+            }
+        }
+        if let refusal { throw refusal }
+    }
+
+    /// Takes back the counts of programs that have fallen silent, and repeats the others.
+    func repeatCounts() async {
+        let lowered = counts.act { $0.expire(at: uptime) }
+        for outlet in outlets.act({ $0 }) {
+            outlet.counts.act { counts in for sum in lowered where counts[sum.key] != nil { _ = counts.set(sum) } }
+            await outlet.sendRound(on: outlet.node)
+        }
+    }
+
+    // MARK: Messages
+
+    func sendMessage(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
+        try requirePermission()
+        try request.allow("node", "tag", "reply")
+        guard let node = request.value("node").flatMap({ Int32($0) }),
+            !request.isSet("reply") || request.value("tag") != nil
+        else { throw ClusterError(.invalidSetting, "a message needs the parameter 'node', and a reply also 'tag'") }
+        let tag = request.value("tag") ?? AgentClient.newName()
+        guard isPassedOn || node == host.node ?? node else {
+            guard let peer = host.peers(sharing: nil).first(where: { $0.id == node }) else {
+                throw ClusterError(.refused, "the cluster has no server \(node)", nodes: [node])
+            }
+            var passed = AgentRequest(
+                .PUT, request.path, ["node": "\(node)", "tag": tag, "reply": request.value("reply")])
+            // A longer one is refused all the same.
+            passed.body = Array(request.body.prefix(ProgramRoute.pieceLimit))
+            return try judge(await failures(passing: [passed], to: [peer]), skipsDown: false)
+        }
+        let message = ClusterSignal.Message(
+            node: node, text: String(binBytes: request.body), tag: tag, isRequest: !request.isSet("reply"))
+        try await message.send(through: try host.member(sharing: nil), within: .seconds(host.node == nil ? 30 : 2))
+    }
+}
+
+extension ClusterError {
+    fileprivate static func down(_ node: Int32) -> ClusterError {
+        var error = ClusterError(.notConfirmed, "node \(node) is down", nodes: [node])
+        error.isDown = true
+        return error
+    }
+}
+
+extension Contact {
+    /// Returns the contact with the end that its lifetime gives it now.
+    fileprivate func fixed(at now: UInt64) -> Contact {
+        var contact = self
+        contact.renew(at: now)
+        contact.lifetime = 0
+        return contact
+    }
+}

@@ -1,0 +1,179 @@
+package import AgentProtocol
+import BINFormats
+package import BINHTTPClient
+import BINMember
+import BINReplica
+package import BINSources
+import BINTransport
+import BINWire
+import ManagementProtocol
+import NIOHTTP1
+
+/// The API with which an agent serves programs (Spec/extensions/programs.md).
+package final class ProgramDesk: Sendable {
+    let host: any ProgramHost
+    let access: LocalAccess
+    let publishes: Bool
+    let hub: ChangeHub
+    let board = SignalBoard()
+    let outlets = SharedValue<[Outlet]>([])
+    let counts = SharedValue(ProgramCounts())
+    let claims = SharedValue(LeaseClaims())
+    /// Gives all servers the changes of contacts in the same order.
+    let turns = Turns()
+    private let start = ContinuousClock.now
+
+    /// How long a request waits for a copy. The library then asks the next agent.
+    static let patience = Duration.milliseconds(2500)
+
+    /// - Parameters:
+    ///   - follower: observes the source, and is kept up to date by the caller.
+    ///   - history: the memory for the latest changes of each kind, in bytes.
+    package init(
+        in host: any ProgramHost, _ follower: LiveFollower, of source: any ClusterSource, publishes: Bool, history: Int
+    ) {
+        (self.host, self.publishes) = (host, publishes)
+        access = LocalAccess(follower: follower, source: source, timeout: Self.patience)
+        hub = ChangeHub(of: follower, limit: history)
+    }
+
+    var uptime: Duration { .now - start }
+
+    /// Does the work between requests, until the task is cancelled.
+    package func run() async {
+        await withDiscardingTaskGroup { tasks in
+            tasks.addTask { await self.hub.run() }
+            tasks.addTask {
+                var places: [Int32: SignalLog.Place] = [:]
+                await self.board.run(members: { self.host.members }, fetch: { await self.fetchSignals(&places) })
+            }
+            while (try? await Task.sleep(for: .milliseconds(500))) != nil {
+                await repeatCounts()
+                for name in claims.act({ $0.expire(at: uptime) }) { _ = await host.lease(name, isWanted: false) }
+            }
+        }
+    }
+
+    // MARK: Requests
+
+    /// Answers a program.
+    package func respond(_ request: HTTPRequest) async -> HTTPResponse { await respond(request, isPassedOn: false) }
+
+    /// Answers another agent, which passes on the request of a program.
+    package func answer(method: String, target: String, type: String, body: [UInt8]) async -> AgentMessage.Content {
+        guard var request = HTTPRequest(HTTPMethod(rawValue: method), target: target, body: body),
+            request.path != ProgramRoute.changes, request.path != ProgramRoute.signals
+        else { return .refusal("\(AgentFault.malformed)") }
+        request.headers["content-type"] = type
+        let response = await respond(request, isPassedOn: true)
+        guard case .bytes(let bytes) = response.body else { return .refusal("\(AgentFault.malformed)") }
+        return .site(status: Int32(response.status.code), body: bytes)
+    }
+
+    private func respond(_ request: HTTPRequest, isPassedOn: Bool) async -> HTTPResponse {
+        do throws(ClusterError) {
+            switch (request.method, request.path) {
+            case (.GET, ProgramRoute.cluster): return try await status(request, isPassedOn)
+            case (.GET, ProgramRoute.changes): return try changes(request)
+            case (.GET, ProgramRoute.records): return try await records(request)
+            case (.GET, ProgramRoute.signals): return try signals(request)
+            case (.GET, ProgramRoute.signalLog) where isPassedOn: return try signalLog(request)
+            // Browsers do not let pages of other sites send PUT and DELETE requests.
+            case (.PUT, ProgramRoute.published), (.DELETE, ProgramRoute.published):
+                try await publish(request, isPassedOn)
+            case (.PUT, ProgramRoute.counts): try await count(request, isPassedOn)
+            case (.PUT, ProgramRoute.messages): try await sendMessage(request, isPassedOn)
+            case (.PUT, let path) where path.hasPrefix(ProgramRoute.leases),
+                (.DELETE, let path) where path.hasPrefix(ProgramRoute.leases):
+                return try await lease(String(path.dropFirst(ProgramRoute.leases.count)), request)
+            default:
+                let reads = [ProgramRoute.cluster, ProgramRoute.changes, ProgramRoute.records, ProgramRoute.signals]
+                throw ClusterError(.invalidSetting, "this path takes \(reads.contains(request.path) ? "GET" : "PUT")")
+            }
+            return .json(#"{"ok":true}"#)
+        } catch {
+            return Self.response(to: error)
+        }
+    }
+
+    package static func response(to error: ClusterError) -> HTTPResponse {
+        var response = HTTPResponse.json(
+            (error.kind == .ended ? ClusterError(.unavailable, "it stops") : error).json.text)
+        response.status =
+            switch error.kind {
+            case .invalidSetting: .badRequest
+            case .refused: .unprocessableEntity
+            case .notConfirmed: .badGateway
+            case .unavailable, .stale, .ended: .serviceUnavailable
+            }
+        return response
+    }
+
+    /// Passes a request to the agent of a peer, and returns the body of its answer.
+    func pass(_ request: AgentRequest, to node: Int32) async throws(ClusterError) -> [UInt8] {
+        let content = AgentMessage.Content.askSite(
+            method: request.method.rawValue, target: request.target, type: request.type, body: request.body ?? [])
+        var reason = "\(AgentFault.malformed)"
+        switch await host.ask(content, of: node) {
+        case .site(200, let body): return body
+        case .site(_, let body):
+            guard let error = ClusterError(json: body) else { break }
+            if error.kind == .notConfirmed { throw error }
+            if error.kind == .refused { throw ClusterError(.refused, error.description, nodes: [node]) }
+            reason = error.description
+        case .refusal(let refusal): reason = refusal
+        default: break
+        }
+        throw ClusterError(.notConfirmed, "node \(node) is not reached, because \(reason)", nodes: [node])
+    }
+
+    private func lease(_ name: String, _ request: HTTPRequest) async throws(ClusterError) -> HTTPResponse {
+        let program = try request.program
+        guard request.method == .PUT else {
+            if claims.act({ $0.release(name, by: program) }) { _ = await host.lease(name, isWanted: false) }
+            return .json(#"{"ok":true}"#)
+        }
+        var grant: (fence: UInt64, time: Duration)?
+        if claims.act({ $0.claim(name, by: program, at: uptime) }) {
+            switch await host.lease(name, isWanted: true) {
+            case .impossible(let error):
+                claims.act { _ = $0.release(name, by: program) }
+                throw error
+            case .elsewhere: break
+            case .owned(let fence, let remaining, let delay):
+                if claims.act({ $0.grants(name, to: program, fence: fence, after: delay, at: uptime) }) {
+                    grant = (fence, min(remaining, LeaseClaims.longestGrant))
+                }
+            }
+        }
+        let answer: JSONValue = [
+            "held": .bool(grant != nil), "fence": grant.map { .string("\($0.fence)") } ?? .null,
+            "milliseconds": .of((grant?.time.wholeNanoseconds ?? 0) / 1_000_000),
+        ]
+        return .json(answer.text)
+    }
+}
+
+extension HTTPRequest {
+    /// The name by which a program tells its counts and leases from those of others.
+    var program: String {
+        get throws(ClusterError) {
+            guard let name = value("program"), (1...64).contains(name.utf8.count) else {
+                throw ClusterError(.invalidSetting, "the parameter 'program' needs a name that no other program has")
+            }
+            return name
+        }
+    }
+
+    /// Returns the values of a parameter that may be repeated, or separated by commas.
+    func list(_ name: String) -> [String] {
+        query.filter { $0.name == name }.flatMap { $0.value.split(separator: ",").map(String.init) }
+    }
+
+    func isSet(_ name: String) -> Bool { value(name).map { !["0", "false", "no"].contains($0) } ?? false }
+
+    /// Throws an error for a parameter that the path does not take. It is probably misspelt.
+    func allow(_ known: String...) throws(ClusterError) {
+        _ = try Settings(.object(query.map { ($0.name, .null) }), known: known)
+    }
+}

@@ -1,0 +1,74 @@
+package import AgentProtocol
+package import BINMessages
+package import BINReplica
+package import BINSources
+package import BINWire
+
+/// The process around a ``ProgramDesk``: an agent, or its stand-in for tests.
+package protocol ProgramHost: Sendable {
+    /// The own server; nil if the members reach all servers.
+    var node: Int32? { get }
+    /// The running members, one for each cluster.
+    var members: [MemberSource] { get }
+
+    /// Returns the member that can send a kind of records, or for nil a message.
+    func member(sharing kind: ClusterRecord.Kind?) throws(ClusterError) -> MemberSource
+    func servers() async -> [ClusterStatus.Server]
+    /// Returns the servers that other agents write to.
+    /// - Parameter kind: nil for those of any kind.
+    func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)]
+    /// Returns the answer of the agent of a peer, or a refusal.
+    func ask(_ content: AgentMessage.Content, of node: Int32) async -> AgentMessage.Content
+    /// Returns the place for the contacts that a member sends; nil if only the follower needs them.
+    /// - Parameter isOrigin: whether this server stands for the one at which the change began.
+    func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper?
+    /// Says whether a program of this host wants a lease, and returns its state.
+    func lease(_ name: String, isWanted: Bool) async -> LeaseState
+}
+
+/// The place of published contacts in an agent. Servers do not send them back.
+package struct ContactKeeper: Sendable {
+    /// The layout and the routing in which `keep` needs the packets.
+    let release: Release
+    let routing: Routing
+    let keep: @Sendable ([[UInt8]]) async -> Void
+    /// Is called if the server may lack what was kept.
+    let doubt: @Sendable () -> Void
+
+    package init(
+        _ release: Release, _ routing: Routing, keep: @escaping @Sendable ([[UInt8]]) async -> Void,
+        doubt: @escaping @Sendable () -> Void
+    ) { (self.release, self.routing, self.keep, self.doubt) = (release, routing, keep, doubt) }
+}
+
+package enum LeaseState: Sendable {
+    /// No program can have it here, for this reason.
+    case impossible(ClusterError)
+    case elsewhere
+    /// This host has it for some time more.
+    /// - Parameter delay: how long after a change of the fence an earlier holder may still believe in its grant.
+    case owned(fence: UInt64, remaining: Duration, delay: Duration)
+}
+
+/// The paths of the API for programs (Spec/extensions/programs.md).
+package enum ProgramRoute {
+    static let cluster = "/v1/cluster"
+    static let changes = "/v1/changes"
+    static let records = "/v1/records"
+    static let published = "/v1/published"
+    static let counts = "/v1/own-counts"
+    static let signals = "/v1/signals"
+    static let messages = "/v1/messages"
+    static let leases = "/v1/leases/"
+    /// Only other agents can ask for this one.
+    static let signalLog = "/v1/signal-log"
+
+    /// The media type of ``ChangeFrame``s.
+    static let frames = "application/vnd.opensips-bin.frames"
+    /// The largest body that also fits into a message between agents, in bytes.
+    static let pieceLimit = 56_000
+
+    package static func serves(_ path: String) -> Bool {
+        [cluster, changes, records, published, counts, signals, messages].contains(path) || path.hasPrefix(leases)
+    }
+}

@@ -1,0 +1,213 @@
+import BINMember
+import BINReplica
+import BINSources
+import BINWire
+import ClusterProtocol
+
+/// Keeps the gateways and the cache that members hear of, and passes signals to any number of loops.
+///
+/// It keeps a kind from its first use on, so only that use and each gap cost a server a sync.
+final class SignalBoard: SourceObserver {
+    typealias Kind = ClusterSignal.Kind
+
+    private struct Subscriber {
+        let kinds: Set<Kind>
+        let inlet: Feed<[ClusterSignal]>.Inlet
+        /// It learns of no gap before this time, because the state is probably about to come.
+        let quietUntil: ContinuousClock.Instant
+        var mark: ClusterSignal?
+        var toldAt = ContinuousClock.now
+        /// The number of gaps before its latest `current`.
+        var gaps = 0
+        var isBehind = false
+    }
+
+    private struct State {
+        var subscribers: [Int: Subscriber] = [:]
+        var lastNumber = 0
+        var wanted: Set<Kind> = []
+        /// The kinds whose state was read since the latest gap.
+        var read: Set<Kind> = [.message]
+        var table: [[[UInt8]]: ClusterSignal] = [:]
+        /// The changes during a read; nil while none runs.
+        var held: [ClusterSignal]?
+        var gap: (reason: String, time: ContinuousClock.Instant)?
+        var gaps = 0
+        var sweptAt = ContinuousClock.now
+        var isEnded = false
+
+        mutating func noteGap(_ reason: String) {
+            (gap, read, held) = ((reason, .now), [.message], nil)
+            gaps += 1
+        }
+
+        mutating func take(_ signal: ClusterSignal) {
+            guard wanted.contains(signal.kind) else { return }
+            if let key = signal.key {
+                held?.append(signal)
+                table[key] = signal.isRemoval ? nil : signal
+                if max(table.count, held?.count ?? 0) > SignalBoard.entryLimit {
+                    table = [:]
+                    return noteGap("the servers share more than \(SignalBoard.entryLimit) entries")
+                }
+            }
+            for (number, subscriber) in subscribers where subscriber.kinds.contains(signal.kind) {
+                guard signal.kind == .message || subscriber.mark?.kind == .current else { continue }
+                if subscriber.isBehind || subscriber.inlet.backlog > SignalBoard.backlogLimit {
+                    subscribers[number]?.isBehind = true
+                } else {
+                    subscriber.inlet.put([signal])
+                }
+            }
+        }
+    }
+
+    /// The signals that begin at the members' own servers, for other agents.
+    let log = SharedValue(SignalLog(run: .random(in: 0 ... .max)))
+    private let state = SharedValue(State())
+
+    private static let entryLimit = 1_000_000
+    private static let backlogLimit = 10_000
+
+    func subscribe(to kinds: Set<Kind>) -> Feed<[ClusterSignal]> {
+        let (feed, silence) = (Feed<[ClusterSignal]>(), Duration.seconds(kinds == [.message] ? 1 : 5))
+        let number: Int? = state.act { state in
+            guard !state.isEnded else { return nil }
+            state.lastNumber += 1
+            state.wanted.formUnion(kinds)
+            state.subscribers[state.lastNumber] = Subscriber(
+                kinds: kinds, inlet: feed.inlet, quietUntil: .now + silence)
+            return state.lastNumber
+        }
+        guard let number else { return Feed(failing: .ended) }
+        feed.inlet.onEnd { [state] in state.act { $0.subscribers[number] = nil } }
+        return feed
+    }
+
+    // MARK: Hearing
+
+    var interests: Interests { .gaps }
+
+    func note(_ event: SourceEvent) {
+        switch event {
+        case .message(let message): hear(ClusterSignal(message))
+        case .other(let packet, let capability, let node):
+            guard state.act({ !$0.wanted.isEmpty }) || log.act({ $0.isRead }) else { return }
+            ClusterSignal(packet, of: capability, from: node).map(hear)
+        case .gap(let gap, ClusterRecord.Kind.allCases):
+            log.act { $0.interrupt() }
+            noteGap(gap.reason)
+        default: break
+        }
+    }
+
+    private func hear(_ signal: ClusterSignal) {
+        log.act { $0.append(signal) }
+        take([signal])
+    }
+
+    func take(_ signals: [ClusterSignal]) { state.act { state in for signal in signals { state.take(signal) } } }
+
+    func noteGap(_ reason: String) { state.act { $0.noteGap(reason) } }
+
+    /// Returns why members would miss signals; nil if they hear each server that runs.
+    static func obstacle(to members: [MemberSource]) -> String? {
+        let servers = members.flatMap(\.roster.peers).filter(\.isServer)
+        guard servers.contains(where: \.isLinked) else { return "no server has a link to this member" }
+        return servers.first { $0.isAlive && !$0.isLinked }.map { "node \($0.id) has no link to this member" }
+    }
+
+    // MARK: Running
+
+    /// Reads states and tells the loops of gaps, until the task is cancelled.
+    /// - Parameter fetch: passes the signals of other agents to ``take(_:)``.
+    func run(members: () -> [MemberSource], fetch: () async -> Void = {}) async {
+        var observed: [MemberSource] = []
+        repeat {
+            let members = members()
+            for member in members where !observed.contains(where: { $0 === member }) { member.add(self) }
+            observed = members
+            guard state.act({ !$0.wanted.isEmpty }) else { continue }
+            await fetch()
+            if let obstacle = Self.obstacle(to: members) { noteGap(obstacle) }
+            tell()
+            await readStates(from: members)
+        } while (try? await Task.sleep(for: .milliseconds(100))) != nil
+        let subscribers = state.act { state in
+            state.isEnded = true
+            return Array(state.subscribers.values)
+        }
+        for subscriber in subscribers { subscriber.inlet.end() }
+    }
+
+    private func readStates(from members: [MemberSource]) async {
+        let due: Set<Kind> = state.act { state in
+            guard state.gap.map({ .now - $0.time > .seconds(1) }) != false else { return [] }
+            let due = state.wanted.subtracting(state.read)
+            if !due.isEmpty { state.held = [] }
+            return due
+        }
+        guard !due.isEmpty else { return }
+        var packets: [[UInt8]] = []
+        for member in members {
+            for capability in due.flatMap(\.capabilities) {
+                let holders = member.roster.peers.filter { $0.isLinked && $0.capabilities[capability] != nil }
+                guard !holders.isEmpty else { continue }
+                guard let donor = holders.first(where: { $0.capabilities[capability] == true }),
+                    let sync = try? await member.packets(of: [capability], on: donor.id)
+                else { return await rest(after: "no server has given a sync of \(capability)") }
+                packets += sync
+            }
+        }
+        guard let signals = ClusterSignal.all(inSync: packets) else {
+            return await rest(after: "a sync cannot be read; gateways and the cache need OpenSIPS 3.4 or later")
+        }
+        state.act { state in
+            guard let held = state.held.take() else { return }
+            state.table = state.table.filter { !due.contains($1.kind) }
+            for signal in signals + held {
+                if let key = signal.key { state.table[key] = signal.isRemoval ? nil : signal }
+            }
+            state.read.formUnion(due)
+        }
+    }
+
+    /// Puts off the next read, so that a failing one does not keep a server busy.
+    private func rest(after failure: String) async {
+        state.act { state in
+            state.noteGap(failure)
+            state.gap?.time += .seconds(4)
+        }
+    }
+
+    private func tell() {
+        let now = ReplicaTime(milliseconds: NodeClock.unixMilliseconds)
+        state.act { state in
+            if .now - state.sweptAt > .seconds(1) {
+                state.sweptAt = .now
+                let expired = state.table.values.filter { $0.entry?.expires ?? now < now }
+                for signal in expired { state.take(signal.removal) }
+            }
+            let recent = state.gap.flatMap { .now - $0.time < .milliseconds(300) ? $0.reason : nil }
+            for (number, var subscriber) in state.subscribers {
+                defer { state.subscribers[number] = subscriber }
+                if subscriber.isBehind, subscriber.inlet.backlog > 0 { continue }
+                let unread =
+                    subscriber.kinds.isSubset(of: state.read) ? nil : state.gap?.reason ?? "the state is being read"
+                var reason = recent ?? unread
+                if subscriber.mark?.kind == .current, subscriber.gaps != state.gaps { reason = state.gap?.reason }
+                if exchange(&subscriber.isBehind, with: false) { reason = "the signals were not read in time" }
+                let mark = reason.map(ClusterSignal.stale) ?? ClusterSignal(kind: .current)
+                if mark != subscriber.mark, reason == nil || subscriber.mark != nil || subscriber.quietUntil < .now {
+                    let present = reason == nil ? state.table.values.filter { subscriber.kinds.contains($0.kind) } : []
+                    subscriber.inlet.put(present + [mark])
+                    (subscriber.mark, subscriber.gaps, subscriber.toldAt) = (mark, state.gaps, .now)
+                } else if .now - subscriber.toldAt > .seconds(1), subscriber.inlet.backlog == 0 {
+                    // An empty batch shows that the board still runs.
+                    subscriber.inlet.put([])
+                    subscriber.toldAt = .now
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+import AgentProtocol
+import BINHTTPClient
+import BINMember
+import BINReplica
+import BINSources
+import BINTransport
+import BINWire
+import ClusterProtocol
+import NIOHTTP1
+
+extension TestCluster {
+    /// Runs a stand-in for an agent while `body` runs, and passes its address for ``Cluster/connect(_:token:options:_:)``.
+    ///
+    /// It lets programs publish, and grants each lease. All agents of a test cluster share their state and leases.
+    /// Their node ids count up from 100.
+    /// - Parameter port: a port of 127.0.0.1; 0 for any free one.
+    public nonisolated(nonsending) func withAgent<Result>(
+        port: Int = 0, _ body: nonisolated(nonsending) (_ address: String) async throws -> Result
+    ) async throws -> Result {
+        let id = agents.act { $0.takeID() }
+        defer { agents.act { $0.leave(id) } }
+        return try await join(as: id, options: Cluster.Options(timeout: .seconds(120))) { cluster in
+            try await cluster.standInForAgent(port: port, sharing: agents, body)
+        }
+    }
+
+    /// Connects to a stand-in for an agent while `body` runs.
+    public nonisolated(nonsending) func connect<Result>(
+        options: Cluster.Options = Cluster.Options(), _ body: nonisolated(nonsending) (Cluster) async throws -> Result
+    ) async throws -> Result {
+        try await withAgent { try await Cluster.connect($0, options: options, body) }
+    }
+}
+
+extension Cluster {
+    /// Serves programs from this member while `body` runs.
+    fileprivate nonisolated(nonsending) func standInForAgent<Result>(
+        port: Int, sharing shared: SharedValue<TestAgents>,
+        _ body: nonisolated(nonsending) (String) async throws -> Result
+    ) async throws -> Result {
+        guard let local = access as? LocalAccess, let source = local.member?.outlet.source else {
+            throw ClusterError.ended
+        }
+        let agent = TestAgent(source: source, shared: shared)
+        let desk = ProgramDesk(in: agent, local.follower, of: source, publishes: true, history: 64 << 20)
+        let listener = try await TestListener(port: port)
+        async let _: Void = desk.run()
+        async let _: Void = listener.run { request in
+            request.path.hasPrefix("/state/") ? shared.act { $0.respond(request) } : await desk.respond(request)
+        }
+        return try await body("127.0.0.1:\(listener.port)")
+    }
+}
+
+/// What the agents of one test cluster share.
+struct TestAgents: Sendable {
+    private var lastID: Int32 = 99
+    private var state: [String: (value: [UInt8], end: ContinuousClock.Instant?)] = [:]
+    private var owners: [String: (node: Int32, fence: UInt64)] = [:]
+    private var lastFence: UInt64 = 0
+    /// Whether an agent has stopped, and its programs may still believe in their leases.
+    private var hasLoss = false
+
+    mutating func takeID() -> Int32 {
+        lastID = lastID < 250 ? lastID + 1 : 100
+        return lastID
+    }
+
+    mutating func leave(_ node: Int32) {
+        hasLoss = hasLoss || owners.values.contains { $0.node == node }
+        owners = owners.filter { $1.node != node }
+    }
+
+    mutating func lease(_ name: String, for node: Int32, isWanted: Bool) -> LeaseState {
+        if owners[name] == nil, isWanted {
+            lastFence += 1
+            owners[name] = (node, lastFence)
+        }
+        guard let owner = owners[name], owner.node == node else { return .elsewhere }
+        if !isWanted { owners[name] = nil }
+        return .owned(fence: owner.fence, remaining: .seconds(60), delay: hasLoss ? LeaseClaims.longestGrant : .zero)
+    }
+
+    mutating func respond(_ request: HTTPRequest) -> HTTPResponse {
+        guard request.method == .GET else {
+            let end = request.value("lifetime").flatMap { Int32($0) }.map { ContinuousClock.now + .seconds($0) }
+            state[request.path] = request.method == .PUT ? (request.body, end) : nil
+            return .text(.ok, "ok")
+        }
+        guard let entry = state[request.path], entry.end.map({ $0 > .now }) != false else {
+            return .text(.notFound, "the key does not exist")
+        }
+        return HTTPResponse(status: .ok, type: "text/plain; charset=utf-8", body: .bytes(entry.value))
+    }
+}
+
+/// An agent whose one member reaches all servers, so that it has no peers.
+private struct TestAgent: ProgramHost {
+    let source: MemberSource
+    let shared: SharedValue<TestAgents>
+
+    var node: Int32? { nil }
+    var members: [MemberSource] { [source] }
+
+    func member(sharing kind: ClusterRecord.Kind?) -> MemberSource { source }
+    func servers() async -> [ClusterStatus.Server] { await ClusterStatus.Server.all(in: source) }
+    func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] { [] }
+    func ask(_ content: AgentMessage.Content, of node: Int32) -> AgentMessage.Content { .refusal("it has no peers") }
+    func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper? { nil }
+
+    func lease(_ name: String, isWanted: Bool) -> LeaseState {
+        shared.act { $0.lease(name, for: source.member?.node ?? 0, isWanted: isWanted) }
+    }
+}

@@ -1,0 +1,194 @@
+import AgentProtocol
+import BINAnalysis
+import BINGossip
+import BINManagement
+import BINMember
+import BINMessages
+import BINNode
+import BINProvisioning
+import BINQuestions
+import BINReplica
+import BINSources
+import BINWire
+import ClusterProtocol
+import ManagementProtocol
+import OpenSIPSBIN
+import ServiceLifecycle
+
+/// What an agent lends to the programs that connect to it: its copy, its members, the other agents and its leases.
+final class AgentHost: ProgramHost {
+    private typealias Kind = ClusterRecord.Kind
+
+    private let own: OwnHost
+    private let others: OtherHosts
+    private let source: ServerSource
+    private let follower: LiveFollower
+    private let settings: Provisioning
+    private let gossip: @Sendable () -> GossipNode?
+    /// The running nodes that are servers. Finding them out is slow, so the answer lasts a second.
+    private let known = SharedValue<(ids: Set<Int32>, time: ContinuousClock.Instant)?>(nil)
+
+    /// Must be created before the source runs.
+    init(
+        _ own: OwnHost, _ others: OtherHosts, _ source: ServerSource, _ settings: Provisioning,
+        gossip: @escaping @Sendable () -> GossipNode?
+    ) {
+        (self.own, self.others, self.source, self.settings, self.gossip) = (own, others, source, settings, gossip)
+        follower = LiveFollower(Cluster.Options().follower)
+        follower.serve(from: source)
+    }
+
+    /// Returns the API for programs, and the services that it needs.
+    func desk() -> (desk: ProgramDesk, services: [any Service]) {
+        let programs = settings.programs
+        let desk = ProgramDesk(in: self, follower, of: source, publishes: programs.publishes, history: programs.history)
+        return (
+            desk,
+            [
+                Job { await self.follower.recover(from: self.source, copying: self.records) },
+                Job { try await self.followCopy() }, Job { await desk.run() },
+            ]
+        )
+    }
+
+    // MARK: The copy
+
+    /// Returns the records that the agent has anyway. So a program costs the server no sync.
+    @Sendable private func records() async throws -> LiveFollower.Records {
+        while true {
+            if let data = own.console.doctor.copies.settledData {
+                guard let copy = data.nodes.first(where: { $0.id == own.node }) else {
+                    throw ServerFailure("the agent has not read them")
+                }
+                return (copy.contacts, copy.dialogs)
+            }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+    }
+
+    /// Keeps the follower stale while the agent's copy is, and compares the two after each reading.
+    private func followCopy() async throws {
+        var readAt = own.console.readAt
+        while true {
+            try await Task.sleep(for: .milliseconds(100))
+            let wasRead = exchange(&readAt, with: own.console.readAt) != readAt
+            for kind in follower.act({ $0.followed }) where kind.subject != nil {
+                let reason = own.console.doctor.copies.staleness(of: kind)
+                follower.act {
+                    if let reason {
+                        $0.note(ClusterGap(reason, node: own.node), in: [kind])
+                    } else if wasRead {
+                        $0.check(kind)
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: The own server
+
+    var node: Int32? { own.node }
+
+    var members: [MemberSource] {
+        let members = own.logs.members
+        return members.rows.keys.sorted().filter { members.member(in: $0) != nil }.compactMap(members.source(in:))
+    }
+
+    func member(sharing kind: ClusterRecord.Kind?) throws(ClusterError) -> MemberSource {
+        let (members, server) = (own.logs.members, own.server)
+        guard let cluster = kind.map({ server?.cluster(sharing: $0) }) ?? own.console.doctor.id else {
+            throw ClusterError(.refused, "node \(own.node) shares no \(kind?.rawValue ?? "")s")
+        }
+        guard members.member(in: cluster) != nil, let source = members.source(in: cluster) else {
+            let reason = "this needs the row of the agents, but \(members.obstacle(in: cluster) ?? "it has no member")"
+            throw ClusterError(members.rows[cluster] == nil ? .refused : .unavailable, reason)
+        }
+        follower.act { $0.releases.named[own.node] = server?.release }
+        return source
+    }
+
+    func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper? {
+        guard let row = member.member else { return nil }
+        let guests = isOrigin ? guests(in: row.cluster).subtracting([row.node]) : []
+        let routing = Routing(cluster: row.cluster, source: own.node, destination: row.node)
+        return ContactKeeper(own.server?.release ?? .newest, routing) { [own, source] packets in
+            source.note(written: packets, by: own.node, in: row.cluster)
+            // One agent logs the change. The others have written it, as if its server had sent it to theirs.
+            for packet in isOrigin ? packets : [] { own.logs.members.log(asOwn: packet, in: row.cluster) }
+            // Other members learn that they miss changes (GU-6).
+            for guest in guests {
+                guard let packet = packets.last?.dropLast(8) else { break }
+                let route = [UInt8](littleEndian: row.node) + [UInt8](littleEndian: guest)
+                await member.node.pass(packet + route, to: own.node)
+            }
+        } doubt: { [own] in
+            own.logs.noteRepairs()
+        }
+    }
+
+    // MARK: The other servers
+
+    private var runningServers: Set<Int32> {
+        if let known = known.act({ $0 }), .now - known.time < .seconds(1) { return known.ids }
+        let ids = Set(own.doctors.flatMap(\.cluster.servers)).subtracting(settings.heal.readers)
+        known.act { $0 = (ids, .now) }
+        return ids
+    }
+
+    /// Returns the members that are up, and are not servers.
+    private func guests(in cluster: Int32) -> Set<Int32> {
+        let listed = own.server?.clusters[cluster]?.peers.filter { $1.link == "Up" } ?? [:]
+        return Set(listed.keys).subtracting(runningServers).subtracting(others.table.act { $0.hosts.keys })
+    }
+
+    func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] {
+        let (hosts, report, listed) = (others.table.act { $0.hosts }, own.report, own.listedPeers)
+        return runningServers.union(hosts.keys).subtracting([own.node]).sorted().compactMap { id in
+            if let listed, listed[id] == nil { return nil }
+            if let kind, let host = hosts[id], host.heard != nil, !report.shares(kind, with: host.report) { return nil }
+            // An agent that answers knows best whether its server runs.
+            return (id, hosts[id]?.isKnown != true && listed?[id]?.isReachable == false)
+        }
+    }
+
+    func ask(_ content: AgentMessage.Content, of node: Int32) async -> AgentMessage.Content {
+        // An agent that has returned is asked before its report comes, but one that is gone must not hold up the others.
+        let isKnown = others.table.act { $0.hosts[node]?.isKnown == true }
+        return await others.ask(content, of: node, within: isKnown ? .seconds(6) : .milliseconds(500))
+    }
+
+    func servers() -> [ClusterStatus.Server] {
+        var reports = others.table.act { $0.hosts }.filter(\.value.isKnown).mapValues(\.report)
+        reports[own.node] = own.report
+        let answers = reports.compactMapValues { report in
+            report.listing.map { (listings: [$0] + report.otherListings.values, release: report.release) }
+        }
+        let listed = Set(answers.values.flatMap(\.listings).flatMap(\.peers.keys))
+        let unlisted = own.listedPeers.map { listed.subtracting($0.keys) } ?? []
+        let guests = own.doctors.reduce(unlisted) { $0.union(self.guests(in: $1.id)) }
+        return ClusterStatus.Server.all(answers, silent: reports.keys.filter { answers[$0] == nil }, without: guests)
+    }
+
+    // MARK: Leases
+
+    func lease(_ name: String, isWanted: Bool) async -> LeaseState {
+        guard let flag = settings.programs.leases.first(where: { $0.name == FlagConfiguration.name(ofLease: name) })
+        else {
+            let reason =
+                "the agents have no lease '\(name.printable)'; name it below 'programs' in their configuration files"
+            return .impossible(ClusterError(.refused, reason))
+        }
+        guard flag.preferred.contains(own.node), let gossip = gossip() else {
+            let reason = "it is not among the nodes of the lease '\(name.printable)', or talks to no other agent yet"
+            return .impossible(ClusterError(.unavailable, reason))
+        }
+        await gossip.setCandidate(isWanted, for: flag.name)
+        if !isWanted { await gossip.giveUp(flag.name) }
+        return await gossip.read { member, now in
+            guard let fence = member.owns(flag.name, at: now), let time = member.remainingLease(on: flag.name, at: now)
+            else { return .elsewhere }
+            // An agent that stops gives its leases up at once.
+            return .owned(fence: fence, remaining: time, delay: LeaseClaims.longestGrant * 1.1)
+        }
+    }
+}
