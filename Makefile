@@ -111,6 +111,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/recipes.py $(OPENSIPS)
 	@./Tests/LiveTests/bindings.py $(OPENSIPS)
 	@./Tests/LiveTests/publishing.py $(OPENSIPS)
+	@./Tests/LiveTests/programs.py $(OPENSIPS)
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

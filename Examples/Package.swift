@@ -29,6 +29,7 @@ let package = Package(
         example(
             "prometheus-exporter", ["OpenSIPSBIN"], [arguments, .product(name: "Hummingbird", package: "hummingbird")]),
         example("call-limit", ["OpenSIPSBIN"], [arguments]),
+        example("presence-board", ["OpenSIPSBIN"], [arguments]),
         example("stand-in", ["OpenSIPSBIN"]),
         example("sidecar", ["BINGossip", "BINMessages", "BINNode", "BINWire"]),
         example("gossip-roles", ["BINGossip", "BINMessages", "BINNode", "BINWire"]),

@@ -1,7 +1,7 @@
 """Follow, publish, decode and encode the cluster traffic of OpenSIPS."""
 
 from .changes import ChangeIterator, Changes
-from .cluster import Cluster, TestServers, join, observe, read_changes
+from .cluster import Cluster, TestAgent, TestServers, connect, join, observe, read_changes
 from .errors import (
     CaptureWarning,
     DecodeError,
@@ -15,10 +15,12 @@ from .errors import (
     UnavailableError,
 )
 from .packets import Decoder, Packet, decode, encode, read, select
+from .signals import CacheEntry, Gateway, Lease, Message, Server, Signal, SignalIterator, SignalMark, Signals, Status
 from .values import Algorithm, Change, Contact, Dialog, Kind, Pipe, ProfileCount, Record
 
 __all__ = [
     "Algorithm",
+    "CacheEntry",
     "CaptureWarning",
     "Change",
     "ChangeIterator",
@@ -31,17 +33,28 @@ __all__ = [
     "EndedError",
     "Error",
     "ForkedError",
+    "Gateway",
     "InvalidError",
     "Kind",
+    "Lease",
+    "Message",
     "NotConfirmedError",
     "Packet",
     "Pipe",
     "ProfileCount",
     "Record",
     "RefusedError",
+    "Server",
+    "Signal",
+    "SignalIterator",
+    "SignalMark",
+    "Signals",
     "StaleError",
+    "Status",
+    "TestAgent",
     "TestServers",
     "UnavailableError",
+    "connect",
     "decode",
     "encode",
     "join",

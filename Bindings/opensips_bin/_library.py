@@ -47,6 +47,15 @@ _FUNCTIONS: dict[str, list[Any]] = {
     "check": [c_void_p, c_void_p, c_char_p],
     "set_profile": [c_void_p, c_void_p, c_char_p, c_char_p, c_int64],
     "set_pipe": [c_void_p, c_void_p, c_char_p, c_int64, c_int64, c_char_p],
+    "connect": [c_void_p, c_char_p, c_char_p],
+    "status": [c_void_p, c_void_p, c_uint],
+    "signals": [c_void_p, c_void_p, c_char_p],
+    "send": [c_void_p, c_void_p, c_int32, c_char_p, c_char_p],
+    "request": [c_void_p, c_void_p, c_int32, c_char_p],
+    "shared_value": [c_void_p, c_void_p, c_char_p],
+    "share": [c_void_p, c_void_p, c_char_p, c_char_p, c_int32],
+    "lease": [c_void_p, c_void_p, c_char_p],
+    "test_agent": [c_void_p, c_void_p, c_int32],
     "begin_call": [c_void_p, c_void_p, c_char_p, c_char_p],
     "end_call": [c_void_p, c_void_p, c_char_p],
     "set_reachable": [c_void_p, c_void_p, c_int32, c_int],
@@ -151,7 +160,7 @@ class Task(Owner):
                 raise StopIteration
             self._waiting.extend(parse(lines))
             if not lines and left == 0:
-                raise TimeoutError(f"no change came within {timeout} seconds")
+                raise TimeoutError(f"nothing came within {timeout} seconds")
         return self._waiting.popleft()
 
     async def all_records(self) -> list[Any]:

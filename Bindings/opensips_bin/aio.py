@@ -1,6 +1,6 @@
 """The calls of `opensips_bin` for asyncio. They wait on the event loop, and can be cancelled.
 
-async with opensips_bin.aio.join("1=bin:sip1:5555", id=9, listen="bin:app1:5555") as cluster:
+async with opensips_bin.aio.connect() as cluster:
     await cluster.hold(contact)
     async for change in cluster.changes("contact"):
         ...
@@ -16,7 +16,8 @@ from typing import Any, Literal, overload
 from . import cluster as blocking
 from ._library import as_json
 from .cluster import _bits, _list, _records
-from .values import Algorithm, Contact, Dialog, Kind, Pipe, ProfileCount, Record
+from .signals import Lease, Message, Status
+from .values import Algorithm, Contact, Dialog, Kind, Pipe, ProfileCount, Record, _text
 
 
 class Cluster:
@@ -24,7 +25,7 @@ class Cluster:
 
     def __init__(self, cluster: blocking.Cluster) -> None:
         self._cluster = cluster
-        self.changes = cluster.changes
+        self.changes, self.signals = cluster.changes, cluster.signals
 
     async def _run(self, name: str, *arguments: Any) -> list[Any]:
         return await self._cluster._task(name, *arguments).all_records()
@@ -72,6 +73,34 @@ class Cluster:
     async def set_pipe(self, name: str, *, count: int, limit: int, algorithm: Algorithm = "TAILDROP") -> None:
         await self._run("set_pipe", name, count, limit, algorithm)
 
+    async def status(self, *kinds: Kind) -> Status:
+        return Status._read((await self._run("status", _bits(kinds)))[0])
+
+    async def send(self, text: str, *, to: int) -> None:
+        await self._run("send", to, text, None)
+
+    async def request(self, text: str, *, of: int) -> str:
+        return str(_text((await self._run("request", of, text))[0]["text"]))
+
+    async def reply(self, text: str, *, to: Message) -> None:
+        await self._run("send", to.node, text, to.tag)
+
+    async def shared_value(self, key: str) -> str | None:
+        value: str | None = _text((await self._run("shared_value", key))[0]["value"])
+        return value
+
+    async def share(self, key: str, value: str | None, *, lifetime: int | None = None) -> None:
+        await self._run("share", key, value, lifetime or 0)
+
+    @asynccontextmanager
+    async def lease(self, name: str) -> AsyncIterator[Lease]:
+        """Holds a lease for an `async with`, whose body should `check` it before each step."""
+        task = self._cluster._task("lease", name)
+        try:
+            yield Lease(task, await task.next_record())
+        finally:
+            task.close()
+
 
 @asynccontextmanager
 async def _opened(start: Callable[[], blocking.Cluster]) -> AsyncIterator[Cluster]:
@@ -81,6 +110,11 @@ async def _opened(start: Callable[[], blocking.Cluster]) -> AsyncIterator[Cluste
         yield cluster
     finally:
         await cluster.close()
+
+
+def connect(agents: str | Iterable[str] | None = None, **options: Any) -> AbstractAsyncContextManager[Cluster]:
+    """Uses agents for an `async with`. The options are those of `opensips_bin.connect`."""
+    return _opened(lambda: blocking._connecting(agents, **options))
 
 
 def join(servers: str, *, id: int, listen: str, **options: Any) -> AbstractAsyncContextManager[Cluster]:

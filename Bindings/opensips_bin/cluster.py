@@ -11,7 +11,8 @@ from ._library import Owner, Task, as_json, call, library
 from .changes import Changes
 from .errors import EndedError, InvalidError
 from .packets import Path, Paths, _files
-from .values import Algorithm, Change, Contact, Dialog, Kind, Pipe, ProfileCount, Record
+from .signals import Lease, Message, SignalKind, Signals, Status
+from .values import Algorithm, Change, Contact, Dialog, Kind, Pipe, ProfileCount, Record, _text
 
 _Self = TypeVar("_Self", bound="_Session")
 _Texts = Optional[Iterable[str]]
@@ -48,7 +49,7 @@ class _Session(Owner):
     def __init__(self, name: str, *arguments: Any) -> None:
         self._lock, self._close = threading.RLock(), library.osbin_close
         self._handle = call(name, *arguments)
-        if name == "join":
+        if name in ("join", "connect"):
             _logging.forward(Task("log", self._handle))
 
     def _open(self: _Self) -> _Self:
@@ -130,32 +131,78 @@ class _Session(Owner):
 
 
 class Cluster(_Session):
-    """The contacts, calls and counters that servers share. `join` and `observe` return one."""
+    """The contacts, calls and counters that servers share. `connect`, `join` and `observe` return one."""
 
     # Keeps test servers running while the cluster is in use.
-    _servers: TestServers | None = None
+    _servers: object = None
 
     @overload
     def changes(
-        self, kind: Literal["contact"], /, *, aors: _Texts = ..., call_ids: _Texts = ...
+        self, kind: Literal["contact"], /, *, aors: _Texts = ..., call_ids: _Texts = ..., after: str | None = ...
     ) -> Changes[Contact]: ...
     @overload
-    def changes(self, kind: Literal["dialog"], /, *, aors: _Texts = ..., call_ids: _Texts = ...) -> Changes[Dialog]: ...
+    def changes(
+        self, kind: Literal["dialog"], /, *, aors: _Texts = ..., call_ids: _Texts = ..., after: str | None = ...
+    ) -> Changes[Dialog]: ...
     @overload
     def changes(
-        self, kind: Literal["profile"], /, *, aors: _Texts = ..., call_ids: _Texts = ...
+        self, kind: Literal["profile"], /, *, aors: _Texts = ..., call_ids: _Texts = ..., after: str | None = ...
     ) -> Changes[ProfileCount]: ...
     @overload
-    def changes(self, kind: Literal["pipe"], /, *, aors: _Texts = ..., call_ids: _Texts = ...) -> Changes[Pipe]: ...
+    def changes(
+        self, kind: Literal["pipe"], /, *, aors: _Texts = ..., call_ids: _Texts = ..., after: str | None = ...
+    ) -> Changes[Pipe]: ...
     @overload
-    def changes(self, *kinds: Kind, aors: _Texts = ..., call_ids: _Texts = ...) -> Changes[Record]: ...
-    def changes(self, *kinds: Kind, aors: _Texts = None, call_ids: _Texts = None) -> Changes[Any]:
+    def changes(
+        self, *kinds: Kind, aors: _Texts = ..., call_ids: _Texts = ..., after: str | None = ...
+    ) -> Changes[Record]: ...
+    def changes(
+        self, *kinds: Kind, aors: _Texts = None, call_ids: _Texts = None, after: str | None = None
+    ) -> Changes[Any]:
         """Returns the present records as "added", then "current", and then each change.
 
-        With `aors`, other contacts are left out, and with `call_ids` other dialogs.
+        With `aors`, other contacts are left out, and with `call_ids` other dialogs. Through an agent, `after` takes the
+        `cursor` of a change of an earlier run, and the stream goes on from there.
         """
-        arguments = (_bits(kinds), as_json(_selection(aors, call_ids)))
+        arguments = (_bits(kinds), as_json({**_selection(aors, call_ids), "after": after}))
         return Changes(lambda: self._task("some_changes", *arguments))
+
+    def status(self, *kinds: Kind) -> Status:
+        """Returns the servers, and whether the copy of some kinds is current, or of those in use. It does not wait."""
+        return Status._read(self._run("status", _bits(kinds))[0])
+
+    def signals(self, *kinds: SignalKind) -> Signals:
+        """Returns the present gateways and entries of the cache, then their changes and the messages of scripts."""
+        return Signals(lambda: self._task("signals", as_json({"kinds": kinds})))
+
+    def send(self, text: str, *, to: int) -> None:
+        """Sends a generic message to the script of a server."""
+        self._run("send", to, text, None)
+
+    def request(self, text: str, *, of: int) -> str:
+        """Sends a generic message to the script of a server, and returns its reply."""
+        return str(_text(self._run("request", of, text)[0]["text"]))
+
+    def reply(self, text: str, *, to: Message) -> None:
+        """Answers the request of a script."""
+        self._run("send", to.node, text, to.tag)
+
+    def shared_value(self, key: str) -> str | None:
+        """Returns a value of the state that the agents share with each other, and with routing scripts."""
+        return cast(Optional[str], _text(self._run("shared_value", key)[0]["value"]))
+
+    def share(self, key: str, value: str | None, *, lifetime: int | None = None) -> None:
+        """Sets a value of that state for some seconds, and at most as long as its agent runs. None deletes it."""
+        self._run("share", key, value, lifetime or 0)
+
+    def lease(self, name: str, *, timeout: float | None = None) -> Lease:
+        """Waits until this program holds a lease of the agents, for a `with`. Raises TimeoutError after `timeout`."""
+        task = self._task("lease", name)
+        try:
+            return Lease(task, task.wait_for_record(timeout))
+        except BaseException:
+            task.close()
+            raise
 
     def hold(self, contacts: Contact | Iterable[Contact]) -> None:
         """Publishes contacts, and keeps them registered until `remove` or `close`, also through restarts of servers."""
@@ -164,6 +211,25 @@ class Cluster(_Session):
     def check(self, contacts: Contact | Iterable[Contact]) -> None:
         """Raises the error with which `publish` would refuse a contact. Publishes nothing."""
         self._run("check", _list(contacts))
+
+
+class TestAgent:
+    """A stand-in for an agent at `address`. It runs until `close`, or the end of its `with`."""
+
+    __test__ = False
+
+    def __init__(self, task: Task) -> None:
+        self._task = task
+        self.address: str = task.wait_for_record(None)["address"]
+
+    def __enter__(self) -> TestAgent:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self._task.close()
 
 
 class TestServers(_Session):
@@ -188,6 +254,17 @@ class TestServers(_Session):
         cluster._servers = self
         return cluster
 
+    def agent(self, *, port: int = 0) -> TestAgent:
+        """Starts a stand-in for an agent. It lets programs publish, and grants each lease."""
+        return TestAgent(self._task("test_agent", port))
+
+    def connect(self, **options: Any) -> Cluster:
+        """Connects to a new stand-in for an agent."""
+        agent = self.agent()
+        cluster = connect(agent.address, **options)
+        cluster._servers = agent
+        return cluster
+
     def begin_call(self, caller: str, callee: str) -> Dialog:
         return cast(Dialog, _records(self._task("begin_call", caller, callee))[0])
 
@@ -197,6 +274,29 @@ class TestServers(_Session):
     def set_reachable(self, is_reachable: bool, *, server: int = 0) -> None:
         """Cuts one server off, or all, or lets them return."""
         self._run("set_reachable", server, int(is_reachable))
+
+
+def connect(
+    agents: str | Iterable[str] | None = None,
+    *,
+    token: str | None = None,
+    timeout: float = 30,
+    skips_down_servers: bool = False,
+    tables: Sequence[str] = ("location",),
+    certificate: Path | None = None,
+    key: Path | None = None,
+    trust: Path | None = None,
+) -> Cluster:
+    """Uses agents such as "sip1:5580, sip2:5580", or that of this machine. The servers do not notice the program.
+
+    If an agent fails, streams and calls go on with the next one. `token` is the content of their token file.
+    """
+    return _connecting(**locals())._open()
+
+
+def _connecting(agents: str | Iterable[str] | None, **options: Any) -> Cluster:
+    listed = agents if agents is None or isinstance(agents, str) else ",".join(agents)
+    return Cluster("connect", listed, as_json({**options, "log": True}))
 
 
 def join(
@@ -219,7 +319,7 @@ def join(
 ) -> Cluster:
     """Joins servers such as "1=bin:sip1:5555, 2=bin:sip2:5555" as the node `id`, which they reach at `listen`.
 
-    Each node that comes up makes servers with a backup sharing tag sync their dialogs. `observe` does not.
+    Each node that comes up makes servers with a backup sharing tag sync their dialogs. `connect` and `observe` do not.
     """
     return _joining(**locals())._open()
 

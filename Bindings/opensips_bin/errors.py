@@ -18,7 +18,7 @@ class InvalidError(Error, ValueError):
 
 
 class UnavailableError(Error):
-    """The cluster, the local server or the capture cannot be reached or read."""
+    """The cluster, an agent, the local server or the capture cannot be reached or read; or a lease is lost."""
 
 
 class RefusedError(Error, ValueError):

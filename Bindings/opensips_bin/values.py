@@ -184,6 +184,11 @@ class Change:
     replaced: bool = field(default=False, compare=False)
     _previous: Any = field(default=None, compare=False, repr=False)
     _replaces: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    #: The place after this change, for `changes(after=…)`. None without an agent, and among the first records.
+    cursor: str | None = field(default=None, compare=False)
+    #: Whether this "stale" ends a stream that cannot be resumed. Forget all records: the present ones follow.
+    #: The calls that have ended since the cursor come first, as far as the agent has them. Some may come again.
+    reset: bool = field(default=False, compare=False)
 
     @property
     def previous(self) -> Record | None:
@@ -192,7 +197,9 @@ class Change:
 
     def apply(self, copy: dict[tuple[str, ...], Any]) -> None:
         """Makes the change in a copy of the records. A replaced contact stays in it until its successor arrives."""
-        if self.change in ("removed", "expired"):
+        if self.reset:
+            copy.clear()
+        elif self.change in ("removed", "expired"):
             if not self.replaced:
                 copy.pop(self.id, None)
         elif self.record is not None:
@@ -204,10 +211,13 @@ class Change:
         get = line.get
         when: tuple[Any, Any, Any] = (get("time", 0), get("not_before"), get("node"))
         if not (kind := get("kind")):
-            return cls(line["change"], None, (), get("reason"), *when)
+            mark = cls(line["change"], None, (), get("reason"), *when)
+            mark.cursor, mark.reset = get("cursor"), "reset" in line
+            return mark
         record, key = _TYPES[kind]._read(line[kind]), (kind, *line["id"])
         change = cls(line["change"], record, key, None, *when)
         change.found, change.replaced, change._previous = "found" in line, "replaced" in line, get("previous")
+        change.cursor = get("cursor")
         if "replaces" in line:
             change._replaces = (kind, *line["replaces"])
         return change

@@ -264,4 +264,5 @@ def test_the_examples_work_without_swift_and_end_with_ctrl_c(servers):
 def test_the_guide_has_the_examples_as_they_run():
     guide = (ROOT / "Guides/python-and-c.md").read_text()
     for example in EXAMPLES.glob("*.*"):
-        assert example.read_text() in guide, example
+        is_program = example.name in ("billing.py", "gateway.py")
+        assert (f"examples/{example.name})" if is_program else example.read_text()) in guide, example

@@ -7,8 +7,8 @@ struct Burst: Sendable {
     private var blocks: [[UInt8]] = [[]]
     private let greeting: [UInt8]
 
-    init(_ contacts: [Contact]) throws {
-        var producer = try ReplicationProducer(for: .newest, routing: Routing(cluster: 1, source: 1, destination: 9))
+    init(_ contacts: [Contact], for node: Int32 = 9) throws {
+        var producer = try ReplicationProducer(for: .newest, routing: Routing(cluster: 1, source: 1, destination: node))
         greeting = try producer.insert(AoRRecord(AddressOfRecord("first")))
         for contact in contacts {
             if blocks[blocks.count - 1].count > 60_000 { blocks.append([]) }
@@ -17,13 +17,16 @@ struct Burst: Sendable {
     }
 
     /// Opens a connection, and gives `body` the function that sends the packets.
-    func connect(_ body: (@escaping @Sendable () async throws -> Void) async throws -> Duration) async throws
+    func connect(
+        from: BINEndpoint = Peer.url(1), to: BINEndpoint = Peer.url(9),
+        _ body: (@escaping @Sendable () async throws -> Void) async throws -> Duration
+    ) async throws
         -> Duration
     {
         var configuration = TCPClient.Configuration()
-        configuration.localAddress = try .init(ipAddress: Peer.url(1).host, port: 0)
+        configuration.localAddress = try .init(ipAddress: from.host, port: 0)
         configuration.logger.logLevel = .error
-        let client = try TCPClient(Peer.url(9), configuration: configuration)
+        let client = try TCPClient(to, configuration: configuration)
         async let _ = client.run()
         // A follower reads the state again after a new connection, which is not to be measured.
         try await client.send(greeting)

@@ -12,6 +12,7 @@ import Synchronization
 /// keeps nothing. A real server is slower than either.
 @main struct Main {
     static let count = 200_000
+    static let agentNode: Int32 = 100
 
     static func main() async throws {
         try await memory()
@@ -19,6 +20,10 @@ import Synchronization
         let burst = try Burst(contacts)
         try await compare("stream of changes", { try await streamed(burst) }, { try await consumed(burst) })
         try await compare("publishing", { try await published(contacts) }, { try await produced(contacts) })
+        let toAgent = try Burst(contacts, for: agentNode)
+        try await compare(
+            "stream through an agent", with: "a joined one", { try await streamed(toAgent, throughAgent: true) },
+            { try await streamed(toAgent, throughAgent: false) })
     }
 
     static func contact(_ number: Int) -> Contact {
@@ -29,15 +34,17 @@ import Synchronization
     }
 
     static func compare(
-        _ name: String, _ high: @Sendable () async throws -> Duration, _ low: @Sendable () async throws -> Duration
+        _ name: String, with reference: String = "a bare member", _ high: @Sendable () async throws -> Duration,
+        _ low: @Sendable () async throws -> Duration
     )
         async throws
     {
         var best = (high: Duration.seconds(1000), low: Duration.seconds(1000))
         for _ in 0..<5 { best = try await (min(best.high, high()), min(best.low, low())) }
         let rates = [best.high, best.low].map { Int(Duration.seconds(count) / $0) }
-        print("\(name): \(rates[0]) contacts a second, low-level \(rates[1]), share \(decimals(best.low / best.high))")
-        note("\(name), time compared with a bare member", best.high / best.low)
+        print(
+            "\(name): \(rates[0]) contacts a second, \(reference) \(rates[1]), share \(decimals(best.low / best.high))")
+        note("\(name), time compared with \(reference)", best.high / best.low)
     }
 
     /// Syncs a million contacts, and reads them from the stream.
@@ -54,18 +61,31 @@ import Synchronization
 
     static func streamed(_ burst: Burst) async throws -> Duration {
         try await Peer.run { peer in
-            try await peer.join { cluster in
-                try await burst.connect { send in
-                    var changes = cluster.changes(of: .contact).makeAsyncIterator()
-                    while let change = try await changes.next(), change != .current {}
-                    var left = count
-                    let start = ContinuousClock.now
-                    async let _ = send()
-                    while left > 0, let change = try await changes.next() { if case .added = change { left -= 1 } }
-                    return .now - start
-                }
-            }
+            try await peer.join { cluster in try await burst.connect { try await read(cluster, sending: $0) } }
         }
+    }
+
+    /// The same for a node of stand-ins: a member, or their first agent with a program. All share this process.
+    static func streamed(_ burst: Burst, throughAgent: Bool) async throws -> Duration {
+        try await TestCluster.run { servers in
+            let ends = try [1, agentNode].map { try BINEndpoint(parsing: servers.address(of: $0)) }
+            func measure(_ cluster: Cluster) async throws -> Duration {
+                try await burst.connect(from: ends[0], to: ends[1]) { try await read(cluster, sending: $0) }
+            }
+            return throughAgent ? try await servers.connect(measure) : try await servers.join(as: agentNode, measure)
+        }
+    }
+
+    static func read(_ cluster: Cluster, sending send: @escaping @Sendable () async throws -> Void) async throws
+        -> Duration
+    {
+        var changes = cluster.changes(of: .contact).makeAsyncIterator()
+        while let change = try await changes.next(), change != .current {}
+        var left = count
+        let start = ContinuousClock.now
+        async let _ = send()
+        while left > 0, let change = try await changes.next() { if case .added = change { left -= 1 } }
+        return .now - start
     }
 
     static func consumed(_ burst: Burst) async throws -> Duration {

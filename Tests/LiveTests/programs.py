@@ -1,0 +1,437 @@
+#!/usr/bin/env python3
+"""Tests programs that connect to agents, and the three examples of that kind. Run it as bindings.py, and as root.
+
+The servers need the modules of healing.py, and cachedb_local. EXAMPLES names the folder of the built Swift examples.
+"""
+
+import collections
+import concurrent.futures
+import contextlib
+import importlib.util
+import json
+import os
+import random
+import re
+import signal
+import socket
+import sqlite3
+import subprocess
+import sys
+import threading
+import time
+import unittest.mock
+from pathlib import Path
+
+import library
+import live
+import members
+import publishing
+from agents import NODES, get, wait_for_health
+from live import Tool, address, wait
+from publishing import is_reachable
+
+ROOT = Path(__file__).parents[2]
+AGENTS = ",".join(address(node) for node in NODES)
+PUBLISH = "programs: {publish: true, leases: [{name: billing, nodes: [1, 2, 3]}]}"
+
+
+class Program(Tool):
+    def __init__(self, cluster, *command):
+        self.name, self.lines = str(command), []
+        self.process = subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, text=True)
+        threading.Thread(target=lambda: self.lines.extend(map(str.strip, self.process.stdout)), daemon=True).start()
+        cluster.tools.append(self)
+
+
+def example(cluster, name, *arguments):
+    return Program(cluster, sys.executable, ROOT / "Bindings/examples" / name, *arguments)
+
+
+@contextlib.contextmanager
+def capturing(cluster):
+    """On one machine, each agent would also capture the members of the others, and take them for a faulty node."""
+
+    def is_ready(node):
+        with contextlib.suppress(OSError):
+            state = get(node, "/v1/cluster?kinds=dialog")
+            return state["current"] and [server["state"] for server in state["servers"]].count("up") == 3
+
+    def wait_for_agents(cluster):
+        wait("the agents are ready", lambda: all(map(is_ready, NODES)), 60)
+
+    with unittest.mock.patch.object(Tool, "path", cluster.capturing_tool):
+        with unittest.mock.patch.object(members, "wait_for_health", wait_for_agents):
+            yield
+
+
+def logs(cluster):
+    """Returns a function that gives what the servers log from now on."""
+    starts = [(server.log.name, os.path.getsize(server.log.name)) for server in cluster.servers]
+    return lambda: "".join(Path(name).read_bytes()[start:].decode(errors="replace") for name, start in starts)
+
+
+def keep_users_reachable(cluster, settings):
+    lifetime, users = 16, [f"web{number}" for number in range(5)]
+
+    def holds(seconds, servers):
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            lost = [(server.node, user) for server in servers for user in users if not is_reachable(server, user)]
+            assert not lost, f"these are out of reach: {lost}"
+            time.sleep(0.5)
+
+    def wait_for_return():
+        wait("they return", lambda: all(is_reachable(s, user) for s in cluster.servers for user in users), 40)
+
+    started = cluster.begin(settings=settings)
+    gateway = example(cluster, "gateway.py", 0, "sip:192.0.2.7:5060", lifetime, AGENTS)
+    port = int(wait("the gateway listens", lambda: gateway.lines)[0].split()[-1])
+    browsers, start = [socket.create_connection(("127.0.0.1", port), 30) for _ in users], time.monotonic()
+    for browser, user in zip(browsers, users, strict=True):
+        browser.sendall(f"sip:{user}@test\n".encode())
+        assert (answer := browser.recv(999)).startswith(b"registered"), answer
+    wait_for_return()
+    log = logs(cluster)
+    holds(lifetime * 1.5, cluster.servers)
+    assert not re.search("(?i)sync request|error", log()), log()
+    assert get(2, "/v1/contacts/web0")["contacts"][0]["nodes"] == list(NODES)
+    for server in cluster.servers:
+        server.kill()
+        holds(lifetime * 0.8, cluster.running())
+        server.start(seed=False)
+        cluster.settle()
+        wait_for_return()
+    started[0].stop(signal.SIGKILL)
+    holds(3, cluster.servers)
+    cluster.agent(1)
+    holds(lifetime * 1.2, cluster.servers)
+    for server in cluster.servers:
+        server.kill()
+    for server in cluster.servers:
+        server.start()
+    wait_for_return()
+    cluster.settle()
+    holds(max(lifetime * 1.2, start + 10 * lifetime - time.monotonic()), cluster.servers)
+    browsers.pop().close()
+    wait("a user leaves", lambda: not any(is_reachable(server, users[-1]) for server in cluster.servers), 5)
+    assert gateway.stop() == 0
+    wait("all leave", lambda: not any(is_reachable(s, user) for s in cluster.servers for user in users), 3)
+    for browser in browsers:
+        browser.close()
+    members.wait_for_health(cluster)
+    time.sleep(5)
+    assert not any(is_reachable(server, user) for server in cluster.servers for user in users), "a user has returned"
+
+
+def a_gateway_keeps_its_users_reachable(cluster):
+    keep_users_reachable(cluster, PUBLISH)
+
+
+def a_gateway_works_beside_healing_and_capture(cluster):
+    with capturing(cluster):
+        keep_users_reachable(cluster, f"{PUBLISH}\nheal: on")
+
+
+def a_billing_monitor_has_each_call_once(cluster):
+    def monitor():
+        return example(cluster, "billing.py", ledger, AGENTS)
+
+    def billed():
+        entries = map(json.loads, ledger.read_text().split("\n")[:-1])
+        return [entry for entry in entries if "call" in entry]
+
+    cluster.begin()
+    ledger = Path(cluster.directory, f"calls{time.monotonic_ns()}")
+    program, dice, running, lengths = monitor(), random.Random(1), collections.deque(), {}
+    wait("the monitor is current", lambda: "current" in program.lines, 30)
+    for number in range(2000 + 60):
+        if number < 2000:
+            running.append((cluster.phones.call(dice.choice(NODES)), time.monotonic()))
+        if number >= 60:
+            bye, start = running.popleft()
+            lengths[bye[2]] = time.monotonic() - start
+            cluster.phones.request(*bye)
+        if number % 400 == 200:
+            program.stop(signal.SIGKILL)
+        if number % 400 == 320:
+            program = monitor()
+        time.sleep(0.02)
+    wait("all calls are billed", lambda: len(billed()) >= 2000, 20)
+    assert sorted(entry["call"] for entry in billed()) == sorted(lengths)
+    errors = [abs(entry["seconds"] - lengths[entry["call"]]) for entry in billed()]
+    assert max(errors) <= 1 and all(entry["exact"] for entry in billed()), sorted(errors)[-10:]
+    print(f"    the largest error of a duration is {max(errors):.2f} s")
+
+
+def a_billing_monitor_outlasts_its_agent_and_its_server(cluster):
+    def calls(count, nodes):
+        for number in range(count):
+            bye = cluster.phones.call(nodes[number % len(nodes)])
+            time.sleep(0.1)
+            cluster.phones.request(*bye)
+            made.append(bye[2])
+
+    def billed():
+        return [entry["call"] for entry in map(json.loads, ledger.read_text().split("\n")[:-1]) if "call" in entry]
+
+    with capturing(cluster):
+        started, ledger, made = cluster.begin(), Path(cluster.directory, f"calls{time.monotonic_ns()}"), []
+        program = example(cluster, "billing.py", ledger, AGENTS)
+        wait("the monitor is current", lambda: "current" in program.lines, 30)
+        calls(30, NODES)
+        started[0].process.send_signal(signal.SIGSTOP)
+        calls(80, NODES)
+        started[0].stop(signal.SIGKILL)
+        cluster.agent(1)
+        calls(100, NODES)
+        cluster.servers[1].kill()
+        calls(80, [1, 3])
+        program.stop(signal.SIGKILL)
+        started[2].stop(signal.SIGKILL)
+        calls(20, [1, 3])
+        example(cluster, "billing.py", ledger, AGENTS)
+        with contextlib.suppress(AssertionError):
+            wait("all calls are billed", lambda: len(billed()) >= len(made), 30)
+        assert sorted(billed()) == sorted(made), (set(made) ^ set(billed()), len(billed()))
+
+
+def the_presence_board_follows_a_phone(cluster):
+    cluster.begin()
+    user = f"sip:ann@{address(100)}"
+    board = Program(cluster, library.EXAMPLES / "presence-board", "--agents", AGENTS, user)
+    wait("the board is current", lambda: board.lines, 30)
+    cluster.phones.register(1, "ann")
+    time.sleep(1)
+    cluster.phones.request(2, "REGISTER", "ann", "Expires: 3600", call_id="rebooted")
+    time.sleep(1)
+    answer = cluster.phones.request(3, "INVITE", "ann", call_id="talk")
+    time.sleep(1)
+    cluster.phones.request(3, "BYE", "ann", f"Route: {answer['Record-Route']}", call_id="talk")
+    time.sleep(1)
+    cluster.phones.request(2, "REGISTER", "ann", "Expires: 0", call_id="rebooted")
+    wait("the board has all states", lambda: len(board.lines) >= 5, 5)
+    assert board.lines == [f"{user} {state}" for state in "offline online busy online offline".split()], board.lines
+
+
+def programs_come_and_go_unnoticed(cluster):
+    def visit(number):
+        for _ in range(100):
+            with opensips_bin.connect(address(1 + number % 3)) as program:
+                assert program.contacts("stays")
+                changes = iter(program.changes("contact", "dialog"))
+                while changes.next(timeout=60).change != "current":
+                    pass
+
+    cluster.begin()
+    cluster.servers[0].register("stays")
+    time.sleep(1)
+    log = logs(cluster)
+    with concurrent.futures.ThreadPoolExecutor(20) as pool:
+        list(pool.map(visit, range(20)))
+    assert not re.search("(?i)sync|error", log()), log()
+    with socket.socket() as idle, opensips_bin.connect(address(1)) as program:
+        idle.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        idle.connect((address(1), 5580))
+        idle.sendall(b"GET /v1/changes HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        changes = iter(program.changes("contact", aors=["loud"]))
+        assert changes.next(timeout=30).change == "current"
+        # These changes fill the buffers of both ends of the idle connection.
+        for _ in range(30):
+            for _ in range(50):
+                cluster.phones.request(1, "REGISTER", "loud", "Expires: 600", "User-Agent: " + "x" * 200)
+            for _ in range(50):
+                assert changes.next(timeout=2).record
+
+
+def publishing_is_closed_unless_permitted(cluster):
+    def refusal(work):
+        try:
+            work()
+        except opensips_bin.Error as error:
+            return f"{type(error).__name__}: {error}"
+
+    bob = opensips_bin.Contact("sip:bob@test", "sip:b@192.0.2.1", 600)
+    started = cluster.begin()
+    with opensips_bin.connect(AGENTS) as program:
+        for work in (lambda: program.publish(bob), lambda: program.send("a", to=1)):
+            assert re.match("RefusedError.*publish: true", refusal(work))
+        assert "no lease 'billing'" in refusal(lambda: program.lease("billing"))
+    assert "bob" not in cluster.servers[0].users()
+    started[0].stop()
+    Path(cluster.directory, "token").write_text(token := os.urandom(16).hex())
+    cluster.settings = PUBLISH
+    cluster.agent(1).stop()
+    config = f"{cluster.directory}/agent1.yaml"
+    cluster.launch("agent", "--config", config, "--token-file", f"{cluster.directory}/token")
+    assert "needs a token" in refusal(lambda: opensips_bin.connect(address(1)))
+    with opensips_bin.connect(address(1), token=token + "\n") as program:
+        wait("the agent knows the others", lambda: [s.state for s in program.status().servers].count("up") == 3, 40)
+        answer = wait("only its server gets the phone", lambda: (text := refusal(lambda: program.publish(bob)))
+                      and "bob" in cluster.servers[0].users() and text)
+        assert re.match("NotConfirmedError.*node 2 lets no program publish", answer), answer
+
+
+def generated_contacts_harm_no_server(cluster):
+    cluster.begin(settings=f"{PUBLISH}\nheal: on")
+    dice, accepted = random.Random(publishing.SEED), []
+    with opensips_bin.connect(AGENTS) as program:
+        for number in range(3000):
+            with contextlib.suppress(opensips_bin.RefusedError):
+                program.check(one := publishing.contact(dice, f"generated{number}"))
+                accepted.append(one)
+        assert 1000 < len(accepted) < 2500, f"{len(accepted)} are accepted"
+        program.publish(accepted)
+        program.set_profile("tenant", value="shop", count=3)
+        with opensips_bin.connect(address(2)) as other:
+            other.set_profile("tenant", value="shop", count=4)
+            time.sleep(2)
+            assert program.profile_size("tenant", value="shop") == 7
+        for server in cluster.servers:
+            stored = publishing.listed(server)
+            assert all(stored.get(one.aor) == [(one.uri, one.path, one.received)] for one in accepted), server.node
+        for size in (7, 3):
+            wait(f"all count {size}", lambda size=size: all(
+                s.ask("profile_get_size", profile="tenant/b", value="shop")["Profile"]["count"] == size
+                for s in cluster.servers), 15)
+    wait_for_health(cluster)
+
+
+def a_member_learns_that_it_misses_published_phones(cluster):
+    cluster.begin(settings=PUBLISH)
+    with publishing.join() as member, opensips_bin.connect(AGENTS) as program:
+        member.contacts("bob")
+        time.sleep(3)
+        program.publish([opensips_bin.Contact(user, "sip:b@192.0.2.1", 600) for user in ("bob", "carol")])
+        time.sleep(3)
+        assert not member.status("contact").current or member.contacts("bob") and member.contacts("carol")
+
+
+def the_guide_uses_curl(cluster):
+    cluster.begin(settings=PUBLISH)
+    commands = re.findall(r"(?m)^    (curl (?:.*\\\n)*.*)", (ROOT / "Guides/api-for-programs.md").read_text())
+    assert len(commands) > 2
+    for command in commands:
+        command = command.replace("127.0.0.1", address(1)).replace("curl ", "curl --max-time 6 --fail-with-body ")
+        done = subprocess.run(["sh", "-c", command], capture_output=True, text=True)
+        assert done.returncode == (28 if " -N " in command else 0) and done.stdout.strip(), (command, done)
+    assert all("alice" in server.users() for server in cluster.servers)
+
+
+def with_signals(cluster):
+    file = f"{cluster.directory}/signals.db"
+    Path(file).unlink(missing_ok=True)
+    with contextlib.closing(sqlite3.connect(file)) as database:
+        for name in ("standard", "dispatcher"):
+            database.executescript(Path(cluster.servers[0].checkout, f"scripts/sqlite/{name}-create.sql").read_text())
+        database.executescript("INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101');")
+    lines = f"""loadmodule "db_sqlite.so"\nloadmodule "dispatcher.so"\nloadmodule "cachedb_local.so"
+        modparam("dispatcher", "db_url", "sqlite://{file}")\nmodparam("dispatcher", "cluster_id", 1)
+        modparam("cachedb_local", "cluster_id", 1)\nmodparam("cachedb_local", "cache_collections", "default/r")
+        event_route[E_CLUSTERER_REQ_RECEIVED] {{
+          if ($param(msg) == "ask") cluster_send_req(1, $param(src_id), "who", $var(tag));
+          else cluster_send_rpl(1, $param(src_id), "reply to $param(msg)", $param(tag));
+        }}
+        event_route[E_CLUSTERER_RPL_RECEIVED] {{ cache_store("local", "answer", "$param(msg)"); }}
+        """
+    return lambda text: text.replace("route {", lines + "route {", 1)
+
+
+def follow_signals(cluster, program):
+    def until(test):
+        while not test(signal := signals.next(timeout=30)):
+            pass
+        return signal
+
+    def entry(key):
+        return until(lambda signal: isinstance(signal, opensips_bin.CacheEntry) and signal.key == key).value
+
+    first, second, third = cluster.servers
+    first.ask("cache_store", system="local", attr="early", value="1")
+    signals, present = iter(program.signals()), []
+    until(lambda signal: present.append(signal) or signal == opensips_bin.SignalMark("current", None))
+    assert {getattr(one, "state", None) or getattr(one, "value", None) for one in present} == {"working", "1", None}
+    second.ask("ds_set_state", state="i", group=1, address="sip:127.0.34.101")
+    gateway = until(lambda signal: isinstance(signal, opensips_bin.Gateway))
+    assert (gateway.module, gateway.set, gateway.state, gateway.node) == ("dispatcher", 1, "off", 2), gateway
+    second.ask("ds_set_state", state="a", group=1, address="sip:127.0.34.101")
+    third.ask("cache_store", system="local", attr="brief", value="é", expire=2)
+    assert [entry("brief"), entry("brief")] == ["é", None]
+    assert [program.request("hello", of=node) for node in NODES] == ["reply to hello"] * 3
+    program.send("ask", to=3)
+    request = until(lambda signal: isinstance(signal, opensips_bin.Message) and signal.request)
+    assert (request.node, request.text) == (3, "who")
+    program.reply("me", to=request)
+    assert entry("answer") == "me"
+    first.ask("cache_remove", system="local", attr="answer")
+    assert entry("answer") is None
+    status = program.status()
+    assert [(s.id, s.state, "vip" in s.tags) for s in status.servers] == [(n, "up", n == 1) for n in NODES], status
+
+
+def programs_get_signals_and_the_status(cluster):
+    cluster.begin(with_signals(cluster), settings=PUBLISH)
+    with publishing.join() as program:
+        follow_signals(cluster, program)
+    wait_for_health(cluster)
+    with opensips_bin.connect(AGENTS) as program:
+        follow_signals(cluster, program)
+        program.contacts("bob")
+        cluster.servers[0].kill()
+        wait("server 1 is down", lambda: [s.state for s in program.status().servers] == ["down", "up", "up"], 30)
+        wait("another agent is current", lambda: program.status().current, 30)
+
+
+def a_lease_has_one_holder(cluster):
+    def work(node):
+        with opensips_bin.connect(address(node), timeout=5) as program:
+            while not ended.is_set():
+                with contextlib.suppress(opensips_bin.Error, TimeoutError), program.lease("billing", timeout=8) as own:
+                    for _ in range(100):
+                        before = time.monotonic()
+                        own.check()
+                        steps.append((before, own.fence, node))
+                        time.sleep(0.05)
+
+    settings = f"{PUBLISH}\ntags: [{{name: vip, preference: [1, 2]}}]\nfailover: {{witnesses: [3]}}"
+    started, steps, ended = cluster.begin(settings=settings), [], threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        workers = [pool.submit(work, node) for node in (1, *NODES)]
+        try:
+            for number in (signal.SIGKILL, signal.SIGTERM):
+                count = len(steps)
+                _, fence, node = wait("a program has the lease", lambda count=count: steps[count:], 30)[-1]
+                started[node - 1].stop(number)
+                wait("another one gets it", lambda fence=fence: steps[-1][1] > fence, 20)
+                started[node - 1] = cluster.agent(node)
+                time.sleep(12)
+        finally:
+            ended.set()
+    assert not any(worker.result() for worker in workers)
+    assert (fences := [fence for _, fence, _ in sorted(steps)]) == sorted(fences) and len(set(fences)) > 3
+    wait_for_health(cluster)
+    with opensips_bin.connect(address(1)) as one, opensips_bin.connect(address(3)) as other:
+        one.share("blocked/é", "1", lifetime=60)
+        wait("the value arrives", lambda: other.shared_value("blocked/é") == "1", 5)
+
+
+if __name__ == "__main__":
+    if importlib.util.find_spec("opensips_bin") and os.geteuid() == 0:
+        import opensips_bin
+
+        publishing.opensips_bin = opensips_bin
+        scenarios = [
+            a_gateway_keeps_its_users_reachable,
+            a_gateway_works_beside_healing_and_capture,
+            a_billing_monitor_has_each_call_once,
+            a_billing_monitor_outlasts_its_agent_and_its_server,
+            the_presence_board_follows_a_phone,
+            programs_come_and_go_unnoticed,
+            publishing_is_closed_unless_permitted,
+            generated_contacts_harm_no_server,
+            a_member_learns_that_it_misses_published_phones,
+            the_guide_uses_curl,
+            programs_get_signals_and_the_status,
+            a_lease_has_one_holder,
+        ]
+        sys.exit(live.main(members.Cluster, scenarios))
+    print("tests of programs skipped: they need the Python package, and root")
