@@ -15,7 +15,7 @@ from typing import Any, Literal, overload
 
 from . import cluster as blocking
 from ._library import as_json
-from .cluster import _bits, _list, _records
+from .cluster import _bits, _list, _no_lease, _records
 from .signals import Lease, Message, Status
 from .values import Algorithm, Contact, Dialog, Kind, Pipe, ProfileCount, Record, _text
 
@@ -93,11 +93,15 @@ class Cluster:
         await self._run("share", key, value, lifetime or 0)
 
     @asynccontextmanager
-    async def lease(self, name: str) -> AsyncIterator[Lease]:
+    async def lease(self, name: str, *, timeout: float | None = None) -> AsyncIterator[Lease]:
         """Holds a lease for an `async with`, whose body should `check` it before each step."""
         task = self._cluster._task("lease", name)
         try:
-            yield Lease(task, await task.next_record())
+            try:
+                record = await asyncio.wait_for(task.next_record(), timeout)
+            except asyncio.TimeoutError:
+                raise _no_lease(name, timeout) from None
+            yield Lease(task, record)
         finally:
             task.close()
 

@@ -39,6 +39,11 @@ def _selection(aors: _Texts, call_ids: _Texts) -> dict[str, list[str] | None]:
     return {"aors": listed(aors), "call_ids": listed(call_ids)}
 
 
+def _no_lease(name: str, timeout: float | None) -> TimeoutError:
+    cause = "another program has it, or no majority of its agents runs"
+    return TimeoutError(f"the lease {name!r} was not granted within {timeout} seconds: {cause}")
+
+
 def _records(lines: Iterable[Any]) -> list[Any]:
     return [Change._read(line).record for line in lines]
 
@@ -200,8 +205,10 @@ class Cluster(_Session):
         task = self._task("lease", name)
         try:
             return Lease(task, task.wait_for_record(timeout))
-        except BaseException:
+        except BaseException as error:
             task.close()
+            if isinstance(error, TimeoutError):
+                raise _no_lease(name, timeout) from None
             raise
 
     def hold(self, contacts: Contact | Iterable[Contact]) -> None:

@@ -381,6 +381,32 @@ def programs_get_signals_and_the_status(cluster):
         wait("another agent is current", lambda: program.status().current, 30)
 
 
+def programs_outlast_dead_servers(cluster):
+    def until(test):
+        while not test(changes.next(timeout=60)):
+            pass
+
+    started = cluster.begin(settings=PUBLISH)
+    with opensips_bin.connect(AGENTS) as program, opensips_bin.connect(address(3)) as holder:
+        holder.hold(opensips_bin.Contact("sip:held@test", "sip:h@192.0.2.1", 600))
+        started[2].stop(signal.SIGKILL)
+        cluster.agent(3)
+        wait_for_health(cluster)
+        assert [user for user in cluster.servers[1].users() if user.startswith("held")] == ["held"]
+        changes, signals = iter(program.changes("contact")), iter(holder.signals("message"))
+        until(lambda change: change.change == "current")
+        for server in cluster.servers[:2]:
+            server.kill()
+            cluster.servers[2].register(user := f"after{server.node}")
+            until(lambda change, user=user: change.record and change.record.aor == user)
+            assert program.contacts(user)
+        assert [server.state for server in program.status().servers] == ["down", "down", "up"]
+        with contextlib.suppress(TimeoutError):
+            while mark := signals.next(timeout=5):
+                pass
+        assert mark.signal == "current", mark
+
+
 def a_lease_has_one_holder(cluster):
     def work(node):
         with opensips_bin.connect(address(node), timeout=5) as program:
@@ -431,6 +457,7 @@ if __name__ == "__main__":
             a_member_learns_that_it_misses_published_phones,
             the_guide_uses_curl,
             programs_get_signals_and_the_status,
+            programs_outlast_dead_servers,
             a_lease_has_one_holder,
         ]
         sys.exit(live.main(members.Cluster, scenarios))

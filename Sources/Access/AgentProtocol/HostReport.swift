@@ -17,6 +17,8 @@ package struct HostReport: Equatable, Sendable {
     package var otherListings: [Int32: ClusterListing] = [:]
     /// Why the server does not answer.
     package var failure = ""
+    /// Whether nothing listens at its management interface.
+    package var isStopped = false
     /// The numbers of records in the agent's copy; nil while the copy is stale.
     package var contacts: Int?
     package var dialogs: Int?
@@ -55,12 +57,13 @@ package struct HostReport: Equatable, Sendable {
             ("readingAge", readingAge.map { .of($0.milliseconds) } ?? .null),
             ("otherClusters", .object(otherListings.sorted { $0.key < $1.key }.map { ("\($0)", Self.json($1)) })),
             ("findings", .array(findings)), ("examination", examination?.json ?? .null),
-            ("reached", .array(reached.sorted().map { .of($0) })),
+            ("reached", .array(reached.sorted().map { .of($0) })), ("stopped", .bool(isStopped)),
         ]
     }
 
     init(_ object: JSONValue) {
         (host, site, failure) = (object.text(of: "host"), object.text(of: "site"), object.text(of: "failure"))
+        isStopped = object["stopped"] == .bool(true)
         release = Release(object.text(of: "release"))
         if case .object? = object["cluster"] { listing = object["cluster"].map(Self.listing) }
         if case .object(let members)? = object["otherClusters"] {

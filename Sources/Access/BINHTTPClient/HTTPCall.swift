@@ -145,6 +145,18 @@ public struct HTTPCall: Sendable {
         }
     }
 
+    /// Returns why TLS has failed; nil for other errors.
+    /// - Parameter trustOption: the way in which the user names an authority.
+    package static func handshakeFailure(in error: any Error, trustOption: String) -> String? {
+        // The TLS library tells its reasons only in the text of its errors.
+        let text = "\(error)"
+        if text.contains("CERTIFICATE_VERIFY_FAILED") {
+            return "its certificate is not trusted, or has expired; name its authority with \(trustOption)"
+        }
+        if text.contains("failedToValidateHostname") { return "its certificate does not name this host" }
+        return text.contains("handshakeFailed") ? "the TLS handshake failed; does the port use http://?" : nil
+    }
+
     private func within<Result: Sendable>(
         _ limit: Duration, _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {

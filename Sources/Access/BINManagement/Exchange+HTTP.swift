@@ -54,14 +54,8 @@ extension Exchange {
 
     private static func explanation(of error: any Error, isEncrypted: Bool) -> ManagementError {
         if error is CancellationError { return .silent("interrupted") }
-        // The TLS library tells its reasons only in the text of its errors.
-        let text = "\(error)"
-        if text.contains("CERTIFICATE_VERIFY_FAILED") {
-            return .refused("its certificate is not trusted, or has expired; name its authority with ?trust=FILE")
-        }
-        if text.contains("failedToValidateHostname") { return .refused("its certificate does not name this host") }
-        if text.contains("handshakeFailed") { return .refused("the TLS handshake failed; does the port use http://?") }
-        if let error = error as? HTTPCallError, error != .noAnswer { return .silent(text) }
+        if let reason = HTTPCall.handshakeFailure(in: error, trustOption: "?trust=FILE") { return .refused(reason) }
+        if let error = error as? HTTPCallError, error != .noAnswer { return .silent("\(error)") }
         return .silent("\(SocketFailure(error))" + (isEncrypted ? "" : "; does the port use https://?"))
     }
 }

@@ -40,7 +40,7 @@ package struct ProgramSettings: Hashable, Sendable {
             (1...32).contains(nodes.count), Set(nodes).count == nodes.count
         else {
             throw item.error(
-                "a lease needs a name of up to 48 ASCII characters, and its nodes, such as {name: billing, nodes: [1, 2, 3]}"
+                "a lease needs a name of up to 48 ASCII characters without spaces, and its nodes, such as {name: billing, nodes: [1, 2, 3]}"
             )
         }
         return FlagConfiguration(FlagConfiguration.name(ofLease: name), preferred: nodes.sorted(), policy: .quorum)

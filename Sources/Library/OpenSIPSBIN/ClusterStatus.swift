@@ -93,7 +93,7 @@ extension ClusterStatus.Server {
         let ids = Set(listings.flatMap(\.peers.keys)).subtracting(guests).subtracting(rows)
         return ids.union(answers.keys).union(silent).sorted().map { id in
             let views = listings.compactMap { $0.peers[id] }
-            let isDown = !views.contains(where: \.isReachable)
+            let isDown = silent.contains(id) || !views.contains(where: \.isReachable)
             var server = Self(id: id, state: answers[id] != nil ? .up : isDown ? .down : .unknown)
             server.address = views.compactMap(\.url).first.map { "\($0)" }
             (server.release, server.tags) = (answers[id]?.release, answers[id]?.listings.flatMap(\.activeTags).sorted())

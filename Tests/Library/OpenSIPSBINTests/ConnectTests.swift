@@ -1,3 +1,4 @@
+import BINCapture
 import BINFormats
 import BINHTTPClient
 import BINMember
@@ -213,7 +214,7 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `scripts and programs exchange messages, and the cache is followed`(hasAgent: Bool) async throws {
+    func `scripts and programs exchange messages`(hasAgent: Bool) async throws {
         try await TestCluster.run { servers in
             if hasAgent {
                 try await servers.connect(options: patient) { try await exchange(with: servers, through: $0) }
@@ -244,6 +245,22 @@ import Testing
         #expect(try await answer == Array("me".utf8))
     }
 
+    @Test(arguments: ["3.4.18", "4.0.1"], [("cachedb_local", ClusterSignal.Kind.cache), ("status", .gateway)])
+    func `the packets of real servers give signals`(release: String, capture: (String, ClusterSignal.Kind)) throws {
+        struct Sink: PacketSink {
+            var signals: [ClusterSignal] = []
+
+            mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+                guard let name = header.capability.string(in: bytes), name.hasSuffix("-repl") else { return }
+                signals += ClusterSignal(bytes.array, of: name, from: 1).map { [$0] } ?? []
+            }
+        }
+        var sink = Sink()
+        try PacketAssembler.read(Repository.path("Tests/Corpus/captures/\(release)/\(capture.0).pcap"), into: &sink)
+        #expect(Set(sink.signals.map(\.kind)) == [capture.1])
+        #expect(Set(sink.signals.map { $0.isRemoval || $0.gateway?.state == .working }) == [true, false])
+    }
+
     @Test func `after a gap, a loop gets only the signals that differ`() {
         func entry(_ key: String, _ value: String?) -> ClusterSignal {
             ClusterSignal(kind: .cache, entry: .init(collection: "c", key: key, value: value))
@@ -269,6 +286,11 @@ import Testing
                 }
                 let bob = #"{"aor": "bob", "contact": "sip:b@h", "lifetime": 600}"#
                 #expect(try await ask(.PUT, "/v1/published", bob).hasPrefix("200"))
+                #expect(try await ask(.PUT, "/v1/published", bob.replacing("bob", with: "+49")).hasPrefix("200"))
+                #expect(
+                    await happens {
+                        (try? await ask(.GET, "/v1/records?kind=contact&aor=+49"))?.contains("added") == true
+                    })
                 #expect(try await ask(.POST, "/v1/published", bob).hasPrefix("400"))
                 #expect(try await ask(.PUT, "/v1/published", bob.replacing("sip:b@h", with: "b")).hasPrefix("422"))
                 #expect(try await ask(.GET, "/v1/changes?kind=contact").contains("did you mean 'kinds'"))

@@ -6,7 +6,7 @@ import ServerFacts
 /// The questions about links that several rules ask.
 extension ObservedCluster {
     /// The nodes whose trouble harms no phone: members that are not servers, and nodes that left on purpose.
-    var guests: Set<Int32> {
+    package var guests: Set<Int32> {
         let left = nodes.values.filter { node in
             guard let left = node.leftAt, let last = node.lastSign else { return false }
             return last.seconds(since: left) < 2

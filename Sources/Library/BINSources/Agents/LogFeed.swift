@@ -32,6 +32,13 @@ package final class LogFeed: Sendable {
         var asked: Set<Int32> = []
         var gaps: [ClusterGap] = []
         var hasRepairs = false
+        /// The peers whose agents say that they do not run.
+        var stopped: Set<Int32> = []
+
+        /// The peers that can send changes. A server of 4.0 keeps calling a stopped one up (CL-88).
+        var senders: Set<Int32> {
+            links.reachable.filter { !stopped.contains($0) || links.link(to: $0)?.sockets.ports.isEmpty == false }
+        }
 
         mutating func take(_ page: ChangePage, of node: Int32, askedAt: Duration, at now: Duration) {
             guard !merge.take(page, of: node, askedAt: askedAt, at: now) else { return }
@@ -81,6 +88,8 @@ package final class LogFeed: Sendable {
         }
         return found
     }
+
+    package func note(stopped: Set<Int32>) { state.act { $0.stopped = stopped } }
 
     /// Notes that the agent has changed records of its server, which neither the traffic nor the logs show.
     package func noteRepairs() { state.act { $0.hasRepairs = true } }
@@ -157,7 +166,7 @@ package final class LogFeed: Sendable {
             if exchange(&state.isUsed, with: isUsed) != isUsed {
                 gaps.append(ClusterGap("the source of the changes has switched"))
             }
-            state.merge.expect(isUsed ? state.links.reachable.union([own]) : [])
+            state.merge.expect(isUsed ? state.senders.union([own]) : [])
             return (isUsed, gaps)
         }
         for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
@@ -182,7 +191,7 @@ package final class LogFeed: Sendable {
                 page = members.page(from: state.merge.next(of: own))
                 state.take(page, of: own, askedAt: members.uptime, at: members.uptime)
             } while page.hasMore
-            let link = state.links.reachable.sorted().lazy.compactMap { [links = state.links] in
+            let link = state.senders.sorted().lazy.compactMap { [links = state.links] in
                 links.obstacle(between: own, and: $0)
             }.first
             let log = state.merge.obstacle(at: now).map { "the changes of node \($0.node) do not arrive: \($0.reason)" }

@@ -17,6 +17,9 @@ final class AgentAccess: ClusterAccess {
     private let used = SharedValue<Set<ClusterRecord.Kind>>([])
     private let held = SharedValue(HeldContacts())
     private let counts = SharedValue<[[String]: OwnCount]>([:])
+    /// Whether the servers name phones with their domain, as an agent has told. One that has just started does not know.
+    private let usesDomains = SharedValue<Bool?>(nil)
+    private let lastWarning = SharedValue<String?>(nil)
     /// These keep the changes of contacts, and those of counts, in their order.
     private let turns = (contacts: Turns(), counts: Turns())
 
@@ -117,9 +120,10 @@ final class AgentAccess: ClusterAccess {
             [
                 "tables": options.tables.joined(separator: ","), "check": onlyChecking ? "1" : nil,
                 "skips-down": options.skipsDownServers || intent == .hold ? "1" : nil,
+                "domains": usesDomains.act { $0 }.map { $0 ? "1" : "0" },
             ])
         (request.body, request.type, request.patience) = (frames, ProgramRoute.frames, Self.writingTime)
-        _ = try await client.ask(request)
+        if case .bool(let form)? = try await object(request)["domains"] { usesDomains.act { $0 = form } }
     }
 
     /// Renews the held contacts until the task is cancelled.
@@ -143,7 +147,9 @@ final class AgentAccess: ClusterAccess {
                 await renew(Array(contacts[..<(contacts.count / 2)]))
                 return await renew(Array(contacts[(contacts.count / 2)...]))
             }
-            client.logger?.warning("cannot renew held contacts", metadata: ["reason": "\(error)"])
+            if lastWarning.act({ exchange(&$0, with: error.description) }) != error.description {
+                client.logger?.warning("cannot renew held contacts", metadata: ["reason": "\(error)"])
+            }
             held.act { $0.repeatSoon(contacts, at: Outlet.now) }
         }
     }

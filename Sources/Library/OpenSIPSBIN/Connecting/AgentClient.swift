@@ -75,6 +75,10 @@ final class AgentClient: Sendable {
         guard isEncrypted else { return call }
         #if TLS
             var tls = options.tls ?? TLSOptions()
+            for case .file(let path)? in [tls.certificateChain, tls.privateKey, tls.trustRoots]
+            where access(path, R_OK) != 0 {
+                throw ClusterError(.invalidSetting, "cannot read \(path.printable): \(SystemError.last)")
+            }
             if tls.verification == .chain { tls.verification = .chainAndHost }
             do { call.encryption = try tls.clientHandlers(host: address.host) } catch {
                 throw ClusterError(.invalidSetting, "the certificates cannot be used: \(error)")
@@ -96,14 +100,19 @@ final class AgentClient: Sendable {
         while true {
             var failures: [ClusterError] = []
             for agent in order {
-                do { return try await ask(request, of: agent) } catch {
+                do {
+                    let answer = try await ask(request, of: agent)
+                    if !failures.isEmpty { state.act { $0.preferred = agent } }
+                    return answer
+                } catch {
                     guard error.concernsOneAgent else { throw error }
                     failures.append(error)
                 }
             }
             guard .now < end else {
-                throw failures.first { $0.kind == .stale }
-                    ?? ClusterError(.unavailable, failures.map(\.description).joined(separator: "; "))
+                throw ClusterError(
+                    failures.contains { $0.kind == .stale } ? .stale : .unavailable,
+                    failures.map(\.description).joined(separator: "; "), nodes: failures.flatMap(\.nodes))
             }
             do { try await Task.sleep(for: .milliseconds(200)) } catch { throw .ended }
         }
@@ -163,13 +172,11 @@ final class AgentClient: Sendable {
         }
         do {
             let status = try await race([exchange, watch])
-            if request.method != .GET || !request.target.hasPrefix(ProgramRoute.cluster) || calls.count == 1 {
-                state.act { $0.preferred = agent }
-            }
             return status
         } catch {
             if Task.isCancelled { throw .ended }
-            throw error as? ClusterError ?? ClusterError(.unavailable, "the agent at \(call.server): \(error)")
+            throw error as? ClusterError
+                ?? ClusterError(.unavailable, "the agent at \(call.server): \(call.cause(of: error))")
         }
     }
 
@@ -182,7 +189,7 @@ final class AgentClient: Sendable {
         return switch status {
         case .unauthorized:
             ClusterError(.invalidSetting, "\(agent) \(call.authorization == nil ? "needs a" : "has another") token")
-        case .notFound, .methodNotAllowed:
+        case _ where status == .notFound || status == .methodNotAllowed || line.hasPrefix("<"):
             ClusterError(.unavailable, "\(call.server) is not an agent, or one of a version that serves no programs")
         case .misdirectedRequest: ClusterError(.invalidSetting, "\(agent): \(line)")
         default:
@@ -223,4 +230,13 @@ final class AgentClient: Sendable {
 extension ClusterError {
     /// Whether another agent, or a later attempt, may succeed.
     var concernsOneAgent: Bool { kind == .unavailable || kind == .stale }
+}
+
+extension HTTPCall {
+    /// Returns why a request has failed, with the likely mistake.
+    fileprivate func cause(of error: any Error) -> String {
+        if let reason = Self.handshakeFailure(in: error, trustOption: "the option trust") { return reason }
+        let mayBeEncrypted = encryption == nil && error as? HTTPCallError == .noAnswer
+        return "\(error)" + (mayBeEncrypted ? "; does it use https://?" : "")
+    }
 }

@@ -26,7 +26,7 @@ struct AgentStream: Sendable {
     func run() async throws {
         var last: Int?
         while true {
-            let agent = await bestAgent()
+            let agent = await bestAgent(isFirst: last == nil)
             // The other agent may get a change a moment later than this stream has.
             if let last { try await Task.sleep(for: .milliseconds(last == agent ? 200 : 500)) }
             last = agent
@@ -76,13 +76,15 @@ struct AgentStream: Sendable {
     }
 
     /// Returns the agent that will lose the least.
-    private func bestAgent() async -> Int {
+    /// - Parameter isFirst: whether the stream begins. A stale agent may then still have what the program has missed.
+    private func bestAgent(isFirst: Bool) async -> Int {
         guard client.calls.count > 1 else { return 0 }
         let cursor = copy.act { $0.cursor }
         func merit(_ view: AgentClient.View) -> Int {
             let isOwn = cursor?.run == view.run
-            guard view.status.isCurrent else { return isOwn ? 2 : 0 }
-            return isOwn ? 4 : cursor.map { view.since ?? $0.time <= $0.time } != false ? 3 : 1
+            guard view.status.isCurrent else { return isOwn && isFirst ? 2 : 0 }
+            let lacksCalls = kinds.contains(.dialog) && cursor.map { view.since ?? $0.time > $0.time } == true
+            return isOwn ? 4 : lacksCalls ? 1 : 3
         }
         return await client.survey(of: kinds).max { merit($0) < merit($1) }?.agent ?? client.order[0]
     }

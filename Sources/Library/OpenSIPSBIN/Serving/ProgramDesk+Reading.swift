@@ -7,6 +7,7 @@ import BINReplica
 import BINSources
 import BINTransport
 import BINWire
+import ClusterProtocol
 import ManagementProtocol
 import NIOCore
 import NIOHTTP1
@@ -77,7 +78,7 @@ extension ProgramDesk {
                 : records.flatMap { (JSONValue.object(ClusterChange.added($0).members).text + "\n").utf8 }
         }
         let type = isBinary ? ProgramRoute.frames : Self.lines
-        if let aor = request.value("aor") {
+        if let aor = request.names("aor")?.first {
             let contacts = try await access.contacts(of: aor, table: request.value("table") ?? "location")
             return HTTPResponse(status: .ok, type: type, body: .bytes(bytes(of: contacts.map(ClusterRecord.contact))))
         }
@@ -100,10 +101,7 @@ extension ProgramDesk {
         let isBinary = request.value("form") == "frames"
         let reader = JournalReader(
             of: try kinds(in: request, "kinds").orAll, after: cursor, wantsCopy: isBinary && request.isSet("copy"))
-        func values(_ name: String) -> [String]? {
-            request.value(name) == nil ? nil : request.query.filter { $0.name == name }.map(\.value)
-        }
-        let selection = ChangeSelection().only(aors: values("aor"), callIDs: values("callid"))
+        let selection = ChangeSelection().only(aors: request.names("aor"), callIDs: request.names("callid"))
         let body = HTTPResponse.Body.stream { [hub] write in
             var (bytes, refiner, toldAt) = ([UInt8](), DetailRefiner(), ContinuousClock.now)
             try await hub.read(reader) { list in
@@ -150,7 +148,9 @@ extension ProgramDesk {
     // MARK: The signals of other servers
 
     func signalLog(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
-        if let obstacle = SignalBoard.obstacle(to: host.members) { throw ClusterError(.unavailable, obstacle) }
+        // A server that does not answer its agent sends no signals.
+        let isDown = !host.members.isEmpty && !host.members.flatMap(\.roster.peers).contains(where: \.isNeighbour)
+        if !isDown, let obstacle = SignalBoard.obstacle(to: host.members) { throw ClusterError(.unavailable, obstacle) }
         let numbers = ["run", "next"].compactMap { request.value($0).flatMap { Int64($0) } }
         let place = numbers.count == 2 ? SignalLog.Place(run: numbers[0], next: numbers[1]) : nil
         return .json(board.log.act { $0.page(after: place) }.text)

@@ -16,6 +16,11 @@ import NIOHTTP1
 extension ProgramDesk {
     private typealias Work = @Sendable () async throws -> Void
 
+    /// The time after its start within which an agent usually reads its server.
+    private static let firstReading = Duration.seconds(20)
+
+    var usesDomains: Bool? { access.follower.act { $0.aorForms?.usesDomains } }
+
     private func requirePermission() throws(ClusterError) {
         guard !publishes else { return }
         let agent = host.node.map { "the agent of node \($0)" } ?? "the agent"
@@ -88,14 +93,20 @@ extension ProgramDesk {
 
     func publish(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
         try requirePermission()
-        try request.allow("tables", "check", "skips-down", "origin")
+        try request.allow("tables", "check", "skips-down", "domains", "origin")
         let intent: Outlet.Intent = request.method == .DELETE ? .remove : .publish
         var contacts = try contacts(in: request, isRemoval: intent == .remove)
         let outlet = try await outlet(for: .contact)
         let tables = request.value("tables") == nil ? ["location"] : request.list("tables")
         if intent == .publish, !isPassedOn {
             // All servers get the same names and times.
-            let usesDomains = access.follower.act { $0.aorForms?.usesDomains }
+            let usesDomains = usesDomains ?? request.value("domains").map { _ in request.isSet("domains") }
+            if usesDomains == nil, uptime < Self.firstReading,
+                contacts.contains(where: { PhoneAddress($0.aor.name) != nil }),
+                !access.follower.act({ $0.hasRead(.contact) })
+            {
+                throw ClusterError(.stale, "it has just started, and does not know yet how the servers name phones")
+            }
             contacts = contacts.flatMap { $0.fixed(at: Outlet.now).spellings(usesDomains: usesDomains) }
             await outlet.learnReleases(for: contacts)
             try outlet.check(contacts, tables: tables)

@@ -81,6 +81,8 @@ package final class ProgramDesk: Sendable {
             // Browsers do not let pages of other sites send PUT and DELETE requests.
             case (.PUT, ProgramRoute.published), (.DELETE, ProgramRoute.published):
                 try await publish(request, isPassedOn)
+                return .json(
+                    JSONValue.object([("ok", .bool(true)), ("domains", usesDomains.map(JSONValue.bool) ?? .null)]).text)
             case (.PUT, ProgramRoute.counts): try await count(request, isPassedOn)
             case (.PUT, ProgramRoute.messages): try await sendMessage(request, isPassedOn)
             case (.PUT, let path) where path.hasPrefix(ProgramRoute.leases),
@@ -88,7 +90,10 @@ package final class ProgramDesk: Sendable {
                 return try await lease(String(path.dropFirst(ProgramRoute.leases.count)), request)
             default:
                 let reads = [ProgramRoute.cluster, ProgramRoute.changes, ProgramRoute.records, ProgramRoute.signals]
-                throw ClusterError(.invalidSetting, "this path takes \(reads.contains(request.path) ? "GET" : "PUT")")
+                let puts = [ProgramRoute.counts, ProgramRoute.messages]
+                let methods =
+                    reads.contains(request.path) ? "GET" : puts.contains(request.path) ? "PUT" : "PUT and DELETE"
+                throw ClusterError(.invalidSetting, "this path takes \(methods)")
             }
             return .json(#"{"ok":true}"#)
         } catch {
@@ -168,6 +173,13 @@ extension HTTPRequest {
     /// Returns the values of a parameter that may be repeated, or separated by commas.
     func list(_ name: String) -> [String] {
         query.filter { $0.name == name }.flatMap { $0.value.split(separator: ",").map(String.init) }
+    }
+
+    /// Returns the AoRs or Call-IDs of a parameter; nil without it. People type the + of a number as it is, which a query
+    /// takes for a space.
+    func names(_ name: String) -> [String]? {
+        let values = query.filter { $0.name == name }.map(\.value)
+        return values.isEmpty ? nil : value("form") == "frames" ? values : values.map { $0.replacing(" ", with: "+") }
     }
 
     func isSet(_ name: String) -> Bool { value(name).map { !["0", "false", "no"].contains($0) } ?? false }

@@ -118,9 +118,6 @@ public struct TestCluster: Sendable {
         for member in members where server ?? member.id == member.id { await member.node.setEnabled(isReachable) }
     }
 
-    /// Sends packets of server 1 to the programs that have joined.
-    package func send(packets: [[UInt8]]) async { await send(packets, from: members[0].node) }
-
     // MARK: The state of the servers
 
     public func records(of kind: ClusterRecord.Kind, on server: Int32 = 1) -> [ClusterRecord] {

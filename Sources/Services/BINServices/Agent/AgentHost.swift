@@ -25,7 +25,7 @@ final class AgentHost: ProgramHost {
     private let follower: LiveFollower
     private let settings: Provisioning
     private let gossip: @Sendable () -> GossipNode?
-    /// The running nodes that are servers. Finding them out is slow, so the answer lasts a second.
+    /// The members that are not servers. Finding them out is slow, so the answer lasts a second.
     private let known = SharedValue<(ids: Set<Int32>, time: ContinuousClock.Instant)?>(nil)
 
     /// Must be created before the source runs.
@@ -109,7 +109,8 @@ final class AgentHost: ProgramHost {
 
     func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper? {
         guard let row = member.member else { return nil }
-        let guests = isOrigin ? guests(in: row.cluster).subtracting([row.node]) : []
+        let listed = own.server?.clusters[row.cluster]?.peers ?? [:]
+        let guests = isOrigin ? guests.filter { $0 != row.node && listed[$0]?.link == "Up" } : []
         let routing = Routing(cluster: row.cluster, source: own.node, destination: row.node)
         return ContactKeeper(own.server?.release ?? .newest, routing) { [own, source] packets in
             source.note(written: packets, by: own.node, in: row.cluster)
@@ -128,22 +129,19 @@ final class AgentHost: ProgramHost {
 
     // MARK: The other servers
 
-    private var runningServers: Set<Int32> {
+    private var guests: Set<Int32> {
         if let known = known.act({ $0 }), .now - known.time < .seconds(1) { return known.ids }
-        let ids = Set(own.doctors.flatMap(\.cluster.servers)).subtracting(settings.heal.readers)
+        let ids = own.knownGuests.union(own.doctors.flatMap(\.cluster.guests)).union(settings.heal.readers)
+            .subtracting(others.table.act { $0.hosts.keys })
         known.act { $0 = (ids, .now) }
         return ids
     }
 
-    /// Returns the members that are up, and are not servers.
-    private func guests(in cluster: Int32) -> Set<Int32> {
-        let listed = own.server?.clusters[cluster]?.peers.filter { $1.link == "Up" } ?? [:]
-        return Set(listed.keys).subtracting(runningServers).subtracting(others.table.act { $0.hosts.keys })
-    }
-
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] {
         let (hosts, report, listed) = (others.table.act { $0.hosts }, own.report, own.listedPeers)
-        return runningServers.union(hosts.keys).subtracting([own.node]).sorted().compactMap { id in
+        // A listed node that is down, and has never had an agent, may be a row that is no longer used.
+        let reachable = Set((listed ?? [:]).filter(\.value.isReachable).keys).subtracting(guests)
+        return reachable.union(hosts.keys).subtracting([own.node]).sorted().compactMap { id in
             if let listed, listed[id] == nil { return nil }
             if let kind, let host = hosts[id], host.heard != nil, !report.shares(kind, with: host.report) { return nil }
             // An agent that answers knows best whether its server runs.
@@ -163,9 +161,6 @@ final class AgentHost: ProgramHost {
         let answers = reports.compactMapValues { report in
             report.listing.map { (listings: [$0] + report.otherListings.values, release: report.release) }
         }
-        let listed = Set(answers.values.flatMap(\.listings).flatMap(\.peers.keys))
-        let unlisted = own.listedPeers.map { listed.subtracting($0.keys) } ?? []
-        let guests = own.doctors.reduce(unlisted) { $0.union(self.guests(in: $1.id)) }
         return ClusterStatus.Server.all(answers, silent: reports.keys.filter { answers[$0] == nil }, without: guests)
     }
 

@@ -133,6 +133,7 @@ final class OtherHosts: Sendable {
             await self.ask(AgentLink.Peer(node: member.node, url: url), hasLeft: member.status == .left, over: link)
         }
         for id in table.act({ [uptime] in $0.expire(at: uptime) }) { for doctor in own.doctors { doctor.forget(id) } }
+        own.logs.note(stopped: Set(table.act { $0.hosts }.filter { $1.isKnown && $1.report.isStopped }.keys))
         if let listed { table.act { $0.keep(Set(listed.keys)) } }
     }
 

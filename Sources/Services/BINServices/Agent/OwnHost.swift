@@ -72,6 +72,9 @@ final class OwnHost: SourceObserver {
         .filter { !guests.contains($0.key) }
     }
 
+    /// The rows, and the members that the settings name.
+    var knownGuests: Set<Int32> { guests.act { $0 } }
+
     /// Notes that a node is a member of this toolkit.
     func ignoreGuest(_ node: Int32) {
         if guests.act({ $0.insert(node).inserted }) { for doctor in doctors { doctor.ignoreGuest(node) } }
@@ -92,12 +95,13 @@ final class OwnHost: SourceObserver {
             switch event {
             case .server(let server, _):
                 (report.release, report.listing) = (server.release, server.clusters[console.doctor.id])
+                report.isStopped = false
                 report.otherListings = server.clusters.filter { $0.key != console.doctor.id }
                 report.failure =
                     report.listing == nil ? Server.absence(from: console.doctor.id, in: server.clusters.keys) : ""
             case .examined(_, let examination): report.examination = examination
             case .silent(let interface, let error):
-                report.examination = nil
+                (report.examination, report.isStopped) = (nil, error.isDown)
                 (report.listing, report.otherListings, report.failure) = (nil, [:], "\(interface.client): \(error)")
             default: break
             }
