@@ -3,12 +3,14 @@
 import json
 import os
 import sys
+from typing import Any
 
 import opensips_bin
 
 path, agents = sys.argv[1], sys.argv[2] if len(sys.argv) > 2 else None
-billed: set[tuple[str, ...]] = set()
-cursor = None
+# The latest line about each call, and of all.
+calls: dict[tuple[str, ...], dict[str, Any]] = {}
+entry: dict[str, Any] = {"cursor": None}
 
 with open(path, "ab+") as ledger, opensips_bin.connect(agents, token=os.environ.get("AGENT_TOKEN")) as cluster:
     ledger.seek(0)
@@ -16,27 +18,28 @@ with open(path, "ab+") as ledger, opensips_bin.connect(agents, token=os.environ.
     for line in ledger:
         if line.endswith(b"\n"):
             entry, whole = json.loads(line), whole + len(line)
-            cursor = entry["cursor"]
-            billed.add(tuple(entry.get("id", ())))
+            calls[tuple(entry.get("id", ()))] = entry
     # A crash can leave half a line.
     ledger.truncate(whole)
 
-    for change in cluster.changes("dialog", after=cursor):
-        # The call and its cursor are one write, so a crash cannot part them.
-        entry = {"cursor": change.cursor}
+    for change in cluster.changes("dialog", after=entry["cursor"]):
+        # A result and its cursor are one write, so a crash cannot part them.
+        entry, known = {"cursor": change.cursor, "id": change.id}, calls.get(change.id, {})
         if change.change == "stale":
             print("calls may be missing:", change.reason, file=sys.stderr)
             continue
         elif change.change == "current":
             print("current", flush=True)
-        elif change.change in ("removed", "expired") and change.id not in billed:
-            # Servers cut the start to whole seconds. An end that was only `found` may have been earlier.
-            seconds = max(change.time - change.record.start - 0.5, 0)
-            entry |= {"id": change.id, "call": change.record.call_id, "from": change.record.from_uri}
-            entry |= {"to": change.record.to_uri, "seconds": round(seconds, 1), "exact": not change.found}
-            billed.add(change.id)
+        elif change.change == "added" and not change.found and not known:
+            entry["began"] = change.time
+        elif change.change in ("removed", "expired") and "call" not in known:
+            # Servers cut their start to whole seconds. An end that was only `found` may have been earlier.
+            seconds = max(change.time - known.get("began", change.record.start + 0.5), 0)
+            entry |= {"call": change.record.call_id, "from": change.record.from_uri, "to": change.record.to_uri}
+            entry |= {"seconds": round(seconds, 1), "exact": not change.found}
         else:
             continue
+        calls[change.id] = entry
         ledger.write(json.dumps(entry).encode() + b"\n")
         ledger.flush()
         os.fsync(ledger.fileno())

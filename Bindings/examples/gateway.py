@@ -32,6 +32,8 @@ async def serve(cluster: aio.Cluster, reader: asyncio.StreamReader, writer: asyn
         await cluster.remove(contact)
     except Error as error:
         writer.write(f"failed: {error}\n".encode())
+    except asyncio.CancelledError:
+        pass  # The gateway stops, and leaving the cluster removes all its contacts.
     writer.close()
 
 

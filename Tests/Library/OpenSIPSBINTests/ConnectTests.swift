@@ -3,6 +3,7 @@ import BINFormats
 import BINHTTPClient
 import BINMember
 import BINMessages
+import BINReplica
 import BINWire
 import ClusterProtocol
 import NIOHTTP1
@@ -154,6 +155,13 @@ import Testing
         #expect(await happens { await log.ends.count >= 40 })
         #expect(await happens { await log.isCurrent })
         #expect(await log.ends.sorted() == names.sorted())
+        // The start of a call that only its end has shown must not pass for a reported one.
+        let starts = await log.all.filter { $0.change.name == .added && !$0.wasFound }
+        let ends = await log.all.filter { $0.change.name == .removed }
+        #expect(
+            starts.allSatisfy { start in
+                ends.contains { $0.record?.id == start.record?.id && $0.cursor != start.cursor }
+            })
         #expect(await log.all.contains { "\($0)".hasPrefix("stale") })
         try await cluster.publish(phone("bob"))
     }

@@ -47,7 +47,9 @@ package struct StreamCopy: Sendable {
             if !wasKnown, !needsCopy {
                 // Only a call can come and go between two states.
                 guard former != nil, record.kind == .dialog, endOfCall(key) == nil else { return }
-                list.append(.added(record), frame.details)
+                var found = frame.details
+                (found.wasFound, found.node) = (true, nil)
+                list.append(.added(record), found)
             }
             if record.kind == .dialog { noteEnd(of: key, at: frame.details.time) }
             return list.append(frame.change, frame.details)
