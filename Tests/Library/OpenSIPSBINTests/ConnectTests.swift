@@ -68,7 +68,8 @@ import Testing
                     var bad = phone("bad")
                     bad.path = "no path"
                     let many = (0..<600).map { phone("user\($0)") }
-                    #expect(await failure { try await cluster.publish(many + [bad]) }?.kind == .refused)
+                    let refusal = await failure { try await cluster.publish(many + [bad]) }
+                    #expect(refusal?.kind == .refused, "\(String(describing: refusal))")
                     #expect(servers.records(of: .contact).isEmpty)
                     try await cluster.publish(many)
                     try await cluster.remove(Array(many[1...]))

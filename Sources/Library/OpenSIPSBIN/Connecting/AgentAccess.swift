@@ -77,9 +77,8 @@ final class AgentAccess: ClusterAccess {
     }
 
     private func object(_ request: AgentRequest) async throws(ClusterError) -> JSONValue {
-        guard let object = try? JSONParser.parse(try await client.ask(request).body as [UInt8]) else {
-            throw .unreadable
-        }
+        let answer = try await client.ask(request)
+        guard let object = try? JSONParser.parse(answer.body) else { throw .unreadable }
         return object
     }
 
