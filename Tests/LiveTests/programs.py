@@ -70,6 +70,11 @@ def logs(cluster):
     return lambda: "".join(Path(name).read_bytes()[start:].decode(errors="replace") for name, start in starts)
 
 
+def without_member(text):
+    """Servers log errors about a listed node that does not run."""
+    return re.sub(rf"(?m)^.*neighbor_node_info.*node_id={live.MEMBER},.*$", "", text)
+
+
 def keep_users_reachable(cluster, settings):
     lifetime, users = 16, [f"web{number}" for number in range(5)]
 
@@ -83,7 +88,7 @@ def keep_users_reachable(cluster, settings):
     def wait_for_return():
         wait("they return", lambda: all(is_reachable(s, user) for s in cluster.servers for user in users), 40)
 
-    started = cluster.begin(settings=settings)
+    started = cluster.begin(without_member, settings=settings)
     gateway = example(cluster, "gateway.py", 0, "sip:192.0.2.7:5060", lifetime, AGENTS)
     port = int(wait("the gateway listens", lambda: gateway.lines)[0].split()[-1])
     browsers, start = [socket.create_connection(("127.0.0.1", port), 30) for _ in users], time.monotonic()
@@ -222,7 +227,7 @@ def programs_come_and_go_unnoticed(cluster):
                 while changes.next(timeout=60).change != "current":
                     pass
 
-    cluster.begin()
+    cluster.begin(without_member)
     cluster.servers[0].register("stays")
     time.sleep(1)
     log = logs(cluster)
