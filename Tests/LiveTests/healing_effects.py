@@ -396,7 +396,10 @@ def probes_follow_the_tag_inside_a_cut(cluster):
         cluster.settle()
         # A server that has the tag already would announce nothing.
         move_tag(cluster, 1, [1])
+        time.sleep(1.1)
         move_tag(cluster, 3, [3])
+        # The last probes of server 1 time out after three seconds, and its agent then corrects the states (HE-21).
+        time.sleep(5)
         expect(cluster, failed(102), "server 3 probes alone")
         holds(8, "the states last", lambda: all(states(server) == failed(102) for server in cluster.servers))
 
