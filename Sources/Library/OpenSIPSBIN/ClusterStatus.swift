@@ -20,7 +20,7 @@ public struct ClusterStatus: Hashable, Sendable {
             public static let up = State(rawValue: "up")
             /// It does not answer its agent, or the other servers do not reach it.
             public static let down = State(rawValue: "down")
-            /// Only other servers call it up, which is no proof, or nothing tells its state.
+            /// There is no proof of its state. That other servers list it as up is not enough.
             public static let unknown = State(rawValue: "unknown")
 
             public var description: String { rawValue }

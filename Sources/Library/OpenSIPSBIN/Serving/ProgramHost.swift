@@ -32,7 +32,7 @@ package struct ContactKeeper: Sendable {
     let release: Release
     let routing: Routing
     let keep: @Sendable ([[UInt8]]) async -> Void
-    /// Is called if the server may lack what was kept.
+    /// Reports that packets which were passed to `keep` may not have reached the server.
     let doubt: @Sendable () -> Void
 
     package init(

@@ -139,7 +139,7 @@ final class AgentHost: ProgramHost {
 
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] {
         let (hosts, report, listed) = (others.table.act { $0.hosts }, own.report, own.listedPeers)
-        // A listed node that is down, and has never had an agent, may be a row that is no longer used.
+        // Leave out a node that is down and has never had an agent: its row may be an old one.
         let reachable = Set((listed ?? [:]).filter(\.value.isReachable).keys).subtracting(guests)
         return reachable.union(hosts.keys).subtracting([own.node]).sorted().compactMap { id in
             if let listed, listed[id] == nil { return nil }

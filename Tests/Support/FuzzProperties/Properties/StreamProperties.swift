@@ -3,8 +3,7 @@ import BINReplica
 import BINWire
 
 extension FuzzProperty {
-    /// No text makes the checks of URIs and paths trap. What they accept has no control character, and a URI of SIP is a path
-    /// in brackets.
+    /// The checks of URIs and paths never trap, and accept no line break or NUL. No text is both a URI and a path.
     static let sipSyntax = FuzzProperty(
         "sip-syntax", largestInput: 300,
         inputs: PlainInputs(
@@ -22,7 +21,7 @@ extension FuzzProperty {
         }
     }
 
-    /// No bytes make the reader of frames, or a copy that takes them, trap. A frame that was read is written and read as the same.
+    /// Reading frames into a copy never traps. A frame stays the same when it is written and read again.
     static let frames = FuzzProperty(
         "frames", largestInput: 2000, inputs: PlainInputs(examples: StreamModel.exampleFrames)
     ) { input throws(Violation) in
