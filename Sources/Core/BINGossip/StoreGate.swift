@@ -45,6 +45,6 @@ package struct StoreGate<Item: Sendable>: Sendable {
     package mutating func endWrite() -> [Item] {
         (written, writing) = (writing ?? written, nil)
         defer { held.removeAll { [written] in $0.need <= written } }
-        return held.filter { $0.need <= written }.map(\.item)
+        return held.filter { $0.need <= written }.map { $0.item }
     }
 }

@@ -34,13 +34,14 @@ extension LeaseWorld {
     }
 
     private mutating func beginWrite(_ index: Int) {
-        guard let state = nodes[index].state, nodes[index].gate.beginWrite() else { return }
-        let quorums = state.electorate?.all ?? []
+        guard let (memory, quorums) = nodes[index].access({ ($0.memory, $0.electorate?.all ?? []) }),
+            nodes[index].gate.beginWrite()
+        else { return }
         guard nodes[index].writeTime > 0 else {
-            (nodes[index].disk, nodes[index].storedQuorums) = (state.memory, quorums)
+            (nodes[index].disk, nodes[index].storedQuorums) = (memory, quorums)
             return endWrite(index)
         }
-        queue.add(.written(index, runs: nodes[index].runs, state.memory, quorums), at: time + nodes[index].writeTime)
+        queue.add(.written(index, runs: nodes[index].runs, memory, quorums), at: time + nodes[index].writeTime)
     }
 
     mutating func endWrite(_ index: Int) {

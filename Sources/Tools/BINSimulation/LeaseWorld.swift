@@ -24,6 +24,9 @@ struct LeaseWorld {
         var gate = StoreGate<Held>()
         /// The lease whose work has begun.
         var working: UInt64?
+
+        /// Passes the state to `body` in place; returns nil while the node is down. Reading ``state`` copies it, which is slow.
+        mutating func access<Result>(_ body: (inout FlagState) -> Result?) -> Result? { state?.lend(to: body) }
     }
 
     /// An action that waits for the disk.
@@ -170,6 +173,12 @@ struct LeaseWorld {
             unixSeconds: 1_790_000_000 + time / Self.second)
     }
 
+    /// Returns the fencing number of the lease that a node has.
+    private mutating func lease(of index: Int) -> UInt64? {
+        let now = now(index)
+        return nodes[index].access { $0.owned(at: now) }
+    }
+
     func owner(_ index: Int) -> UInt64? {
         nodes[index].state?.owned(at: now(index)).flatMap { $0 == nodes[index].working ? $0 : nil }
     }
@@ -191,12 +200,14 @@ struct LeaseWorld {
     }
 
     private mutating func act(_ index: Int, _ body: (inout FlagState, Instant, inout SeededRandom) -> Void) {
-        guard var state = nodes[index].state else { return }
-        nodes[index].state = nil
-        body(&state, now(index), &random)
-        let effects = state.effects
-        state.effects.removeAll(keepingCapacity: true)
-        nodes[index].state = state
+        let now = now(index)
+        var random = random
+        let effects = nodes[index].access { state in
+            body(&state, now, &random)
+            return exchange(&state.effects, with: [])
+        }
+        guard let effects else { return }
+        self.random = random
         if !effects.isEmpty { perform(effects, of: index) }
         schedule(index)
         checkOwner(index)
@@ -211,7 +222,8 @@ struct LeaseWorld {
             case .store, .storeLater: break
             case .lost: lostAt = time
             case .ask(let purpose, let sequence, let fence):
-                for voter in (nodes[index].state?.addressees ?? []).map({ Int($0) - 1 }).sorted() where voter != index {
+                for voter in (nodes[index].access({ $0.addressees }) ?? []).map({ Int($0) - 1 }).sorted()
+                where voter != index {
                     send(
                         .request(purpose, sequence: sequence, fence: fence, from: index, to: voter), from: index,
                         to: voter)
@@ -230,7 +242,7 @@ struct LeaseWorld {
         switch action {
         case .answer(let event, let destination): send(event, from: index, to: destination)
         case .acquired(let fence):
-            guard nodes[index].state?.owned(at: now(index)) == fence else { return }
+            guard lease(of: index) == fence else { return }
             if hasLostDisk ? fences.contains(fence) : fence <= fences.last ?? 0 {
                 violations.append("node \(index + 1) has fencing number \(fence), after \(fences.last ?? 0)")
             }
@@ -240,12 +252,12 @@ struct LeaseWorld {
     }
 
     private mutating func checkOwner(_ index: Int) {
-        guard let fence = owner(index) else { return }
+        guard let fence = lease(of: index), fence == nodes[index].working else { return }
         if fence != fences.last {
             violations.append("node \(index + 1) owns the flag again with \(fence), at \(time)")
         }
         for other in nodes.indices where other != index {
-            if let second = nodes[other].state?.owned(at: now(other)) {
+            if let second = lease(of: other) {
                 violations.append(
                     "nodes \(index + 1) and \(other + 1) own the flag, \(fence) and \(second), at \(time)")
             }
@@ -259,7 +271,7 @@ struct LeaseWorld {
     }
 
     private mutating func schedule(_ index: Int) {
-        guard let next = nodes[index].state?.nextTick, next < .max else { return }
+        guard let next = nodes[index].access({ $0.nextTick }), next < .max else { return }
         // Adds a nanosecond, so that rounding never wakes a node too early.
         let due = Swift.max(time, Int64((Double(next) / nodes[index].clockRate).rounded(.up)) + 1)
         guard due < nodes[index].scheduledTick else { return }
@@ -297,10 +309,10 @@ struct LeaseWorld {
                     outcome = $0.takeRequest(
                         purpose, fence, sequence: sequence, from: Int32(from + 1), at: $1, random: &$2)
                 }
-                guard let outcome, let state = nodes[to].state else { continue }
+                guard let outcome, let (highest, quorums) = nodes[to].access({ ($0.highestFence, $0.electorate?.all) })
+                else { continue }
                 let answer = Event.answer(
-                    outcome, highestFence: state.highestFence, state.electorate?.all, sequence: sequence, from: to,
-                    to: from)
+                    outcome, highestFence: highest, quorums, sequence: sequence, from: to, to: from)
                 pass(.answer(answer, to: from), of: to)
             case .answer(let outcome, let highestFence, let quorums, let sequence, let from, let to):
                 if waits(event, to) { continue }
@@ -316,8 +328,12 @@ struct LeaseWorld {
 
     /// Postpones an event if the node is paused.
     private mutating func waits(_ event: Event, _ index: Int) -> Bool {
-        guard nodes[index].state != nil, nodes[index].pausedUntil > time else { return false }
+        guard nodes[index].pausedUntil > time, nodes[index].state != nil else { return false }
         queue.add(.postponed(event, index, runs: nodes[index].runs), at: nodes[index].pausedUntil)
         return true
     }
+}
+
+extension FlagState {
+    fileprivate mutating func lend<Result>(to body: (inout FlagState) -> Result?) -> Result? { body(&self) }
 }
