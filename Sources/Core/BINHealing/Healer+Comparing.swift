@@ -28,7 +28,7 @@ extension Healer {
     }
 
     /// A node whose changes reach the server, but not the log.
-    var unheardPeer: Int32? { peers.lazy.filter { $1.link.delivers && !isCurrent($1) }.map(\.key).min() }
+    var unheardPeer: Int32? { firstPeer { $0.link.delivers && !isCurrent($0) } }
 
     /// Compares as soon as the logs have all changes that the sync can show.
     mutating func compareIfReady() {

@@ -16,6 +16,11 @@ extension Healer {
         peer.page?.isListening == true && peer.readUntil.map { uptime - $0 <= Self.patience } == true
     }
 
+    /// Returns the lowest id among the peers that meet a condition.
+    func firstPeer(where isMeant: (Peer) -> Bool) -> Int32? {
+        peers.reduce(nil) { lowest, peer in peer.key <= lowest ?? .max && isMeant(peer.value) ? peer.key : lowest }
+    }
+
     /// Whether the log has all changes that a sync can show. After a restart, the lack of a record shows none.
     var hasLearned: Bool { !isPaused && (gap == nil && !missesOthers || memory.isRestoring) }
 

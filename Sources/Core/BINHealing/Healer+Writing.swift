@@ -32,7 +32,7 @@ extension Healer {
         // A server hangs for good if it has kept about 2,000 packets during a sync (CL-92).
         if queue.count > 500, serverSyncs.values.contains(.receiving) { return "the server has not ended its own sync" }
         guard hasLearned else { return "the agent must read its server after a gap in a log" }
-        let learning = peers.lazy.filter { $1.page?.hasLearned == false && isCurrent($1) }.map(\.key).min()
+        let learning = firstPeer { $0.page?.hasLearned == false && isCurrent($0) }
         return learning.map { "the agent of node \($0) must read its server after a gap in a log" }
     }
 
@@ -45,7 +45,7 @@ extension Healer {
 
     /// Why another server stays different, as a phrase after "because".
     package var stopOfPeer: String? {
-        let stopped = peers.filter { isCurrent($1) && $1.page?.isStopped == true }.keys.min()
+        let stopped = firstPeer { isCurrent($0) && $0.page?.isStopped == true }
         return stopped.map {
             "the agent of node \($0) has stopped at its limit of removals; on that host, \(Self.resuming)"
         }
