@@ -151,6 +151,8 @@ public final class TCPClient: Service {
         channel.eventLoop.scheduleTask(in: TimeAmount(configuration.drainTimeout)) { channel.close(promise: nil) }
     }
 
+    package var isConnected: Bool { current.withLock { $0?.isActive == true } }
+
     /// Returns the state of the connection, and replaces one that is stalled.
     package func renewIfStalled() async -> TCPPath {
         guard let channel = current.withLock({ $0 }) else { return .unknown }

@@ -1,4 +1,5 @@
 import BINMessages
+import BINTransport
 public import BINWire
 import ClusterProtocol
 
@@ -54,6 +55,10 @@ extension ClusterNode {
         }
         // A cancelled search has found nothing out.
         guard let answer, !Task.isCancelled, member.nextHop(to: node) != node else { return nil }
+        // The search allows its own connection little time, which a distant node or a busy machine can exceed.
+        if case .notConnected = answer, connections.client(to: url)?.isConnected == true {
+            return .silent(node, url, cluster: own.cluster)
+        }
         return switch answer {
         case .notConnected(let reason): .notConnected(node, url, reason: reason)
         case .node(let found, _) where found != node: .otherNode(node, url, found: found)
