@@ -66,7 +66,7 @@ public struct HTTPCall: Sendable {
         _ method: HTTPMethod, _ path: String, body: [UInt8]?, type: String = "application/json",
         take: @escaping @Sendable ([UInt8]) async throws -> Void
     ) async throws -> HTTPResponseStatus {
-        try await within(timeout) { [self] in
+        try await within(timeout, orThrow: HTTPCallError.timeout) { [self] in
             var status: HTTPResponseStatus?
             try await exchange(method, path, body, type) { part in
                 switch part {
@@ -155,17 +155,5 @@ public struct HTTPCall: Sendable {
         }
         if text.contains("failedToValidateHostname") { return "its certificate does not name this host" }
         return text.contains("handshakeFailed") ? "the TLS handshake failed; does the port use http://?" : nil
-    }
-
-    private func within<Result: Sendable>(
-        _ limit: Duration, _ body: @escaping @Sendable () async throws -> Result
-    ) async throws -> Result {
-        try await race([
-            body,
-            {
-                try await Task.sleep(for: limit)
-                throw HTTPCallError.timeout
-            },
-        ])
     }
 }

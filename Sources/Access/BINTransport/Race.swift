@@ -7,3 +7,25 @@ package func race<Result: Sendable>(_ tasks: [@Sendable () async throws -> Resul
         return result
     }
 }
+
+/// Returns the result of `work`; nil if it takes longer than `limit`, which cancels it.
+@discardableResult
+package func within<Result: Sendable>(_ limit: Duration, _ work: @escaping @Sendable () async throws -> Result)
+    async throws -> Result?
+{
+    try await race([
+        { try await work() },
+        {
+            try await Task.sleep(for: limit)
+            return nil
+        },
+    ])
+}
+
+/// Returns the result of `work`. Cancels it and throws `late` if it takes longer than `limit`.
+package func within<Result: Sendable>(
+    _ limit: Duration, orThrow late: any Error, _ work: @escaping @Sendable () async throws -> Result
+) async throws -> Result {
+    guard let result = try await within(limit, work) else { throw late }
+    return result
+}

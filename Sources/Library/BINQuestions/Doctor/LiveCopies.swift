@@ -195,16 +195,9 @@ package final class LiveCopies: SourceObserver {
     private func read(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async -> String?
     {
         do {
-            return try await race([
-                {
-                    try await self.sync(kind, of: node, from: source)
-                    return nil
-                },
-                {
-                    try await Task.sleep(for: node.isListed ? .seconds(1 << 30) : MemberSource.syncLimit)
-                    return "\(node.phrase): its sync takes more than a minute"
-                },
-            ])
+            let limit = node.isListed ? .seconds(1 << 30) : MemberSource.syncLimit
+            let done: Void? = try await within(limit) { try await self.sync(kind, of: node, from: source) }
+            return done == nil ? "\(node.phrase): its sync takes more than a minute" : nil
         } catch {
             return "\(node.phrase): \(error)"
         }

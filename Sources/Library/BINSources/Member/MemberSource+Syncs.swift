@@ -27,19 +27,12 @@ extension MemberSource {
     package func packets(of capabilities: [String], on node: Int32) async throws -> [[UInt8]] {
         let received = SharedValue<[[UInt8]]>([])
         for capability in capabilities {
-            let tasks: [@Sendable () async throws -> Void] = [
-                {
-                    try await self.sync(capability: capability, from: SourceNode(node)) { bytes, _ in
-                        let packet = bytes.array
-                        received.act { $0.append(packet) }
-                    }
-                },
-                {
-                    try await Task.sleep(for: Self.syncLimit)
-                    throw BrokenSync(description: "it did not send all of them in time")
-                },
-            ]
-            try await race(tasks)
+            try await within(Self.syncLimit, orThrow: BrokenSync(description: "it did not send all of them in time")) {
+                try await self.sync(capability: capability, from: SourceNode(node)) { bytes, _ in
+                    let packet = bytes.array
+                    received.act { $0.append(packet) }
+                }
+            }
         }
         return received.act { $0 }
     }

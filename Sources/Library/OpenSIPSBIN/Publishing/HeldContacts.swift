@@ -15,6 +15,9 @@ struct HeldContacts: Sendable {
     private var servers: Set<Int32> = []
     private var checkedGaps = 0
 
+    /// How long the end of a program waits for the removal of its contacts.
+    static let releaseTime = Duration.seconds(2)
+
     var isEmpty: Bool { entries.isEmpty }
     var all: [Contact] { entries.values.map(\.contact) }
 

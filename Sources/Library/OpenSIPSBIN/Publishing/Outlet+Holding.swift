@@ -45,13 +45,10 @@ extension Outlet {
         return (groups[true] ?? [], groups[false] ?? [])
     }
 
-    /// Removes the held contacts from the servers that answer within two seconds.
+    /// Removes the held contacts from the servers that answer in time.
     func releaseContacts() async {
         let contacts = held.act { $0.all }
         guard !contacts.isEmpty, !linkedServers.isEmpty else { return }
-        let tasks: [@Sendable () async throws -> Void] = [
-            { try await self.send(contacts, as: .remove) }, { try await Task.sleep(for: .seconds(2)) },
-        ]
-        try? await race(tasks)
+        _ = try? await within(HeldContacts.releaseTime) { try await self.send(contacts, as: .remove) }
     }
 }

@@ -17,11 +17,7 @@ extension Outlet {
     func learnReleases(for contacts: [Contact]) async {
         guard let contact = contacts.first(where: \.hasOnlyFlagNames) else { return }
         for receiver in receivers(of: .contact) where receiver.peer.isServer && receiver.peer.isLinked {
-            let tasks: [@Sendable () async throws -> Void] = [
-                { try await self.learnRelease(of: receiver, with: contact) },
-                { try await Task.sleep(for: self.options.timeout) },
-            ]
-            try? await race(tasks)
+            _ = try? await within(options.timeout) { try await self.learnRelease(of: receiver, with: contact) }
         }
     }
 

@@ -75,21 +75,15 @@ extension Cluster {
         let request = ClusterSignal.Message(text, to: server)
         let silence = ClusterError(.notConfirmed, "node \(server) did not reply in time", nodes: [server])
         do {
-            return try await race([
-                {
-                    var isSent = false
-                    // The first signal shows that replies would arrive.
-                    for try await signal in signals(of: .message) {
-                        if !exchange(&isSent, with: true) { try await access.send(request) }
-                        if let reply = signal.message, reply.tag == request.tag, !reply.isRequest { return reply.text }
-                    }
-                    throw ClusterError.ended
-                },
-                {
-                    try await Task.sleep(for: timeout)
-                    throw silence
-                },
-            ])
+            return try await within(timeout, orThrow: silence) {
+                var isSent = false
+                // The first signal shows that replies would arrive.
+                for try await signal in signals(of: .message) {
+                    if !exchange(&isSent, with: true) { try await access.send(request) }
+                    if let reply = signal.message, reply.tag == request.tag, !reply.isRequest { return reply.text }
+                }
+                throw ClusterError.ended
+            }
         } catch {
             throw error as? ClusterError ?? .ended
         }

@@ -88,13 +88,7 @@ final class AgentLink: Sendable {
         waiting.act { $0[message.number] = (peer.node, continuation) }
         defer { waiting.act { $0[message.number] = nil } }
         await gossip.send(payload: try message.encoded(), to: peer.node, at: peer.url)
-        let answer: Content? = try await race([
-            { await answers.first { _ in true } },
-            {
-                try await Task.sleep(for: timeout)
-                return nil
-            },
-        ])
+        let answer: Content? = try await within(timeout) { await answers.first { _ in true } } ?? nil
         switch answer {
         case nil:
             if content == .askReport { gossip.disconnect(from: peer.url) }
