@@ -5,8 +5,8 @@ import BINMessages
 package struct ProgramSettings: Hashable, Sendable {
     /// Whether programs may send contacts, counts and messages to the server.
     package var publishes = false
-    /// The memory for the latest changes of each kind, in bytes.
-    package var history = 64 << 20
+    /// The memory for the latest changes of each kind, in bytes; nil for the default.
+    package var history: Int?
     /// The leases that programs can hold, as flags of the gossip.
     package var leases: [FlagConfiguration] = []
 

@@ -16,8 +16,7 @@ struct LocalAccess: ClusterAccess {
         .invalidSetting, "only a member can do this, or a program with an agent: use Cluster.join or Cluster.connect")
 
     func reader(of kinds: [ClusterRecord.Kind], after cursor: ChangeCursor?, isDetailed: Bool) -> any BatchReader {
-        guard cursor == nil else { return Feed<ChangeQueue.Batch>(failing: .needsAgent) }
-        return ChangeReader(follower, source, kinds, isDetailed: isDetailed)
+        ChangeReader.unless(cursor) { ChangeReader(follower, source, kinds, isDetailed: isDetailed) }
     }
 
     // MARK: Questions
@@ -144,10 +143,14 @@ extension Replica {
 
     func count(ofPipe name: String) -> Int { pipes.record(of: name.withoutReplicationSuffix, at: time)?.total ?? 0 }
 
+    /// Returns the records of a kind in batches, so that they need not all be in memory.
+    func batches(of kind: ClusterRecord.Kind) -> some Sequence<[ClusterRecord]> {
+        Swift.sequence(state: ReplicaDifference(from: Replica(configuration), to: self, of: [kind])) {
+            $0.next()?.compactMap(\.record)
+        }
+    }
+
     func records(of kind: ClusterRecord.Kind) -> [ClusterRecord] {
-        var difference = ReplicaDifference(from: Replica(configuration), to: self, of: [kind])
-        var records: [ClusterRecord] = []
-        while let changes = difference.next() { records += changes.compactMap(\.record) }
-        return records
+        Array(batches(of: kind).joined())
     }
 }

@@ -222,6 +222,16 @@ import Testing
         #expect(steps == [true, false, false, true, true, true, true, false, true])
     }
 
+    @Test func `the count of a program ends ten seconds after its latest repeat`() throws {
+        var counts = ProgramCounts()
+        let count = try OwnCount(profile: "calls", value: nil, count: 2)
+        _ = counts.set(count, of: "one", at: .zero)
+        _ = counts.set(count, of: "two", at: .seconds(1))
+        _ = counts.set(count, of: "one", at: .seconds(5))
+        let sums = [10.5, 11.5, 14.5, 15.5, 30].map { counts.expire(at: .seconds($0)).map(\.count) }
+        #expect(sums == [[], [2], [], [0], []])
+    }
+
     @Test(arguments: [false, true])
     func `scripts and programs exchange messages`(hasAgent: Bool) async throws {
         try await TestCluster.run { servers in
@@ -249,8 +259,10 @@ import Testing
         #expect(await failure { try await cluster.send("abc", to: 77) }?.kind == .refused)
         let program = try #require(await node.snapshot.nodes.first?.node)
         async let answer = node.request(Array("who".utf8), of: program, within: busyLimit)
-        try #require(await happens { heard.act { $0.last?.message?.text } == "who" })
-        try await cluster.reply("me", to: try #require(heard.act { $0.last?.message }))
+        // On a busy machine, the marks of a gap can follow the message.
+        let question = { heard.act { $0.compactMap(\.message).first { $0.text == "who" } } }
+        try #require(await happens { question() != nil }, "\(heard.act { $0 })")
+        try await cluster.reply("me", to: try #require(question()))
         #expect(try await answer == Array("me".utf8))
     }
 

@@ -34,10 +34,7 @@ final class Outlet: Sendable {
         (self.source, node, self.follower, self.options) = (source, source.node, follower, options)
         let (cluster, id) = (source.member?.cluster ?? 1, source.member?.node ?? 0)
         own = Routing(cluster: cluster, source: id, destination: id)
-        follower.act {
-            $0.lapsed = $0.lapsed ?? LapsedContacts()
-            $0.follow([.profile, .pipe])
-        }
+        follower.act { $0.lapsed = $0.lapsed ?? LapsedContacts() }
     }
 
     convenience init(_ configuration: ClusterNode.Configuration, _ follower: LiveFollower, _ options: Cluster.Options)
@@ -63,6 +60,7 @@ final class Outlet: Sendable {
             throw ClusterError(.invalidSetting, "\(error)")
         }
         self.init(over: source, follower, options)
+        follower.act { $0.follow([.profile, .pipe]) }
     }
 
     /// Waits for the first state of a kind, which tells the servers, their releases and their profiles.

@@ -47,14 +47,7 @@ extension ProgramDesk {
 
     /// Returns the answer of a peer's agent; nil if it has none within a second.
     private func briefly(_ request: AgentRequest, _ node: Int32) async -> JSONValue? {
-        let tasks: [@Sendable () async throws -> JSONValue?] = [
-            { try JSONParser.parse(try await self.pass(request, to: node)) },
-            {
-                try await Task.sleep(for: .seconds(1))
-                return nil
-            },
-        ]
-        return try? await race(tasks)
+        try? await within(.seconds(1)) { try JSONParser.parse(try await self.pass(request, to: node)) }
     }
 
     // MARK: Records
@@ -84,9 +77,8 @@ extension ProgramDesk {
         }
         let replica = try await access.follower.answer(kind, within: Self.patience) { $0.replica }
         let body = HTTPResponse.Body.stream { write in
-            var difference = ReplicaDifference(from: Replica(replica.configuration), to: replica, of: [kind])
-            while let changes = difference.next() {
-                if !changes.isEmpty { try await write(ByteBuffer(bytes: bytes(of: changes.compactMap(\.record)))) }
+            for records in replica.batches(of: kind) where !records.isEmpty {
+                try await write(ByteBuffer(bytes: bytes(of: records)))
             }
         }
         return HTTPResponse(status: .ok, type: type, body: body)

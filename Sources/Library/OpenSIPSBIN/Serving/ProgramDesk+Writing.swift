@@ -52,11 +52,8 @@ extension ProgramDesk {
     private func failure(of work: @escaping Work, through member: MemberSource) async -> ClusterError? {
         let own = host.node ?? 0
         guard host.node == nil || member.roster.peers.contains(where: \.isNeighbour) else { return .down(own) }
-        let late: Work = {
-            try await Task.sleep(for: .seconds(3))
-            throw ClusterError(.notConfirmed, "node \(own) did not confirm the change in time", nodes: [own])
-        }
-        do { try await race(host.node == nil ? [work] : [work, late]) } catch {
+        let late = ClusterError(.notConfirmed, "node \(own) did not confirm the change in time", nodes: [own])
+        do { try await host.node == nil ? work() : within(.seconds(3), orThrow: late, work) } catch {
             return error as? ClusterError ?? .ended
         }
         return nil
@@ -99,15 +96,7 @@ extension ProgramDesk {
         let outlet = try await outlet(for: .contact)
         let tables = request.value("tables") == nil ? ["location"] : request.list("tables")
         if intent == .publish, !isPassedOn {
-            // All servers get the same names and times.
-            let usesDomains = usesDomains ?? request.value("domains").map { _ in request.isSet("domains") }
-            if usesDomains == nil, uptime < Self.firstReading,
-                contacts.contains(where: { PhoneAddress($0.aor.name) != nil }),
-                !access.follower.act({ $0.hasRead(.contact) })
-            {
-                throw ClusterError(.stale, "it has just started, and does not know yet how the servers name phones")
-            }
-            contacts = contacts.flatMap { $0.fixed(at: Outlet.now).spellings(usesDomains: usesDomains) }
+            contacts = try forAllServers(contacts, of: request)
             await outlet.learnReleases(for: contacts)
             try outlet.check(contacts, tables: tables)
         }
@@ -127,12 +116,21 @@ extension ProgramDesk {
             tables: tables, skipsDown: request.isSet("skips-down"),
             keeper: host.keeper(for: outlet.source, isOrigin: origin == host.node))
         let work: Work = { [contacts] in try await outlet.send(contacts, as: intent, terms) }
-        let outcomes = try? await [true, false].concurrentMap { isOwn in
-            isOwn
-                ? [await self.failure(of: work, through: outlet.source)]
-                : await self.failures(passing: requests, to: peers)
+        async let own = failure(of: work, through: outlet.source)
+        let others = await failures(passing: requests, to: peers)
+        try judge([await own] + others, skipsDown: terms.skipsDown)
+    }
+
+    /// Returns the contacts with the names and ends that all servers get.
+    private func forAllServers(_ contacts: [Contact], of request: HTTPRequest) throws(ClusterError) -> [Contact] {
+        let usesDomains = usesDomains ?? request.value("domains").map { _ in request.isSet("domains") }
+        if usesDomains == nil, uptime < Self.firstReading,
+            contacts.contains(where: { PhoneAddress($0.aor.name) != nil }),
+            !access.follower.act({ $0.hasRead(.contact) })
+        {
+            throw ClusterError(.stale, "it has just started, and does not know yet how the servers name phones")
         }
-        try judge(outcomes?.flatMap(\.self) ?? [.ended], skipsDown: terms.skipsDown)
+        return contacts.flatMap { $0.fixed(at: Outlet.now).spellings(usesDomains: usesDomains) }
     }
 
     private func contacts(in request: HTTPRequest, isRemoval: Bool) throws(ClusterError) -> [Contact] {

@@ -21,6 +21,8 @@ package final class ProgramDesk: Sendable {
     let claims = SharedValue(LeaseClaims())
     /// Gives all servers the changes of contacts in the same order.
     let turns = Turns()
+    /// Ends with the first request.
+    private let firstRequest = AsyncStream.makeStream(of: Never.self)
     private let start = ContinuousClock.now
 
     /// How long a request waits for a copy. The library then asks the next agent.
@@ -28,20 +30,24 @@ package final class ProgramDesk: Sendable {
 
     /// - Parameters:
     ///   - follower: observes the source, and is kept up to date by the caller.
-    ///   - history: the memory for the latest changes of each kind, in bytes.
+    ///   - history: the memory for the latest changes of each kind, in bytes; nil for the default.
     package init(
-        in host: any ProgramHost, _ follower: LiveFollower, of source: any ClusterSource, publishes: Bool, history: Int
+        in host: any ProgramHost, _ follower: LiveFollower, of source: any ClusterSource, publishes: Bool,
+        history: Int? = nil
     ) {
         (self.host, self.publishes) = (host, publishes)
         access = LocalAccess(follower: follower, source: source, timeout: Self.patience)
-        hub = ChangeHub(of: follower, limit: history)
+        hub = ChangeHub(of: follower, limit: history ?? 64 << 20)
     }
 
     var uptime: Duration { .now - start }
 
-    /// Does the work between requests, until the task is cancelled.
-    package func run() async {
+    /// Does the work between requests, from the first one until the task is cancelled.
+    /// - Parameter upkeep: the host's part of that work.
+    package func run(beside upkeep: @escaping @Sendable () async -> Void = {}) async {
+        for await _ in firstRequest.stream {}
         await withDiscardingTaskGroup { tasks in
+            tasks.addTask(operation: upkeep)
             tasks.addTask { await self.hub.run() }
             tasks.addTask {
                 var places: [Int32: SignalLog.Place] = [:]
@@ -71,6 +77,7 @@ package final class ProgramDesk: Sendable {
     }
 
     private func respond(_ request: HTTPRequest, isPassedOn: Bool) async -> HTTPResponse {
+        firstRequest.continuation.finish()
         do throws(ClusterError) {
             switch (request.method, request.path) {
             case (.GET, ProgramRoute.cluster): return try await status(request, isPassedOn)

@@ -125,7 +125,11 @@ final class SignalBoard: SourceObserver {
         var observed: [MemberSource] = []
         repeat {
             let members = members()
-            for member in members where !observed.contains(where: { $0 === member }) { member.add(self) }
+            for member in members where !observed.contains(where: { $0 === member }) {
+                member.add(self)
+                // An agent that has already asked may have missed signals of this member.
+                log.act { $0.interrupt() }
+            }
             observed = members
             guard state.act({ !$0.wanted.isEmpty }) else { continue }
             await fetch()

@@ -15,7 +15,6 @@ struct SignalLog: Sendable {
     private var bytes = 0
     private var run: Int64
 
-    private static let pageLimit = 56_000
     private static let byteLimit = 4 << 20
 
     init(run: Int32) { self.run = Int64(run) }
@@ -23,7 +22,7 @@ struct SignalLog: Sendable {
     mutating func append(_ signal: ClusterSignal) {
         guard isRead else { return }
         let line = signal.json.text
-        guard line.utf8.count <= Self.pageLimit else { return interrupt() }
+        guard line.utf8.count <= ProgramRoute.pieceLimit else { return interrupt() }
         if bytes > Self.byteLimit {
             first += Int64(lines.count / 2)
             lines.removeFirst(lines.count / 2)
@@ -43,7 +42,7 @@ struct SignalLog: Sendable {
         var size = 0
         let page = lines[Int((start ?? end) - first)...].prefix { line in
             size += line.utf8.count + 1
-            return size <= Self.pageLimit + 1
+            return size <= ProgramRoute.pieceLimit + 1
         }
         let next = (start ?? end) + Int64(page.count)
         return [

@@ -42,7 +42,7 @@ extension Cluster {
             throw ClusterError.ended
         }
         let agent = TestAgent(source: source, shared: shared)
-        let desk = ProgramDesk(in: agent, local.follower, of: source, publishes: true, history: 64 << 20)
+        let desk = ProgramDesk(in: agent, local.follower, of: source, publishes: true)
         let listener = try await TestListener(port: port)
         async let _: Void = desk.run()
         async let _: Void = listener.run { request in

@@ -46,7 +46,7 @@ final class AgentHost: ProgramHost {
             desk,
             [
                 Job { await self.follower.recover(from: self.source, copying: self.records) },
-                Job { try await self.followCopy() }, Job { await desk.run() },
+                Job { await desk.run(beside: self.followCopy) },
             ]
         )
     }
@@ -67,10 +67,9 @@ final class AgentHost: ProgramHost {
     }
 
     /// Keeps the follower stale while the agent's copy is, and compares the two after each reading.
-    private func followCopy() async throws {
+    @Sendable private func followCopy() async {
         var readAt = own.console.readAt
-        while true {
-            try await Task.sleep(for: .milliseconds(100))
+        while (try? await Task.sleep(for: .milliseconds(100))) != nil {
             let wasRead = exchange(&readAt, with: own.console.readAt) != readAt
             for kind in follower.act({ $0.followed }) where kind.subject != nil {
                 let reason = own.console.doctor.copies.staleness(of: kind)
