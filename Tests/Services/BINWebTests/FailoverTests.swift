@@ -187,6 +187,8 @@ private struct Running {
         #expect(await site.respond(request).status == .ok)
         (request.path, request.body) = ("/tags/vip", Array("1".utf8))
         #expect(await site.respond(request).status == .conflict, "the server is drained")
+        request.body = Array("2".utf8)
+        #expect(await site.respond(request).status == .conflict, "no other node would get the order now")
     }
 
     @Test func `a server gives up its tags after its failover node has died`() async throws {

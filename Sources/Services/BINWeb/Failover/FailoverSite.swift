@@ -3,6 +3,7 @@ import BINFormats
 import BINGossip
 import BINMessages
 public import BINNode
+import BINWire
 import NIOHTTP1
 
 /// The HTTP API of a failover node or a witness.
@@ -68,9 +69,12 @@ public struct FailoverSite: Sendable {
             guard let flag = found.first?.flag else { return .text(.notFound, "there is no tag \(tag)") }
             guard let target = Int32(String(decoding: request.body, as: UTF8.self)),
                 found.contains(where: { $0.flag.preferred.contains(target) })
-            else { return .text(.badRequest, "the tag \(tag) can be on the nodes \(flag.preferred)") }
-            if found.count == 1, let reason = await FailoverStatus(found[0].cluster).obstacle(for: target) {
-                return .text(.conflict, "server \(target) cannot take the tag, because \(reason)")
+            else {
+                return .text(
+                    .badRequest, "the tag \(tag) can be on the nodes \(flag.preferred.map(String.init).listed)")
+            }
+            if found.count == 1, let reason = await FailoverStatus(found[0].cluster).refusal(toMove: tag, to: target) {
+                return .text(.conflict, reason)
             }
             return await order(.move(tag, to: target), in: found.map(\.cluster))
         case (.PUT, _) where request.path.hasPrefix("/drained/"),

@@ -67,8 +67,16 @@ struct FailoverStatus: Sendable {
         !tag.flag.electors.contains(node) && tag.owner == nil && !hasMajority(for: tag)
     }
 
+    /// Returns why this node takes no order to move a tag; nil if it does.
+    func refusal(toMove name: WireName, to server: Int32) -> String? {
+        if let reason = obstacle(for: server) { return "server \(server) cannot take the tag, because \(reason)" }
+        // The order would wait for the end of the split, and then take the tag from a healthy owner.
+        let isCutOff = tags.contains { $0.flag.name == name && !hasMajority(for: $0) }
+        return isCutOff ? "this node does not see a majority of the nodes of the tag; ask one that does" : nil
+    }
+
     /// Returns why a server certainly cannot have tags; nil if it may.
-    func obstacle(for node: Int32) -> String? {
+    private func obstacle(for node: Int32) -> String? {
         if drains[node]?.content == .drain(node, true) { return "it is drained" }
         guard let member = members.first(where: { $0.node == node }) else { return nil }
         if member.status == .down || member.status == .left { return "its failover process is down" }
