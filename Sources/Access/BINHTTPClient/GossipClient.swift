@@ -10,9 +10,11 @@ package struct GossipClient: Sendable {
 
     private let call: HTTPCall
     private let address: String
+    private let hint: String
 
-    package init(_ call: HTTPCall) {
-        self.call = call
+    /// - Parameter hint: the end of the error if no member answers.
+    package init(_ call: HTTPCall, hint: String = "") {
+        (self.call, self.hint) = (call, hint)
         address = "http://\(call.server)"
     }
 
@@ -68,7 +70,7 @@ package struct GossipClient: Sendable {
 
     private func notReached(_ error: any Error) -> any Error {
         if error is CancellationError { return error }
-        return Failure(description: "no member of the gossip answers at \(address): \(error)")
+        return Failure(description: "no member of the gossip answers at \(address): \(error)\(hint)")
     }
 
     private func firstLine(_ body: [UInt8]) -> String {

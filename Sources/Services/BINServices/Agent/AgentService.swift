@@ -115,7 +115,7 @@ package struct AgentService: Sendable {
                 guard settings.heal.mode != .off else {
                     return .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")
                 }
-                return await healing?.respond(request) ?? .text(.serviceUnavailable, "the agent waits for its server")
+                return await healing?.respond(request) ?? .text(.serviceUnavailable, model.absence)
             case let path where path == "/failover" || path.hasPrefix("/tags/") || path.hasPrefix("/drained/"):
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await failover?.respond(request)

@@ -38,16 +38,12 @@ struct FailoverArguments: ParsableArguments {
 /// The option that names a running failover node.
 struct RunningFailoverArguments: ParsableArguments {
     @Option(name: .customLong("http"), help: "The HTTP address of any running node: the value of its option --http.")
-    var address = HostAndPort("127.0.0.1", 8080)
+    var address = GossipClient.defaultAddress
 
     @Option(help: "A file with the token that the node has as --token-file.")
     var tokenFile: String?
 
     var client: GossipClient {
-        get throws {
-            var call = HTTPCall(address)
-            call.authorization = try tokenFile.map { "Bearer " + (try token(in: $0)) }
-            return GossipClient(call)
-        }
+        get throws { try GossipClient(HTTPCall(address), tokenFile: tokenFile) }
     }
 }

@@ -73,7 +73,7 @@ struct OwnersCommand: AsyncParsableCommand {
 
 struct RunningMemberArguments: ParsableArguments {
     @Option(name: .customLong("http"), help: "The HTTP address of the running member: the value of its option --http.")
-    var address = HostAndPort("127.0.0.1", 8080)
+    var address = GossipClient.defaultAddress
 
     @Option(help: "The timeout for an answer, in seconds.")
     var timeout = 5
@@ -86,11 +86,7 @@ struct RunningMemberArguments: ParsableArguments {
     }
 
     var client: GossipClient {
-        get throws {
-            var call = HTTPCall(address, timeout: .seconds(timeout))
-            call.authorization = try tokenFile.map { "Bearer " + (try token(in: $0)) }
-            return GossipClient(call)
-        }
+        get throws { try GossipClient(HTTPCall(address, timeout: .seconds(timeout)), tokenFile: tokenFile) }
     }
 }
 

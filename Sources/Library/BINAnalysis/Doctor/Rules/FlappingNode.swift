@@ -53,7 +53,7 @@ extension DiagnosticRule {
                 },
                 remedy:
                     "Find out why the machine of \(cluster.name(node)) stalls for seconds: overload, "
-                    + "migration of a virtual machine, storage.",
+                    + "migration of a virtual machine, storage. Otherwise its network fails for that long.",
                 commands: ["journalctl -k --since -1h", "vmstat 1"])
         ]
     }
