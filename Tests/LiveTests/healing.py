@@ -42,6 +42,16 @@ ssize_t send(int socket, const void *bytes, size_t count, int flags) {
     return sent;
 }
 """
+# Loses the CAP_UPDATE with number 0 of node 3 (CL-23).
+LOSSY_SEND = r"""
+#define _GNU_SOURCE
+#include <string.h>
+#include <sys/socket.h>
+ssize_t send(int socket, const void *bytes, size_t count, int flags) {
+    if (memmem(bytes, count, "internal" "\11\0\0\0" "\1\0\0\0" "\3\0\0\0" "\0\0\0\0", 24)) return count;
+    return sendto(socket, bytes, count, flags, 0, 0);
+}
+"""
 
 
 def healing_problem(node):
@@ -270,17 +280,38 @@ def a_large_server_completes_its_sync(cluster):
     wait("it has all phones", lambda: restarted.contact_count() >= count, 30)
 
 
+def restart_with(cluster, server, source):
+    """Restarts a server whose C library has the functions of `source`."""
+    preload = Path(cluster.directory, f"{cluster.user()}.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", preload, "-xc", "-"], input=source, text=True, check=True)
+    server.kill()
+    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(preload)):
+        server.start(seed=False)
+
+
+def a_server_whose_first_update_is_lost_finds_a_donor(cluster):
+    def without_counts(text):
+        return re.sub(r'.*"(profile|pipe)_replication_cluster".*', "", text.replace("/b", ""))
+
+    # Peers that notice the restart send their states unasked. Without counts, only a PING can reveal it.
+    cluster.begin(edit=without_counts, settings="heal: on")
+    restarted = cluster.servers[2]
+    for _ in range(8):
+        restart_with(cluster, restarted, LOSSY_SEND)
+        wait("the server is synced", restarted.is_synced, 60)
+        if any(repair["kind"] == "sync" and repair["reason"] == "outdated" for repair in repairs(3)):
+            return
+    assert cluster.release >= "4", "the server has always found a donor by itself"
+
+
 def a_stuck_link_is_freed(cluster):
     def links():
         return [restarted.link(node) for node in (1, 2)]
 
     cluster.begin(settings="heal: on")
-    restarted, slow = cluster.servers[2], Path(cluster.directory, "slow-send.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", slow, "-xc", "-"], input=SLOW_SEND, text=True, check=True)
+    restarted = cluster.servers[2]
     for _ in range(5):
-        restarted.kill()
-        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(slow)):
-            restarted.start(seed=False)
+        restart_with(cluster, restarted, SLOW_SEND)
         time.sleep(4)
         wait("the links come up", lambda: links() == ["Up", "Up"], 40)
         wait("the server is synced", restarted.is_synced, 30)
@@ -387,5 +418,6 @@ if __name__ == "__main__":
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
             a_newer_log_is_kept, counts_hold_inside_a_cut, a_missed_takeover_is_told_again,
             gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
+            a_server_whose_first_update_is_lost_finds_a_donor,
             a_stuck_link_is_freed, a_closed_connection_of_the_agent_is_no_gap, a_sync_from_two_donors_ends,
             repair_serves_a_cluster_without_agents]))

@@ -37,33 +37,12 @@ package struct PingSharers: Sendable {
         for peer in wrongSince.keys where !synced.contains(peer) { wrongSince[peer] = now.nanoseconds }
         let due = wrongSince.filter { now.nanoseconds - $0.value > Self.patience }.keys.sorted()
         for peer in due { wrongSince[peer] = now.nanoseconds + Self.pause }
-        return due.map { repair(callingSynced: $0, among: nodes, at: now) }
+        let peers = Dictionary(uniqueKeysWithValues: due.map { ($0, [CapabilityName.contacts]) })
+        return due.isEmpty ? [] : [packets.repair(callingSynced: peers, among: nodes, at: now)]
     }
 
     /// Returns a request for the server's table, once, if the link came up before this value existed.
     package mutating func requestForTable(among nodes: [Int32], at now: Instant) -> [UInt8]? {
-        exchange(&hasTable, with: true) ? nil : update(of: [], TextArena(), among: nodes, at: now)
-    }
-
-    private func repair(callingSynced peer: Int32, among nodes: [Int32], at now: Instant) -> Repair {
-        var (texts, state, node) = (TextArena(), CapabilityState(), NodeCapabilities())
-        (state.capability, state.state) = (texts.add(CapabilityName.contacts), 1)
-        (node.node, node.capabilities) = (peer, [state])
-        var subject = Repair.Subject(.sync)
-        subject.name = "\(CapabilityName.contacts) of node \(peer)"
-        var repair = Repair(.complete, subject, .outdated, origin: peer)
-        repair.packets = update(of: [node], texts, among: nodes, at: now).map { [$0] } ?? []
-        return repair
-    }
-
-    /// Returns an update of the member to which the server replies with its table. The path keeps it from flooding it.
-    private func update(
-        of states: [NodeCapabilities], _ texts: TextArena, among nodes: [Int32], at now: Instant
-    ) -> [UInt8]? {
-        var update = CapabilityUpdate()
-        (update.origin.cluster, update.origin.source) = (packets.routing.cluster, packets.routing.source)
-        (update.timestamp, update.nodes, update.requiresReply) = (Int32(truncatingIfNeeded: now.unixSeconds), states, 1)
-        update.path.nodes = Array(nodes.sorted().prefix(Int(ClustererLimits.path)))
-        return packets.encode(update, packets.sync, texts.bytes)
+        exchange(&hasTable, with: true) ? nil : packets.requestForTable(among: nodes, at: now)
     }
 }

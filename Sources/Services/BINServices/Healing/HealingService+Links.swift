@@ -37,24 +37,34 @@ extension HealingService {
         }
     }
 
-    /// Tells the own server of the peers whose syncs have ended without its notice (HE-30).
-    func correctSharers(_ place: Place, _ own: OwnHost, _ others: OtherHosts) async throws {
-        var linkedSeconds = 0
+    /// Tells the own server of the peers whose synced state it has missed (HE-30, HE-31).
+    func correctCapabilities(_ place: Place, _ packets: RecordPackets, _ own: OwnHost, _ others: OtherHosts)
+        async throws
+    {
+        var (linkedSeconds, wait) = (0, DonorWait(packets))
         while true {
             try await Task.sleep(for: .seconds(1))
             linkedSeconds = own.logs.members.isLinked(in: place.cluster) ? linkedSeconds + 1 : 0
-            guard linkedSeconds > 2, let member = own.logs.members.member(in: place.cluster)?.node else { continue }
-            let peers = own.server?.clusters[place.cluster]?.peers ?? [:]
-            let hosts = others.table.act { $0.hosts }.filter { id, host in
-                let listing = host.report.otherListings[place.cluster] ?? host.report.listing
-                return host.isKnown && peers[id]?.link == "Up" && listing?.capabilities[CapabilityName.contacts] == true
+            guard linkedSeconds > 2, let member = own.logs.members.member(in: place.cluster)?.node else {
+                wait = DonorWait(packets)
+                continue
             }
-            let now = thread.clock.now
-            if !hosts.isEmpty, let request = sharers.act({ $0?.requestForTable(among: Array(peers.keys), at: now) }) {
+            let peers = own.server?.clusters[place.cluster]?.peers ?? [:]
+            let hosts = others.table.act { $0.hosts }.filter { $1.isKnown && peers[$0]?.link == "Up" }
+            let synced = hosts.mapValues { host in
+                let listing = host.report.otherListings[place.cluster] ?? host.report.listing
+                return listing?.capabilities.filter(\.value).map(\.key) ?? []
+            }
+            let withContacts = Set(synced.filter { $1.contains(CapabilityName.contacts) }.keys)
+            let (nodes, now) = (Array(peers.keys), thread.clock.now)
+            if !withContacts.isEmpty, let request = sharers.act({ $0?.requestForTable(among: nodes, at: now) }) {
                 await member.pass(request, to: place.node)
             }
-            let repairs = sharers.act { $0?.repairs(synced: Set(hosts.keys), among: Array(peers.keys), at: now) }
-            if let repairs, !repairs.isEmpty { await pass(repairs, by: member, place) }
+            var repairs = wait.repairs(awaited: state.act { $0.awaited }, synced: synced, among: nodes, at: now)
+            if repairs.isEmpty {
+                repairs = sharers.act { $0?.repairs(synced: withContacts, among: nodes, at: now) } ?? []
+            }
+            if !repairs.isEmpty { await pass(repairs, by: member, place) }
         }
     }
 

@@ -74,6 +74,9 @@ extension HealingService {
             if !own.logs.members.canSync(kind), let client = own.server?.client {
                 sync = ServerSync(report: try? await client.syncReport(of: kind.capability, within: .seconds(2)))
             }
+            state.act { [sync] in
+                if sync == .waiting { $0.awaited.insert(kind.capability) } else { $0.awaited.remove(kind.capability) }
+            }
             try await thread.act { [sync] healer, _ in healer.note(sync, of: kind.healed) }
         }
     }

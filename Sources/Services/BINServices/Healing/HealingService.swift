@@ -38,6 +38,8 @@ final class HealingService: Sendable {
         var doubt: String?
         var stopOfPeer: String?
         var isStopped = false
+        /// The capabilities for which the server waits for a donor.
+        var awaited: Set<String> = []
         var size = (entries: 0, waiting: 0)
         /// Why the log is only in memory, as a sentence.
         var fileFailure: String?
@@ -115,7 +117,7 @@ final class HealingService: Sendable {
                     { try await self.save(to: file, place.release, output) }, { try await self.tell(output, own) },
                     { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
                     { try await self.beat() }, { try await self.freeLinks(place, packets, own, others) },
-                    { try await self.correctSharers(place, own, others) },
+                    { try await self.correctCapabilities(place, packets, own, others) },
                 ]
                 try await race(tasks)
             } catch let failure as ServerFailure {

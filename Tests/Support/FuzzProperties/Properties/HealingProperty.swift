@@ -10,7 +10,7 @@ extension FuzzProperty {
         guard let packets = healingPackets else { return }
         var now = Instant(nanoseconds: 0, unixSeconds: 1000)
         var healers = [1, 2].map { Healer(.init(node: $0), packets, run: $0, at: now) }
-        var sharers = PingSharers(packets)
+        var (sharers, wait) = (PingSharers(packets), DonorWait(packets))
         // Each step is a command, a length and that many bytes.
         var rest = input.array[...]
         while let command = rest.popFirst(), let length = rest.popFirst() {
@@ -28,6 +28,9 @@ extension FuzzProperty {
                 sharers.note(bytes, at: now)
                 let repairs = sharers.repairs(synced: [Int32(amount)], among: [1, 2], at: now)
                 try require(repairs.allSatisfy { $0.origin == Int32(amount) }, "an unsynced peer is called synced")
+                let name = String(decoding: bytes, as: UTF8.self)
+                let told = wait.repairs(awaited: [name], synced: own == 0 ? [2: [name]] : [:], among: [2], at: now)
+                try require(told.count <= 1 - own, "a server is told of a donor that it does not have")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
             case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
                 healers[own].endReading(
