@@ -165,7 +165,11 @@ private struct Running {
         #expect(try await move(to: 2, alive: [2, 3]))
         try await nodes[1].running.stop()
         #expect(await tagMoves(to: [3], alive: [2, 3]), "the node of server 2 handed the tag over")
-        for node in [nodes[0], nodes[2]] { await node.running.kill() }
+        await nodes[0].running.kill()
+        let site3 = FailoverSite([.init(1, nodes[2].node.gossip, nodes[2].node)], metrics: PrometheusRegistry())
+        let order = try #require(HTTPRequest(.PUT, target: "/tags/vip", body: Array("3".utf8)))
+        #expect(await happens { await site3.respond(order).status == .conflict }, "node 3 has lost the majority")
+        await nodes[2].running.kill()
         for server in servers.dropFirst() { await server.running.kill() }
     }
 
@@ -187,8 +191,6 @@ private struct Running {
         #expect(await site.respond(request).status == .ok)
         (request.path, request.body) = ("/tags/vip", Array("1".utf8))
         #expect(await site.respond(request).status == .conflict, "the server is drained")
-        request.body = Array("2".utf8)
-        #expect(await site.respond(request).status == .conflict, "no other node would get the order now")
     }
 
     @Test func `a server gives up its tags after its failover node has died`() async throws {

@@ -70,8 +70,10 @@ struct FailoverStatus: Sendable {
     /// Returns why this node takes no order to move a tag; nil if it does.
     func refusal(toMove name: WireName, to server: Int32) -> String? {
         if let reason = obstacle(for: server) { return "server \(server) cannot take the tag, because \(reason)" }
-        // The order would wait for the end of the split, and then take the tag from a healthy owner.
-        let isCutOff = tags.contains { $0.flag.name == name && !hasMajority(for: $0) }
+        // The order would wait for the end of the split, and then take the tag from a healthy owner. Nodes that have yet to
+        // start ignore it (FO-9).
+        let hasLostNodes = members.contains { $0.status != .alive }
+        let isCutOff = hasLostNodes && tags.contains { $0.flag.name == name && !hasMajority(for: $0) }
         return isCutOff ? "this node does not see a majority of the nodes of the tag; ask one that does" : nil
     }
 
