@@ -1,6 +1,6 @@
 package import BINMessages
 
-/// The wait of a server for a donor whose state it has never been told (HE-31). It does no I/O and reads no clock.
+/// Decides when to tell a server of the donors that it has never heard of (HE-31). It does no I/O and reads no clock.
 package struct DonorWait: Sendable {
     private let packets: RecordPackets
     /// The time in nanoseconds at which the server is told of its donors; nil while it needs none, or has none.
@@ -25,7 +25,7 @@ package struct DonorWait: Sendable {
         due = hasDonor ? due ?? now.nanoseconds + Self.patience : nil
         guard due.map({ $0 <= now.nanoseconds }) == true else { return [] }
         due = now.nanoseconds + Self.pause
-        // The server also lacks the other states of these peers, and needs those of all to share out its pings.
+        // All peers are named, because the server needs their states to share out its pings.
         let peers = synced.mapValues { capabilities in
             let names = capabilities.filter { (1...WireName.maximumLength).contains($0.utf8.count) }
             return Array(names.sorted().prefix(Self.capabilityLimit))

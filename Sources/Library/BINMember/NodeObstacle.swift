@@ -55,7 +55,7 @@ extension ClusterNode {
         }
         // A cancelled search has found nothing out.
         guard let answer, !Task.isCancelled, member.nextHop(to: node) != node else { return nil }
-        // The search allows its own connection little time, which a distant node or a busy machine can exceed.
+        // The probe has a short timeout, so it can fail although the connection of the member is open.
         if case .notConnected = answer, connections.client(to: url)?.isConnected == true {
             return .silent(node, url, cluster: own.cluster)
         }

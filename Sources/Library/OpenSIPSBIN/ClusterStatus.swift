@@ -20,7 +20,7 @@ public struct ClusterStatus: Hashable, Sendable {
             public static let up = State(rawValue: "up")
             /// It does not answer its agent, or the other servers do not reach it.
             public static let down = State(rawValue: "down")
-            /// There is no proof of its state. That other servers list it as up is not enough.
+            /// The server has not answered the program or its agent. Reports of other servers do not prove that it runs.
             public static let unknown = State(rawValue: "unknown")
 
             public var description: String { rawValue }
