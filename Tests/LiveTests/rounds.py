@@ -53,7 +53,8 @@ class Cluster(busy.Cluster):
 
         for _ in range(8):
             with contextlib.suppress(AssertionError):
-                wait("linked", lambda: not stuck(), 6)
+                # A seed becomes a donor after five to six seconds. Freeing links then can lose a sync request.
+                wait("linked", lambda: not stuck(), 10)
                 break
             # A server can get a PONG before it has noted its PING. This frees its link.
             for server in stuck():
