@@ -59,7 +59,7 @@ extension PipeStore {
     }
 
     public func statuses(at now: ReplicaTime) -> [PipeStatus] {
-        pipes.keys.sorted().compactMap { status(of: $0, at: now) }
+        pipes.sorted.compactMap { status(of: $0.name, at: now) }
     }
 }
 

@@ -47,6 +47,20 @@ import Testing
         #expect(replica.advance(to: 1_700_000_012).isEmpty)
     }
 
+    @Test func `values that are equal only as Unicode have their own counters`() throws {
+        var replica = replica()
+        replica.apply(try counters([("caller", "zo\u{EB}", 3), ("caller", "zoe\u{308}", 4)]))
+        #expect(replica.profiles.size(of: "caller", value: "zo\u{EB}", at: now) == 3)
+        #expect(replica.profiles.size(of: "caller", at: now) == 7)
+    }
+
+    @Test func `a repeated count lasts longer, and a shorter packet repeats no other one`() throws {
+        var replica = replica()
+        replica.apply(try counters([("caller", "alice", 3), ("caller", "bob", 1)]))
+        #expect(replica.apply(try counters([("caller", "alice", 3)]), at: now.seconds + 5).isEmpty)
+        #expect(replica.profiles.size(of: "caller", at: ReplicaTime(seconds: now.seconds + 12)) == 3)
+    }
+
     @Test func `changes caused by the passing of time get sequence numbers too`() throws {
         var replica = replica()
         replica.apply(try counters([("caller", "alice", 3), ("caller", "bob", 1)]))

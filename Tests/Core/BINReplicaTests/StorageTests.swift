@@ -6,6 +6,18 @@ import Testing
 
 /// Compares the index and the arena with simple models.
 @Suite struct StorageTests {
+    @Test func `a name table has the same values as a dictionary`() {
+        var random = SeededRandom.printed()
+        var (table, model) = (NameTable<Int>(seed: 1), [String: Int]())
+        for step in 0..<5000 {
+            let name = String(wire: [0xFF] + "\(Int.random(in: 0..<1500, using: &random))".utf8)
+            #expect(table[name] == model[name])
+            if let index = table.index(of: name) { table.remove(at: index) } else { _ = table.add(step, as: name) }
+            model[name] = model[name] == nil ? step : nil
+        }
+        #expect(table.sorted.map(\.value) == model.sorted { $0.key < $1.key }.map(\.value) && table.count > 500)
+    }
+
     @Test func `the index finds the same records as a dictionary`() {
         var random = SeededRandom.printed()
         var index = RecordIndex()

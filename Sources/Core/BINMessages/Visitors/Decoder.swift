@@ -69,14 +69,33 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
         values = TextList(extent: Text(start..<cursor.offset), count: count)
     }
 
+    @inline(__always)
     public mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
-        values.removeAll(keepingCapacity: true)
         if let count {
+            values.removeAll(keepingCapacity: true)
             for _ in 0..<count { try record(&values, in: layout) }
         } else {
+            try overwrite(&values, in: layout)
             while !cursor.isAtEnd { try record(&values, in: layout) }
+        }
+    }
+
+    /// Reads records into the places of earlier ones, and removes the rest of those. Appending would cost a call for each.
+    @inline(__always)
+    private mutating func overwrite<Group: FieldGroup>(
+        _ values: inout [Group], in layout: Group.Layout
+    ) throws(WireError) {
+        guard !values.isEmpty else { return }
+        var filled = 0
+        defer { values.removeLast(values.count - filled) }
+        var places = values.mutableSpan
+        while filled < places.count, !cursor.isAtEnd {
+            var group = Group()
+            try group.fields(&self, in: layout)
+            places[filled] = group
+            filled &+= 1
         }
     }
 

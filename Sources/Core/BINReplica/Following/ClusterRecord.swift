@@ -22,7 +22,7 @@ public enum ClusterRecord: Hashable, Sendable, Identifiable {
         /// Compares records by their bytes, as servers do. Strings can be equal although their bytes differ.
         public static func == (left: ID, right: ID) -> Bool {
             guard left.kind == right.kind, left.parts == right.parts else { return false }
-            return left.kind.subject == nil || left.parts.elementsEqual(right.parts) { $0.utf8.elementsEqual($1.utf8) }
+            return left.parts.elementsEqual(right.parts) { $0.utf8.elementsEqual($1.utf8) }
         }
     }
 

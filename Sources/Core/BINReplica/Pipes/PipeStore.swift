@@ -5,15 +5,15 @@ import BINWire
 public struct PipeStore: Sendable {
     public let parameters: PipeParameters
     private let rules: PipeRules
-    private(set) var pipes: [String: PipeCounter] = [:]
+    private(set) var pipes: NameTable<PipeCounter>
     /// Whether names that are not UTF-8 are accepted.
     var keepsAllNames = false
     /// Whether pipes take the present limits of their senders. A server keeps the first one (RL-12).
     package var followsLimits = false
     private var intervalStart: ReplicaTime?
 
-    init(release: Release, parameters: PipeParameters = PipeParameters()) {
-        self.parameters = parameters
+    init(release: Release, parameters: PipeParameters, seed: UInt64) {
+        (self.parameters, pipes) = (parameters, NameTable(seed: seed))
         rules = PipeRules(release)
     }
 
@@ -32,14 +32,17 @@ public struct PipeStore: Sendable {
         _ pipe: String, limit: Int32, _ algorithm: PipeAlgorithm, load: LocalLoad = LocalLoad(), at now: ReplicaTime
     ) throws(ReplicaChange.Reason) -> Bool {
         advance(to: now)
-        if pipes[pipe] == nil {
-            guard pipes.count < parameters.pipeLimit else { throw .limit(.pipes) }
-            pipes[pipe] = PipeCounter(algorithm: algorithm, flags: .bin, limit: limit, lastUse: now)
-        }
-        pipes[pipe]?.limit = limit
-        pipes[pipe]?.lastUse = now
-        pipes[pipe]?.lastLocalUse = now
-        return pipes[pipe]?.hit(load, at: now, parameters) ?? true
+        let new = PipeCounter(algorithm: algorithm, flags: .bin, limit: limit, lastUse: now)
+        guard let index = pipes.index(of: pipe) ?? add(new, as: pipe) else { throw .limit(.pipes) }
+        pipes.values[index].limit = limit
+        pipes.values[index].lastUse = now
+        pipes.values[index].lastLocalUse = now
+        return pipes.values[index].hit(load, at: now, parameters)
+    }
+
+    /// Returns the index of the new pipe, or nil if there are too many.
+    private mutating func add(_ pipe: PipeCounter, as name: String) -> Int? {
+        pipes.count < parameters.pipeLimit ? pipes.add(pipe, as: name) : nil
     }
 
     /// Returns whether a pipe is over its limit, without counting a call; nil if the pipe does not exist.
@@ -65,7 +68,7 @@ public struct PipeStore: Sendable {
         let passed = (now.milliseconds - start.milliseconds) / interval
         guard passed > 0 else { return }
         intervalStart = start.advanced(by: passed * interval)
-        for name in Array(pipes.keys) { pipes[name]?.endInterval(gap: passed > 1, parameters) }
+        for index in pipes.values.indices { pipes.values[index].endInterval(gap: passed > 1, parameters) }
     }
 
     // MARK: Lists
@@ -76,7 +79,7 @@ public struct PipeStore: Sendable {
 
     /// Returns all pipes, ordered by name.
     public func records(at now: ReplicaTime) -> [PipeRecord] {
-        pipes.sorted { $0.key < $1.key }.map { record($0.key, $0.value, now) }
+        pipes.sorted.map { record($0.name, $0.value, now) }
     }
 
     private func record(_ name: String, _ pipe: PipeCounter, _ now: ReplicaTime) -> PipeRecord {
@@ -99,9 +102,12 @@ public struct PipeStore: Sendable {
         _ changes: inout ReplicaChanges
     ) {
         for record in records {
-            guard let (name, index) = use(record, packet, hasFlags, now, &changes) else { continue }
-            note(name, pipes.values[index].peers.set(node, record.counter, at: now), record.counter, &changes)
-            if followsLimits, followLimit(record, at: index, from: node, now) { changes.append(.pipe(name), .updated) }
+            guard let index = use(record, packet, hasFlags, now, &changes) else { continue }
+            let before = pipes.values[index].peers.set(node, record.counter, at: now)
+            note(index, before, record.counter, &changes)
+            if followsLimits, followLimit(record, at: index, from: node, now) {
+                changes.append(.pipe(pipes.name(at: index)), .updated)
+            }
         }
     }
 
@@ -110,7 +116,7 @@ public struct PipeStore: Sendable {
     /// An idle node repeats the limit of its last request. So the limit follows one node, until that is idle while
     /// another one counts, or falls silent.
     private mutating func followLimit(
-        _ record: Pipe, at index: [String: PipeCounter].Index, from node: Int32, _ now: ReplicaTime
+        _ record: Pipe, at index: Int, from node: Int32, _ now: ReplicaTime
     ) -> Bool {
         let (origin, isOther) = (pipes.values[index].limitOrigin, pipes.values[index].limit != record.limit)
         if let origin, origin != node {
@@ -130,38 +136,42 @@ public struct PipeStore: Sendable {
     ) {
         guard parameters.usesBridges else { return changes.ignore(.packet, .bridgingOff) }
         for record in aggregate.pipes {
-            guard let (name, index) = use(record, packet, true, now, &changes) else { continue }
+            guard let index = use(record, packet, true, now, &changes) else { continue }
             let before = pipes.values[index].clusters.set(aggregate.sourceCluster, record.counter, at: now)
-            note(name, before, record.counter, &changes)
+            note(index, before, record.counter, &changes)
         }
     }
 
-    /// Notes the use of a received pipe, and creates the pipe if it is new. Returns nil if the pipe is ignored.
+    /// Notes the use of a received pipe, and creates the pipe if it is new. Returns its index, or nil if it is ignored.
+    @inline(__always)
     private mutating func use(
         _ record: Pipe, _ packet: RawSpan, _ hasFlags: Bool, _ now: ReplicaTime, _ changes: inout ReplicaChanges
-    ) -> (name: String, index: [String: PipeCounter].Index)? {
-        guard let name = record.name.name(in: packet, keepsAllNames) else {
+    ) -> Int? {
+        let bytes = packet.extracting(record.name.range)
+        if let index = pipes.index(of: bytes) {
+            pipes.values[index].lastUse = now
+            return index
+        }
+        guard let name = bytes.name(keepingAll: keepsAllNames) else {
             changes.ignore(.packet, .nameNotUTF8)
             return nil
         }
-        if let index = pipes.index(forKey: name) {
-            pipes.values[index].lastUse = now
-            return (name, index)
-        }
-        guard pipes.count < parameters.pipeLimit else {
+        let new = PipeCounter(
+            algorithm: PipeAlgorithm(rawValue: record.algorithm) ?? .none,
+            flags: hasFlags ? PipeFlags(rawValue: record.flags & 3) : .bin, limit: record.limit, lastUse: now)
+        guard let index = add(new, as: name) else {
             changes.ignore(.pipe(name), .limit(.pipes))
             return nil
         }
-        pipes[name] = PipeCounter(
-            algorithm: PipeAlgorithm(rawValue: record.algorithm) ?? .none,
-            flags: hasFlags ? PipeFlags(rawValue: record.flags & 3) : .bin, limit: record.limit, lastUse: now)
         changes.append(.pipe(name), .inserted)
-        return pipes.index(forKey: name).map { (name, $0) }
+        return index
     }
 
-    private func note(_ name: String, _ before: Int32?, _ count: Int32, _ changes: inout ReplicaChanges) {
-        guard let before else { return changes.ignore(.pipe(name), .limit(.peers)) }
-        if before != count { changes.append(.pipe(name), .updated) }
+    @inline(__always)
+    private func note(_ index: Int, _ before: Int32?, _ count: Int32, _ changes: inout ReplicaChanges) {
+        guard before != count else { return }
+        let subject = ReplicaChange.Subject.pipe(pipes.name(at: index))
+        if before == nil { changes.ignore(subject, .limit(.peers)) } else { changes.append(subject, .updated) }
     }
 
     // MARK: Broadcasts
@@ -170,7 +180,7 @@ public struct PipeStore: Sendable {
     public mutating func round(at now: ReplicaTime) -> [PipeCount] {
         advance(to: now)
         var counts: [PipeCount] = []
-        for (name, pipe) in pipes.sorted(by: { $0.key < $1.key }) {
+        for (name, pipe) in pipes.sorted {
             guard rules.sendsFlaggedOnly ? pipe.flags.contains(.bin) : !pipe.flags.contains(.cachedb) else { continue }
             if rules.leavesUnusedOut {
                 guard let use = pipe.lastLocalUse, use.advanced(by: parameters.pipeExpiry) >= now else { continue }
@@ -184,7 +194,7 @@ public struct PipeStore: Sendable {
     public mutating func bridgeRound(at now: ReplicaTime) -> [PipeCount] {
         advance(to: now)
         var counts: [PipeCount] = []
-        for (name, pipe) in pipes.sorted(by: { $0.key < $1.key })
+        for (name, pipe) in pipes.sorted
         where pipe.algorithm == .tailDrop && pipe.flags.contains(.bin) {
             var count = count(name, pipe)
             count.count = Int32(clamping: pipe.current + pipe.peers.sum(at: now, expiry: parameters.peerExpiry))
@@ -199,7 +209,8 @@ public struct PipeStore: Sendable {
     /// and unused pipes (RL-17).
     mutating func expire(at now: ReplicaTime, into changes: inout ReplicaChanges) {
         advance(to: now)
-        for (name, pipe) in pipes {
+        for index in pipes.values.indices.reversed() {
+            let pipe = pipes.values[index]
             let isOver: Bool
             switch rules.expiryMargin {
             case .none: isOver = pipe.lastUse.advanced(by: parameters.pipeExpiry) < now
@@ -212,11 +223,11 @@ public struct PipeStore: Sendable {
                 isOver = isUnusedHere(pipe, now) && pipe.lastUse.advanced(by: expiry) < now
             }
             if isOver {
-                pipes[name] = nil
-                changes.append(.pipe(name), .expired)
+                changes.append(.pipe(pipes.name(at: index)), .expired)
+                pipes.remove(at: index)
             } else if pipe.hasExpiredPeers(at: now, parameters) {
-                pipes[name]?.forgetPeers(at: now, parameters)
-                changes.append(.pipe(name), .updated)
+                pipes.values[index].forgetPeers(at: now, parameters)
+                changes.append(.pipe(pipes.name(at: index)), .updated)
             }
         }
     }

@@ -37,12 +37,13 @@ public struct ProfileStore: Sendable {
         var hasValues: Bool
         var isReplicated: Bool
         /// The counters by value. A profile without values has one counter, under the empty value.
-        var counters: [String: Counter] = [:]
+        var counters: NameTable<Counter>
     }
 
-    private typealias Index = [String: Profile].Index
-
-    private var profiles: [String: Profile] = [:]
+    /// The profiles in order of arrival.
+    private var profiles: NameTable<Profile>
+    var order: [String] { profiles.values.indices.map(profiles.name) }
+    private let seed: UInt64
     private let takesAnyProfile: Bool
     /// Whether a profile that is not replicated ends the processing of a packet, as in all releases except 2.3.
     private let leavesPacketAtLocalProfile: Bool
@@ -52,19 +53,21 @@ public struct ProfileStore: Sendable {
     /// Whether a count of 0 creates a counter.
     package var keepsZeros = false
     private var valueCount = 0
-    /// The names of the profiles in order of arrival.
-    private(set) var order: [String] = []
 
     /// `definitions` lists the accepted profiles. If it is nil, all profiles are accepted.
     /// The first count of a profile then shows whether the profile has values.
-    init(_ definitions: [ProfileDefinition]? = nil, release: Release, limits: ProfileLimits = ProfileLimits()) {
+    init(_ definitions: [ProfileDefinition]?, release: Release, limits: ProfileLimits, seed: UInt64) {
         takesAnyProfile = definitions == nil
         leavesPacketAtLocalProfile = !(release.major == 2 && release.minor == 3)
-        self.limits = limits
+        (self.limits, self.seed, profiles) = (limits, seed, NameTable(seed: seed))
         for definition in definitions ?? [] {
-            profiles[definition.name] = Profile(
-                hasValues: definition.hasValues, isReplicated: definition.isReplicated)
-            order.append(definition.name)
+            let profile = Profile(
+                hasValues: definition.hasValues, isReplicated: definition.isReplicated, counters: NameTable(seed: seed))
+            if let known = profiles.index(of: definition.name) {
+                profiles.values[known] = profile
+            } else {
+                _ = profiles.add(profile, as: definition.name)
+            }
         }
     }
 
@@ -82,21 +85,24 @@ public struct ProfileStore: Sendable {
 
     /// Returns the counts of a profile, or of one value if the profile has values. Unknown profiles have the count 0.
     public func record(of profile: String, value: String?, at now: ReplicaTime) -> ProfileRecord {
-        let counter = profiles[profile]?.counters[value ?? ""] ?? Counter()
-        return ProfileRecord(
-            profile: profile, value: value, total: total(counter, now),
-            nodes: counter.peers.counts(at: now, expiry: limits.expiry), time: now)
+        record(profile, value, profiles[profile]?.counters[value ?? ""] ?? Counter(), now)
     }
 
     /// Returns the counts of all profiles. Profiles are in order of arrival, their values in alphabetical order.
     public func records(at now: ReplicaTime) -> [ProfileRecord] {
-        order.flatMap { name in values(of: name).map { record(of: name, value: $0, at: now) } }
+        profiles.values.indices.flatMap { counters(of: $0).map { record($0.profile, $0.value, $0.counter, now) } }
     }
 
-    /// Returns the known values of a profile in alphabetical order; nil stands for a profile without values.
-    private func values(of name: String) -> [String?] {
-        guard let profile = profiles[name] else { return [] }
-        return profile.counters.keys.sorted().map { profile.hasValues ? $0 : nil }
+    private func record(_ profile: String, _ value: String?, _ counter: Counter, _ now: ReplicaTime) -> ProfileRecord {
+        ProfileRecord(
+            profile: profile, value: value, total: total(counter, now),
+            nodes: counter.peers.counts(at: now, expiry: limits.expiry), time: now)
+    }
+
+    /// Returns the counters of a profile, with their values in alphabetical order. The value is nil if the profile has none.
+    private func counters(of index: Int) -> [(profile: String, value: String?, counter: Counter)] {
+        let (name, profile) = (profiles.name(at: index), profiles.values[index])
+        return profile.counters.sorted.map { (name, profile.hasValues ? $0.name : nil, $0.value) }
     }
 
     /// The number of counters: one per value, and one per profile without values.
@@ -113,63 +119,76 @@ public struct ProfileStore: Sendable {
         _ message: ProfileCounters, _ packet: RawSpan, from node: Int32, at now: ReplicaTime,
         _ changes: inout ReplicaChanges
     ) {
-        // The counts of one profile follow each other, so its name is read and looked up once.
-        var current: (text: Text, name: String, index: Index?)?
+        // The counts of one profile follow each other, so its name is looked up once.
+        var (current, index) = (Text?.none, Int?.none)
         for record in message.profiles {
-            if current.map({ $0.text.isEqual(record.profile, in: packet) }) != true {
-                current = record.profile.name(in: packet, keepsAllNames).map {
-                    (record.profile, $0, profiles.index(forKey: $0))
-                }
+            let (name, value) = (packet.extracting(record.profile.range), packet.extracting(record.value.range))
+            if index == nil || current.map({ name.isEqual(packet.extracting($0.range)) }) != true {
+                (current, index) = (record.profile, profiles.index(of: name))
             }
-            guard let name = current?.name, let text = record.value.name(in: packet, keepsAllNames) else {
+            if let index, repeats(record, value, in: index, from: node, at: now) { continue }
+            guard let name = name.name(keepingAll: keepsAllNames), let text = value.name(keepingAll: keepsAllNames)
+            else {
                 changes.ignore(.packet, .nameNotUTF8)
                 continue
             }
-            let value = record.hasValue != 0 ? text : nil
+            let subject = ReplicaChange.Subject.profile(name, value: record.hasValue != 0 ? text : nil)
             do throws(ReplicaChange.Reason) {
-                if current?.index == nil {
-                    if record.counter == 0, takesAnyProfile, !keepsZeros { throw .nothingToTakeBack }
-                    try add(name, hasValues: value != nil)
-                    current?.index = profiles.index(forKey: name)
-                }
-                if let index = current?.index,
-                    let action = try apply(record.counter, of: node, to: value, in: index, at: now)
-                {
-                    changes.append(.profile(name, value: value), action)
+                if index == nil, record.counter == 0, takesAnyProfile, !keepsZeros { throw .nothingToTakeBack }
+                let index = if let index { index } else { try add(name, hasValues: record.hasValue != 0) }
+                if let action = try apply(record, to: text, in: index, from: node, at: now) {
+                    changes.append(subject, action)
                 }
             } catch {
-                changes.ignore(.profile(name, value: value), error)
+                changes.ignore(subject, error)
                 if error == .profileNotReplicated, leavesPacketAtLocalProfile { return }
             }
         }
     }
 
-    /// Adds a profile that is not in the configuration.
-    private mutating func add(_ name: String, hasValues: Bool) throws(ReplicaChange.Reason) {
+    /// Returns whether a peer sends the same count again, as most do. That only renews its time.
+    @inline(__always)
+    private mutating func repeats(
+        _ record: ProfileCounter, _ value: RawSpan, in index: Int, from node: Int32, at now: ReplicaTime
+    ) -> Bool {
+        guard profiles.values[index].hasValues == (record.hasValue != 0),
+            let place = profiles.values[index].counters.index(of: value)
+        else { return false }
+        return profiles.values[index].counters.values[place].peers.renew(node, record.counter, at: now)
+    }
+
+    /// Adds a profile that is not in the configuration, and returns its index.
+    private mutating func add(_ name: String, hasValues: Bool) throws(ReplicaChange.Reason) -> Int {
         guard takesAnyProfile else { throw .unknownProfile }
-        guard profiles.count < limits.profiles else { throw .limit(.profiles) }
-        profiles[name] = Profile(hasValues: hasValues, isReplicated: true)
-        order.append(name)
+        let profile = Profile(hasValues: hasValues, isReplicated: true, counters: NameTable(seed: seed))
+        guard profiles.count < limits.profiles, let index = profiles.add(profile, as: name) else {
+            throw .limit(.profiles)
+        }
+        return index
+    }
+
+    /// Adds a counter to the profile at `index`, and returns its own index.
+    private mutating func addCounter(_ value: String, to index: Int) throws(ReplicaChange.Reason) -> Int {
+        guard valueCount < limits.values, let place = profiles.values[index].counters.add(Counter(), as: value) else {
+            throw .limit(.profileValues)
+        }
+        valueCount += 1
+        return place
     }
 
     /// Sets the count of a peer for a value of the profile at `index`. Returns nil if that changes nothing.
     private mutating func apply(
-        _ count: Int32, of node: Int32, to value: String?, in index: Index, at now: ReplicaTime
+        _ record: ProfileCounter, to value: String, in index: Int, from node: Int32, at now: ReplicaTime
     ) throws(ReplicaChange.Reason) -> ReplicaChange.Action? {
         guard profiles.values[index].isReplicated else { throw .profileNotReplicated }
-        guard profiles.values[index].hasValues == (value != nil) else { throw .profileKindDiffers }
-        let key = value ?? ""
-        if let place = profiles.values[index].counters.index(forKey: key) {
-            guard let before = profiles.values[index].counters.values[place].peers.set(node, count, at: now) else {
-                throw .limit(.peers)
-            }
-            return before == count ? nil : .updated
+        guard profiles.values[index].hasValues == (record.hasValue != 0) else { throw .profileKindDiffers }
+        let known = profiles.values[index].counters.index(of: value)
+        guard known != nil || record.counter != 0 || keepsZeros else { throw .nothingToTakeBack }
+        let place = if let known { known } else { try addCounter(value, to: index) }
+        guard let before = profiles.values[index].counters.values[place].peers.set(node, record.counter, at: now) else {
+            throw .limit(.peers)
         }
-        guard count != 0 || keepsZeros else { throw .nothingToTakeBack }
-        guard valueCount < limits.values else { throw .limit(.profileValues) }
-        valueCount += 1
-        _ = profiles.values[index].counters[key, default: Counter()].peers.set(node, count, at: now)
-        return .inserted
+        return known == nil ? .inserted : before == record.counter ? nil : .updated
     }
 
     // MARK: Counts of this node
@@ -180,57 +199,46 @@ public struct ProfileStore: Sendable {
     public mutating func setOwn(_ profile: String, value: String? = nil, count: Int32) throws(ReplicaChange.Reason)
         -> Bool
     {
-        if profiles[profile] == nil { try add(profile, hasValues: value != nil) }
-        guard profiles[profile]?.hasValues == (value != nil) else { throw .profileKindDiffers }
-        let key = value ?? ""
-        if profiles[profile]?.counters[key] == nil {
-            guard count != 0 else { return false }
-            guard valueCount < limits.values else { throw .limit(.profileValues) }
-            valueCount += 1
-        }
-        let before = profiles[profile]?.counters[key]?.own ?? 0
-        profiles[profile]?.counters[key, default: Counter()].own = count
+        let index =
+            if let index = profiles.index(of: profile) { index } else { try add(profile, hasValues: value != nil) }
+        guard profiles.values[index].hasValues == (value != nil) else { throw .profileKindDiffers }
+        let known = profiles.values[index].counters.index(of: value ?? "")
+        guard known != nil || count != 0 else { return false }
+        let place = if let known { known } else { try addCounter(value ?? "", to: index) }
+        let before = exchange(&profiles.values[index].counters.values[place].own, with: count)
         return before > 0 && count == 0 && value != nil
     }
 
     /// Returns this node's counts to broadcast. Values that only peers use have the count 0 (DL-28).
     public func round() -> [ProfileCount] {
-        order.filter { profiles[$0]?.isReplicated == true }.flatMap { name in
-            values(of: name).map { value in
-                ProfileCount(profile: name, value: value, count: profiles[name]?.counters[value ?? ""]?.own ?? 0)
-            }
+        profiles.values.indices.filter { profiles.values[$0].isReplicated }.flatMap(counters).map {
+            ProfileCount(profile: $0.profile, value: $0.value, count: $0.counter.own)
         }
     }
 
     /// Removes expired counts of peers, and values without dialogs on any node (DL-30).
     mutating func clean(at now: ReplicaTime, into changes: inout ReplicaChanges) {
-        for name in order {
-            // Collects the values first. A change inside the first loop would duplicate all counters of the profile.
-            var due: [String] = []
-            let hasValues = profiles[name]?.hasValues == true
-            for (value, counter) in profiles[name]?.counters ?? [:]
-            where counter.peers.hasExpired(at: now, expiry: limits.expiry) || hasValues && total(counter, now) == 0 {
-                due.append(value)
-            }
-            for value in due.sorted() {
-                profiles[name]?.counters[value]?.peers.forget(at: now, expiry: limits.expiry)
-                let subject = ReplicaChange.Subject.profile(name, value: hasValues ? value : nil)
-                guard hasValues, size(of: name, value: value, at: now) == 0 else {
-                    changes.append(subject, .updated)
-                    continue
+        for index in profiles.values.indices {
+            let (name, hasValues) = (profiles.name(at: index), profiles.values[index].hasValues)
+            for value in dueValues(of: profiles.values[index], now) {
+                guard let place = profiles.values[index].counters.index(of: value) else { continue }
+                profiles.values[index].counters.values[place].peers.forget(at: now, expiry: limits.expiry)
+                let isOver = hasValues && total(profiles.values[index].counters.values[place], now) == 0
+                if isOver {
+                    profiles.values[index].counters.remove(at: place)
+                    valueCount -= 1
                 }
-                profiles[name]?.counters[value] = nil
-                valueCount -= 1
-                changes.append(subject, .expired)
+                changes.append(.profile(name, value: hasValues ? value : nil), isOver ? .expired : .updated)
             }
         }
     }
-}
 
-extension Text {
-    /// Returns whether two texts of a packet have the same bytes.
-    fileprivate func isEqual(_ other: Text, in packet: RawSpan) -> Bool {
-        guard let own = try? bytes(in: packet), let others = try? other.bytes(in: packet) else { return false }
-        return own.isEqual(others)
+    /// Returns the values that have expired counts or no dialogs, in alphabetical order.
+    private func dueValues(of profile: Profile, _ now: ReplicaTime) -> [String] {
+        let counters = profile.counters.values
+        return counters.indices.filter {
+            counters[$0].peers.hasExpired(at: now, expiry: limits.expiry)
+                || profile.hasValues && total(counters[$0], now) == 0
+        }.map(profile.counters.name).sorted()
     }
 }

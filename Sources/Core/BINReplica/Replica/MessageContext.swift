@@ -29,10 +29,9 @@ struct MessageContext<Layout>: ~Escapable {
 typealias ContactMessage = MessageContext<ContactLayout>
 typealias DialogMessage = MessageContext<DialogLayout>
 
-extension Text {
+extension RawSpan {
     /// Returns the name of a counter; nil if it is not UTF-8, unless `keepsAll` is true.
-    func name(in packet: RawSpan, _ keepsAll: Bool) -> String? {
-        guard keepsAll, let bytes = try? bytes(in: packet) else { return string(in: packet) }
-        return String(wire: bytes)
+    func name(keepingAll keepsAll: Bool) -> String? {
+        keepsAll || validatedString() != nil ? String(wire: self) : nil
     }
 }

@@ -22,6 +22,16 @@ struct PeerCounts: Sendable {
         return 0
     }
 
+    /// Notes that a peer has repeated its count. Returns false, and changes nothing, if it had another one or none.
+    @inline(__always)
+    mutating func renew(_ peer: Int32, _ count: Int32, at now: ReplicaTime) -> Bool {
+        guard let index = slots.firstIndex(where: { $0.peer == peer }), slots[index].count == count else {
+            return false
+        }
+        slots[index].arrival = now
+        return true
+    }
+
     /// Returns the count of a peer; nil if it has none that is at most `expiry` milliseconds old.
     func count(of peer: Int32, at now: ReplicaTime, expiry: UInt64) -> Int32? {
         slots.first { $0.peer == peer && $0.arrival.advanced(by: expiry) >= now }?.count

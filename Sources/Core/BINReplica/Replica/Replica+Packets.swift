@@ -58,11 +58,15 @@ extension Replica {
             dialogs.apply(value, DialogMessage(bytes, layout, sender: sender, now: seconds), &changes)
 
         case .profileCounters:
-            let (counters, _) = try read(ProfileCounters.self, packet, layouts.profile, own: own.profile)
-            profiles.apply(counters, bytes, from: sender, at: time, &changes)
+            let layout = try layout(ProfileCounters.self, packet.version, layouts.profile, own: own.profile)
+            try Replica.read { () throws(WireError) in
+                try profileCounters.decode(bytes, range: packet.body, in: layout)
+            }
+            profiles.apply(profileCounters, bytes, from: sender, at: time, &changes)
         case .pipeCounters:
-            let (counters, layout) = try read(PipeCounters.self, packet, layouts.pipe, own: own.pipe)
-            pipes.apply(counters.pipes, bytes, from: sender, hasFlags: layout.hasFlags, at: time, &changes)
+            let layout = try layout(PipeCounters.self, packet.version, layouts.pipe, own: own.pipe)
+            try Replica.read { () throws(WireError) in try pipeCounters.decode(bytes, range: packet.body, in: layout) }
+            pipes.apply(pipeCounters.pipes, bytes, from: sender, hasFlags: layout.hasFlags, at: time, &changes)
         case .pipeAggregateEdge:
             let (edge, _) = try read(PipeAggregateEdge.self, packet, layouts.pipe, own: own.pipe)
             pipes.apply(edge.content, bytes, at: time, &changes)

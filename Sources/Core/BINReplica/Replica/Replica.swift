@@ -63,9 +63,11 @@ public struct Replica: Sendable {
     private(set) var messages: ReleaseMessages
     private var otherMessages: [Release: ReleaseMessages] = [:]
     let ownLayouts: ReplicationLayouts
-    // Decoding reuses these two messages for each packet, because they are large.
+    // Decoding reuses these messages for each packet, because they are large or have arrays.
     var contactInsert = ContactInsert()
     var contactUpdate = ContactUpdate()
+    var profileCounters = ProfileCounters()
+    var pipeCounters = PipeCounters()
 
     public init(_ configuration: ReplicaConfiguration) {
         self.configuration = configuration
@@ -81,8 +83,9 @@ public struct Replica: Sendable {
         dialogs = DialogStore(
             DialogRules(release, buckets: configuration.dialogBuckets), limits: configuration.dialogLimits,
             sockets: configuration.sockets)
-        profiles = ProfileStore(configuration.profiles, release: release, limits: configuration.profileLimits)
-        pipes = PipeStore(release: release, parameters: configuration.pipeParameters)
+        profiles = ProfileStore(
+            configuration.profiles, release: release, limits: configuration.profileLimits, seed: configuration.seed)
+        pipes = PipeStore(release: release, parameters: configuration.pipeParameters, seed: configuration.seed)
         messages = ReleaseMessages(release)
         ownLayouts = messages.layouts
     }
