@@ -1,6 +1,7 @@
 /// Finds the records on which this node and another one disagree. It descends only into ranges with different sums.
 ///
-/// Send ``questions``, and pass the answers to ``take(_:)``, until no question is left.
+/// Send ``questions``, and pass the answers to ``take(_:comparing:)``, until no question is left. Each step may use a later
+/// digest (AG-12).
 package struct DigestWalk: Sendable {
     /// A record that only one of the two nodes has.
     package struct Difference: Hashable, Sendable {
@@ -16,20 +17,23 @@ package struct DigestWalk: Sendable {
     private static let messageLimit = 4096
 
     package private(set) var differences: [Difference] = []
-    private let own: RecordDigest
+    package private(set) var questions: [RecordDigest.Question] = []
     /// The ranges that are still to compare, the next one last.
     private var open = [RecordDigest.Range.all]
     private var messages = 0
 
-    package init(_ own: RecordDigest) { self.own = own }
+    package init(_ own: RecordDigest) { prepareQuestions(own) }
 
-    package var questions: [RecordDigest.Question] {
-        guard differences.count < Self.differenceLimit, messages < Self.messageLimit else { return [] }
-        return open.suffix(Self.questionLimit).reversed().map { .init(range: $0, sum: own.sum(of: $0)) }
+    private mutating func prepareQuestions(_ own: RecordDigest) {
+        let goesOn = differences.count < Self.differenceLimit && messages < Self.messageLimit
+        questions = open.suffix(goesOn ? Self.questionLimit : 0).reversed().map {
+            .init(range: $0, sum: own.sum(of: $0))
+        }
     }
 
     /// Takes the answers to the first ``questions``.
-    package mutating func take(_ answers: [RecordDigest.Answer]) throws(AgentFault) {
+    package mutating func take(_ answers: [RecordDigest.Answer], comparing own: RecordDigest) throws(AgentFault) {
+        defer { prepareQuestions(own) }
         let asked = questions.prefix(answers.count).map(\.range)
         guard !answers.isEmpty, asked.count == answers.count else { throw .malformed }
         messages += 1
@@ -41,13 +45,12 @@ package struct DigestWalk: Sendable {
                 guard sums.count == 16, range.depth < 16 else { throw .malformed }
                 open += zip(range.parts, sums).filter { own.sum(of: $0) != $1 }.map(\.0)
             case .entries(let others):
-                guard others.allSatisfy({ (range.first...range.last).contains($0.hash) }) else { throw .malformed }
-                let entries = own.entries(in: range)
-                let (mine, theirs) = (Set(entries.map(\.hash)), Set(others.map(\.hash)))
-                differences += entries.filter { !theirs.contains($0.hash) }.prefix(Self.differenceLimit).map {
+                guard others.allSatisfy({ range.hashes.contains($0.hash) }) else { throw .malformed }
+                let (mine, theirs) = (own.entries(in: range, limit: Self.differenceLimit), Set(others.map(\.hash)))
+                differences += mine.filter { !theirs.contains($0.hash) }.map {
                     Difference(entry: $0, isOwn: true)
                 }
-                differences += others.filter { !mine.contains($0.hash) }.map { Difference(entry: $0, isOwn: false) }
+                differences += others.filter { !own.has($0.hash) }.map { Difference(entry: $0, isOwn: false) }
             }
             guard differences.count < Self.differenceLimit else { return }
         }

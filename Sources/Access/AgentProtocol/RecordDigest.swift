@@ -1,4 +1,4 @@
-import BINWire
+package import BINReplica
 
 /// The records of one node as hashes, with a sum for each range of them (Spec/extensions/agent.md, AG-9 to AG-12).
 package struct RecordDigest: Sendable {
@@ -16,7 +16,7 @@ package struct RecordDigest: Sendable {
         }
 
         /// - Parameter identity: the parts of a `ClusterRecord.ID`.
-        package init(identity: [String], name: String) { self.init(hash: RecordDigest.hash(of: identity), name: name) }
+        package init(identity: [String], name: String) { self.init(hash: TextsHash(identity).value, name: name) }
     }
 
     /// The hashes that begin with the same hexadecimal digits.
@@ -27,7 +27,7 @@ package struct RecordDigest: Sendable {
 
         static let all = Range(first: 0, depth: 0)
 
-        var last: UInt64 { first | UInt64.max >> (4 * depth) }
+        var hashes: ClosedRange<UInt64> { first...first | UInt64.max >> (4 * depth) }
 
         /// The 16 ranges with one more digit; none for a single hash.
         var parts: [Range] {
@@ -52,46 +52,36 @@ package struct RecordDigest: Sendable {
     /// The largest number of records in one ``Answer``.
     static let entryLimit = 16
 
-    /// Ordered by their hashes, without duplicates.
-    private let entries: [Entry]
-    /// The sums of the hashes before each position, modulo 2⁶⁴.
-    private let sums: [UInt64]
+    private let hashes: RecordHashes
+    /// The Unix time at which the records are valid.
+    private let seconds: UInt64
+    private let name: @Sendable (RecordHashes.Item) -> String
 
     package init(_ records: [Entry]) {
-        var (entries, sums) = ([Entry](), [UInt64(0)])
-        for entry in records.sorted(by: { $0.hash < $1.hash }) where entry.hash != entries.last?.hash {
-            sums.append(sums[entries.count] &+ entry.hash)
-            entries.append(entry)
-        }
-        (self.entries, self.sums) = (entries, sums)
+        var hashes = RecordHashes()
+        for (index, entry) in records.enumerated() { hashes.insert(.init(hash: entry.hash, place: UInt32(index))) }
+        (self.hashes, seconds, name) = (hashes, 0, { records[Int($0.place)].name })
     }
 
-    package var count: Int { entries.count }
-
-    /// Returns the hash of some texts, which is the same in every process.
-    package static func hash(of parts: [String]) -> UInt64 {
-        var hash = FNVHash()
-        for part in parts {
-            hash.combine(part.utf8)
-            hash.combine(CollectionOfOne(UInt8(0)))
-        }
-        // The last steps of SplitMix64 spread similar names over all ranges.
-        var value = (hash.value ^ hash.value >> 30) &* 0xBF58_476D_1CE4_E5B9
-        value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
-        return value ^ value >> 31
+    /// Creates the digest of the contacts that are valid at a Unix time.
+    ///
+    /// It has a snapshot of the store. So do not keep it: the store would copy each part that changes meanwhile.
+    package init(_ contacts: ContactStore, at seconds: UInt64) {
+        (hashes, self.seconds, name) = (contacts.hashes, seconds, { contacts.name(of: $0) })
     }
 
     /// Answers as many questions as fit into one message, and at least one.
     package func answers(to questions: [Question]) -> [Answer] {
         var (answers, bytes) = ([Answer](), 0)
         for question in questions {
-            let found = entries(in: question.range)
-            if sum(of: question.range) == question.sum {
+            let total = hashes.total(in: question.range.hashes, at: seconds)
+            if total.sum == question.sum {
                 answers.append(.equal)
-            } else if found.count > Self.entryLimit {
+            } else if total.count > Self.entryLimit {
                 answers.append(.parts(question.range.parts.map(sum)))
             } else {
-                answers.append(.entries(Array(found)))
+                let found = entries(in: question.range)
+                answers.append(.entries(found))
                 // JSON needs up to six bytes for a byte.
                 bytes += found.reduce(0) { $0 + 24 + 6 * min($1.name.utf8.count, 2 * Entry.nameLimit) }
             }
@@ -100,22 +90,14 @@ package struct RecordDigest: Sendable {
         return answers
     }
 
-    func sum(of range: Range) -> UInt64 {
-        let found = entries(in: range)
-        return sums[found.endIndex] &- sums[found.startIndex]
-    }
+    func sum(of range: Range) -> UInt64 { hashes.total(in: range.hashes, at: seconds).sum }
 
-    func entries(in range: Range) -> ArraySlice<Entry> {
-        entries[position { $0 >= range.first }..<position { $0 > range.last }]
-    }
+    func has(_ hash: UInt64) -> Bool { hashes.total(in: hash...hash, at: seconds).count > 0 }
 
-    /// Returns the position of the first hash that passes a test which all later ones pass, too.
-    private func position(where passes: (UInt64) -> Bool) -> Int {
-        var (low, high) = (0, entries.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if passes(entries[middle].hash) { high = middle } else { low = middle + 1 }
+    /// Returns the first records in a range.
+    func entries(in range: Range, limit: Int = entryLimit) -> [Entry] {
+        hashes.items(in: range.hashes, at: seconds, limit: limit).prefix(limit).map {
+            Entry(hash: $0.hash, name: name($0))
         }
-        return low
     }
 }

@@ -8,8 +8,11 @@ package struct FNVHash {
     package init(_ bytes: some Sequence<UInt8>) { combine(bytes) }
 
     package mutating func combine(_ bytes: some Sequence<UInt8>) {
-        for byte in bytes { value = (value ^ UInt64(byte)) &* FNVHash.prime }
+        for byte in bytes { combine(byte: byte) }
     }
+
+    @inline(__always)
+    package mutating func combine(byte: UInt8) { value = (value ^ UInt64(byte)) &* FNVHash.prime }
 
     /// Adds a 64-bit word in one step. This is faster than adding its eight bytes, but gives a different hash.
     @inline(__always)

@@ -23,7 +23,7 @@ struct OneReading: Sendable {
 extension LiveClusterObserver {
     /// Begins to compare the data of all nodes. Until ``endComparison()``, syncs that the member gets are kept.
     public mutating func beginComparison() {
-        comparison = OneReading(copies: NodeCopies(release: release, listsFields: true))
+        comparison = OneReading(copies: NodeCopies(release: release, isWatched: true))
     }
 
     /// Records that the node sent all its data of a capability.

@@ -33,7 +33,7 @@ func digest(_ names: some Sequence<String>) -> RecordDigest {
             guard case .compare(_, let questions) = try pass(.compare(.contact, walk.questions)),
                 case .compared(let answers) = try pass(.compared(other.answers(to: questions)))
             else { throw AgentFault.malformed }
-            try walk.take(answers)
+            try walk.take(answers, comparing: own)
         }
         let names = Dictionary(grouping: walk.differences, by: \.isOwn).mapValues { Set($0.map(\.entry.name)) }
         return (names[true] ?? [], names[false] ?? [], bytes)
@@ -65,18 +65,21 @@ func digest(_ names: some Sequence<String>) -> RecordDigest {
     }
 
     @Test func `hashes are those of the specification`() {
-        #expect(RecordDigest.hash(of: ["location", "alice", "sip:alice@192.0.2.1", "c1"]) == 0xF37E_2797_8EA6_ACF6)
+        #expect(TextsHash(["location", "alice", "sip:alice@192.0.2.1", "c1"]).value == 0xF37E_2797_8EA6_ACF6)
     }
 
     @Test func `answers that never end, or leave their range, are refused`() throws {
-        var walk = DigestWalk(digest(["a"]))
-        #expect(throws: AgentFault.malformed) { try walk.take([]) }
+        let (one, none) = (digest(["a"]), digest([]))
+        var walk = DigestWalk(one)
+        #expect(throws: AgentFault.malformed) { try walk.take([], comparing: one) }
         #expect(throws: AgentFault.malformed) {
-            for _ in 0...16 { try walk.take([.parts(Array(repeating: 1, count: 16))]) }
+            for _ in 0...16 { try walk.take([.parts(Array(repeating: 1, count: 16))], comparing: one) }
         }
-        walk = DigestWalk(digest([]))
-        try walk.take([.parts([1] + Array(repeating: 0, count: 15))])
-        #expect(throws: AgentFault.malformed) { try walk.take([.entries([.init(hash: .max, name: "a")])]) }
+        walk = DigestWalk(none)
+        try walk.take([.parts([1] + Array(repeating: 0, count: 15))], comparing: none)
+        #expect(throws: AgentFault.malformed) {
+            try walk.take([.entries([.init(hash: .max, name: "a")])], comparing: none)
+        }
     }
 }
 

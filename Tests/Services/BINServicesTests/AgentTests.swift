@@ -34,12 +34,12 @@ import Testing
 
     @Test func `each agent derives the same outliers from its own comparisons`() throws {
         let users: [Int32: [String]] = [1: ["all", "only1"], 2: ["all", "not1"], 3: ["all", "not1"]]
-        let digests = users.mapValues { RecordDigest(data(1, $0).nodes[0].entries(of: .contact)) }
+        let digests = users.mapValues { data(1, $0).nodes[0].digest(of: .contact) }
         for (own, digest) in digests {
             var table = HostTable(absence: "")
             for (id, other) in digests where id != own {
                 var walk = DigestWalk(digest)
-                while !walk.questions.isEmpty { try walk.take(other.answers(to: walk.questions)) }
+                while !walk.questions.isEmpty { try walk.take(other.answers(to: walk.questions), comparing: digest) }
                 table.note(HostReport(), of: peer(id), at: .zero)
                 for second in [0, 10] {
                     table.compare(.contact, with: id) { $0.note(walk.differences, at: .seconds(second)) }
@@ -120,7 +120,7 @@ import Testing
             let page = try all.page(search)
             #expect(page.isComplete && (try? AgentMessage(.found(page), number: 1, node: 2).encoded()) != nil)
             let node = try #require(ClusterData.Node(2, page))
-            found += node.entries(of: .contact).map(\.name)
+            found += node.contacts.registered(at: 0).compactMap { node.contacts.copy(of: $0)?.aor.name }
             (search.after, pages) = (page.next, pages + 1)
         } while search.after != nil && pages < 100
         #expect(found.sorted() == users.filter { $0.hasPrefix("even") }.sorted() && pages > 1)

@@ -40,7 +40,7 @@ extension RawSpan {
 
     /// Whether the span has only ASCII characters other than NUL.
     @inline(__always)
-    var isPlain: Bool { isPlain(Text(0..<byteCount)) }
+    package var isPlain: Bool { isPlain(Text(0..<byteCount)) }
 
     /// Whether all bytes are printable ASCII characters.
     package var isPrintableASCII: Bool { isPrintableASCII { _ in 0 } }

@@ -46,6 +46,7 @@ extension ContactStore {
         if marks.isSuperset(of: [.live, .deleted]) {
             // Strict mode: the contact was deleted with a lower CSeq before. A tombstone keeps that CSeq.
             unlinkDue(place)
+            unlinkHash(place)
             arena.store16(place, ContactField.marks, marks.subtracting(.live).rawValue)
             count(of: aor, contacts: 0, live: -1)
             linkDue(place, now &+ limits.deletionMemory)

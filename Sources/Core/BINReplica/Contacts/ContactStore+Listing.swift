@@ -12,9 +12,5 @@ extension ContactStore {
     }
 
     /// Returns the number of contacts that are registered at a time in seconds since 1970.
-    package func registeredCount(at seconds: UInt64) -> Int {
-        var count = 0
-        forEachAoR { count += contacts(of: $0).count { contact($0)?.isValid(at: seconds) == true } }
-        return count
-    }
+    package func registeredCount(at seconds: UInt64) -> Int { hashes.total(at: seconds).count }
 }

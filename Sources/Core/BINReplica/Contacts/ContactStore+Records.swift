@@ -169,6 +169,7 @@ extension ContactStore {
         arena.store32(place, ContactField.next, arena.load32(list, link))
         arena.store32(list, link, place)
         linkDue(place, due)
+        linkHash(place)
         count(of: aor, contacts: 1, live: numbers.marks.contains(.live) ? 1 : 0)
         return place
     }
@@ -196,6 +197,7 @@ extension ContactStore {
         }
         unlinkDue(place)
         unlinkKeys(place)
+        unlinkHash(place)
         let isLive = marks(place).contains(.live)
         count(of: aor, contacts: -1, live: isLive ? -1 : 0)
         deleted.append(

@@ -17,6 +17,8 @@ public struct ContactStore: Sendable {
     var uris = RecordIndex()
     var calls = RecordIndex()
     let hasContactIndexes: Bool
+    /// Nil without ``ReplicaConfiguration/keepsHashes``.
+    var keptHashes: RecordHashes?
     var wheel = DueWheel()
     var empties = EmptyAoRs()
     /// The names of the contact tables. Each AoR stores the index of its table.
@@ -65,7 +67,7 @@ public struct ContactStore: Sendable {
 
     /// The memory of records and indexes, in bytes.
     public var reservedBytes: Int {
-        arena.reservedBytes + aors.bytes + uris.bytes + calls.bytes + wheel.bytes
+        arena.reservedBytes + aors.bytes + uris.bytes + calls.bytes + wheel.bytes + (keptHashes?.bytes ?? 0)
     }
 
     // MARK: Look-up

@@ -19,6 +19,8 @@ public struct ReplicaConfiguration: Sendable {
     /// Whether ``ContactStore`` finds contacts by URI and Call-ID with indexes. Without them, it reads all contacts, and each contact
     /// needs 50 bytes less.
     public var hasContactIndexes = false
+    /// Whether the ``ContactStore`` keeps its hashes up to date, which takes about 20 bytes for each contact.
+    package var keepsHashes = false
     /// The number of hash buckets for dialogs (parameter `hash_size`).
     public var dialogBuckets: UInt32 = 4096
     public var sockets = NodeSockets.all
@@ -80,6 +82,7 @@ public struct Replica: Sendable {
             contactRules, limits: configuration.contactLimits, domains: configuration.domains,
             sockets: configuration.hasStrictContacts ? .all : configuration.sockets,
             hasContactIndexes: configuration.hasContactIndexes, seed: configuration.seed)
+        if configuration.keepsHashes { contacts.keptHashes = RecordHashes() }
         dialogs = DialogStore(
             DialogRules(release, buckets: configuration.dialogBuckets), limits: configuration.dialogLimits,
             sockets: configuration.sockets)

@@ -27,15 +27,16 @@ package struct NodeCopies: CollectingSink, Sendable {
     private var counters: Replica
     private var ignored = ReplicaChanges()
     private var cleanedMinute: UInt64 = 0
+    private let isWatched: Bool
     var recordsChanges = false
     var changes: [MemberHistory.Change] = []
 
     private static let nodeLimit = 64
     private static let changeLimit = 4096
 
-    /// - Parameter listsFields: whether ``changes`` can be recorded.
-    package init(release: Release?, listsFields: Bool = false) {
-        nodes = CaptureNodes(release: release, listsFields: listsFields)
+    /// - Parameter isWatched: whether the copies are read again and again. Only then can ``changes`` be recorded.
+    package init(release: Release?, isWatched: Bool = false) {
+        (nodes, self.isWatched) = (CaptureNodes(release: release, listsFields: isWatched), isWatched)
         counters = Replica(.exact(release ?? .newest))
         counters.pipes.followsLimits = true
     }
@@ -73,8 +74,8 @@ package struct NodeCopies: CollectingSink, Sendable {
             if kind == .syncEnd {
                 endSync(of: subject, from: sender, release)
             } else if incoming[source] != nil || incoming.count < NodeCopies.nodeLimit {
-                incoming[source, default: Sync(replica: Replica(.exact(release)), latest: origin.time)].latest =
-                    origin.time
+                if incoming[source] == nil { incoming[source] = Sync(replica: empty(release), latest: origin.time) }
+                incoming[source]?.latest = origin.time
                 incoming[source]?.replica.apply(bytes, header, from: sender, release: release, at: now, into: &ignored)
                 if let loss = ignored.loss { incoming[source]?.loss = loss }
             }
@@ -89,6 +90,12 @@ package struct NodeCopies: CollectingSink, Sendable {
             for source in Array(replicas.keys) { replicas[source]?.advance(to: now, into: &ignored) }
             counters.advance(to: now, into: &ignored)
         }
+    }
+
+    private func empty(_ release: Release) -> Replica {
+        var rules = ReplicaConfiguration.exact(release)
+        rules.keepsHashes = isWatched
+        return Replica(rules)
     }
 
     private static func subject(
@@ -109,7 +116,7 @@ package struct NodeCopies: CollectingSink, Sendable {
         let source = Source(node: node, subject: subject)
         let sync = incoming.removeValue(forKey: source)
         guard replicas[source] != nil || replicas.count < 2 * NodeCopies.nodeLimit else { return }
-        (replicas[source], losses[source]) = (sync?.replica ?? Replica(.exact(release)), sync?.loss)
+        (replicas[source], losses[source]) = (sync?.replica ?? empty(release), sync?.loss)
     }
 
     /// Ends a sync whose last packet may not have been passed.

@@ -44,7 +44,7 @@ public struct MemberHistory: Sendable {
     ///   - memory: the maximum number of bytes for packets and earlier states.
     public init(at address: IPEndpoint, release: Release? = nil, memory: Int = 1 << 30, since time: CaptureTime) {
         self.address = address
-        current = NodeCopies(release: release, listsFields: true)
+        current = NodeCopies(release: release, isWatched: true)
         begin = time
         memoryLimit = memory
     }

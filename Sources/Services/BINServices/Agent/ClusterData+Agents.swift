@@ -6,27 +6,22 @@ import BINReplica
 import BINWire
 import ManagementProtocol
 
-// The records of one node in the forms in which agents exchange them. Each function looks at all records.
+// The records of one node in the forms in which agents exchange them.
 
 extension ClusterData.Node {
-    /// Returns the valid contacts or the answered calls, as a `Survey` compares them.
-    func entries(of kind: ClusterRecord.Kind) -> [RecordDigest.Entry] {
-        guard kind == .contact else {
-            return dialogs.handles.compactMap(dialogs.dialog).filter(\.isAnswered).map {
+    /// Returns the digest of the valid contacts or the answered calls, as a `Survey` compares them. That of calls reads all.
+    func digest(of kind: ClusterRecord.Kind) -> RecordDigest {
+        guard kind != .contact else { return RecordDigest(contacts, at: CaptureTime.now.secondsSinceEpoch) }
+        return RecordDigest(
+            dialogs.handles.compactMap(dialogs.dialog).filter(\.isAnswered).map {
                 RecordDigest.Entry(identity: ClusterRecord.dialog($0).id.parts, name: $0.callID)
-            }
-        }
-        return contacts.registered(at: CaptureTime.now.secondsSinceEpoch).compactMap { handle in
-            contacts.copy(of: handle).map {
-                RecordDigest.Entry(identity: ClusterRecord.contact($0).id.parts, name: $0.aor.name)
-            }
-        }
+            })
     }
 }
 
 extension ClusterRecord {
     /// The place of a contact or dialog in the pages of a search (AG-13). Those of one user or call share it.
-    var position: UInt64 { RecordDigest.hash(of: Array(id.parts.prefix(kind == .contact ? 2 : 1))) }
+    var position: UInt64 { TextsHash(Array(id.parts.prefix(kind == .contact ? 2 : 1))).value }
 }
 
 extension ClusterData {
@@ -87,7 +82,7 @@ extension ClusterData {
                             && word.map { [name, contact.uri, contact.callID].contains(where: $0.isFound) } ?? true
                     }.map(ClusterRecord.contact)
                 }
-                groups.append((RecordDigest.hash(of: [table, name]), records))
+                groups.append((TextsHash([table, name]).value, records))
             }
         }
         return groups.filter { group in search.after.map { group.position > $0 } ?? true }

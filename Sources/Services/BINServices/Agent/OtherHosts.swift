@@ -209,7 +209,7 @@ final class OtherHosts: Sendable {
                     case .compared(let answers) = try await link.ask(
                         peer, .compare(kind, questions), within: .seconds(5))
                 else { throw AgentFault.malformed }
-                try walk.take(answers)
+                try walk.take(answers, comparing: await own.digest(of: kind))
                 duration = uptime - start
             }
             let readAt = [ownReading, otherReading].compactMap(\.self).min()

@@ -29,11 +29,11 @@ final class OwnHost: SourceObserver {
     private let latest = SharedValue<(server: Server, time: ContinuousClock.Instant)?>(nil)
     private let guests = SharedValue<Set<Int32>>([])
     private let known: SharedValue<HostReport>
-    private let digests = SharedValue<
-        [Kind: (digest: RecordDigest, time: ContinuousClock.Instant, readAt: ContinuousClock.Instant)]
-    >([:])
+    private let callDigest = SharedValue<
+        (digest: RecordDigest, time: ContinuousClock.Instant, readAt: ContinuousClock.Instant)?
+    >(nil)
 
-    /// How long a digest serves all agents that ask. What changes meanwhile is a difference that does not last.
+    /// How long a digest of the calls serves all agents that ask. What changes meanwhile is a difference that does not last.
     private static let digestLifetime = Duration.seconds(2)
 
     /// The name of this machine.
@@ -136,6 +136,7 @@ final class OwnHost: SourceObserver {
     }
 
     /// Returns the digest of the server's records. Throws an error unless the copy is current.
+    /// Do not keep it while you wait.
     func digest(of kind: ClusterRecord.Kind) async throws -> RecordDigest {
         let readAt = console.readAt
         // The records are fetched after the check, because a reading may end between the two.
@@ -145,17 +146,17 @@ final class OwnHost: SourceObserver {
             return records
         }
         if let reason = doubt(about: kind, in: fetch()) {
-            digests.act { $0[kind] = nil }
+            if kind != .contact { callDigest.act { $0 = nil } }
             throw AgentLink.Failure(description: reason)
         }
-        if let last = digests.act({ $0[kind] }), .now - last.time < Self.digestLifetime, last.readAt == readAt {
+        guard let records else { return RecordDigest([]) }
+        guard kind != .contact else { return records.digest(of: kind) }
+        if let last = callDigest.act({ $0 }), .now - last.time < Self.digestLifetime, last.readAt == readAt {
             return last.digest
         }
         let time = ContinuousClock.now
-        let digest = try await NIOThreadPool.singleton.runIfActive { [records] in
-            RecordDigest(records?.entries(of: kind) ?? [])
-        }
-        digests.act { $0[kind] = (digest, time, readAt) }
+        let digest = try await NIOThreadPool.singleton.runIfActive { records.digest(of: kind) }
+        callDigest.act { $0 = (digest, time, readAt) }
         return digest
     }
 

@@ -18,7 +18,7 @@ extension FuzzProperty {
         case .compared(let answers):
             var (walk, comparison, step) = (DigestWalk(agentRecords), PeerComparison(), 0)
             while step < 20, case let count = walk.questions.count, count > 0 {
-                guard (try? walk.take(Array(answers.prefix(count)))) != nil else { break }
+                guard (try? walk.take(Array(answers.prefix(count)), comparing: agentRecords)) != nil else { break }
                 comparison.note(walk.differences, at: .seconds(step))
                 try require(Set(comparison.lasting).isSubset(of: walk.differences), "an ended difference counts")
                 step += 1

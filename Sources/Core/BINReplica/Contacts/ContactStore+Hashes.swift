@@ -1,0 +1,42 @@
+import BINWire
+
+extension ContactStore {
+    /// The hashes of all contacts. Without ``ReplicaConfiguration/keepsHashes``, this reads all contacts.
+    package var hashes: RecordHashes {
+        if let keptHashes { return keptHashes }
+        var hashes = RecordHashes()
+        forEachAoR { for contact in contacts(of: $0) { hashes.insert(hashItem(contact.place)) } }
+        return hashes
+    }
+
+    /// Returns the name of the address of record for an item of ``hashes``.
+    package func name(of item: RecordHashes.Item) -> String {
+        name(of: handle(aor: arena.load32(item.place, ContactField.aor))) ?? ""
+    }
+
+    /// Call this after a record has got its fields.
+    mutating func linkHash(_ place: UInt32) {
+        guard keptHashes != nil, marks(place).contains(.live) else { return }
+        let item = hashItem(place)
+        keptHashes?.insert(item)
+    }
+
+    /// Call this before a record changes or goes.
+    mutating func unlinkHash(_ place: UInt32) {
+        guard keptHashes != nil, marks(place).contains(.live) else { return }
+        let item = hashItem(place)
+        keptHashes?.remove(item)
+    }
+
+    private func hashItem(_ place: UInt32) -> RecordHashes.Item {
+        let contact = ContactView(unchecked: arena.bytes(at: place))
+        let aor = AoRView(unchecked: arena.bytes(at: arena.load32(place, ContactField.aor)))
+        let domain = domains[Int(aor.domain)]
+        var hash = TextsHash()
+        unsafe hash.append(domain.span.bytes)
+        hash.append(aor.name)
+        hash.append(contact.uri)
+        hash.append(contact.callID)
+        return RecordHashes.Item(hash: hash.value, place: place, expires: contact.expires)
+    }
+}
