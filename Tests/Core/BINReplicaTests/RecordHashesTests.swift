@@ -41,6 +41,12 @@ import Testing
                 store.registered(at: now).compactMap(store.copy).map {
                     (TextsHash(ClusterRecord.contact($0).id.parts).value, $0.aor.name)
                 }, uniquingKeysWith: { first, _ in first })
+            var listed: [UInt64] = []
+            store.forEachAddress(from: 0, containing: nil, at: now) { position, _ in
+                listed.append(position)
+                return true
+            }
+            try #require(listed == Set(names.values).map { TextsHash(["location", $0]).value }.sorted())
             let items = store.hashes.items(in: 0 ... .max, at: now)
             try #require(items.map(\.hash) == names.keys.sorted())
             #expect(items.allSatisfy { store.name(of: $0) == names[$0.hash] })

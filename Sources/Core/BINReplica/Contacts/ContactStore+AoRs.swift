@@ -42,6 +42,7 @@ extension ContactStore {
         arena.copy(name, to: place, AoRField.texts)
         arena.copy(keyValues, to: place, AoRField.texts + name.byteCount)
         _ = aors.insert(hash, place)
+        linkPosition(place)
         appendEmpty(place, message.now)
         changes.append(.addressOfRecord(handle(aor: place)), .inserted)
         return place
@@ -51,6 +52,7 @@ extension ContactStore {
     mutating func removeAoR(_ place: UInt32) {
         removeEmpty(place)
         aors.remove(hash(aor: place), place)
+        unlinkPosition(place)
         deleted.append(DeletedRecord(place: place, units: Int(arena.load16(place, AoRField.units))))
     }
 
@@ -79,6 +81,8 @@ extension ContactStore {
         arena.store16(other, AoRField.keyValuesLength, UInt16(keyValues.byteCount))
         arena.copy(keyValues, to: other, start)
         aors.replace(hash, place, by: other)
+        unlinkPosition(place)
+        linkPosition(other)
         var contact = firstContact(of: other)
         while contact != 0 {
             arena.store32(contact, ContactField.aor, other)

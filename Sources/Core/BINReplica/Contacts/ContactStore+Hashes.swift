@@ -28,13 +28,40 @@ extension ContactStore {
         keptHashes?.remove(item)
     }
 
-    private func hashItem(_ place: UInt32) -> RecordHashes.Item {
-        let contact = ContactView(unchecked: arena.bytes(at: place))
-        let aor = AoRView(unchecked: arena.bytes(at: arena.load32(place, ContactField.aor)))
+    mutating func linkPosition(_ aor: UInt32) {
+        guard keptPositions != nil else { return }
+        let item = positionItem(aor)
+        keptPositions?.insert(item)
+    }
+
+    mutating func unlinkPosition(_ aor: UInt32) {
+        guard keptPositions != nil else { return }
+        let item = positionItem(aor)
+        keptPositions?.remove(item)
+    }
+
+    /// The addresses of record in an order that is the same in each process (AG-13).
+    var positions: RecordHashes {
+        if let keptPositions { return keptPositions }
+        var positions = RecordHashes()
+        aors.forEach { positions.insert(positionItem($0)) }
+        return positions
+    }
+
+    private func positionItem(_ aor: UInt32) -> RecordHashes.Item { .init(hash: hash(naming: aor).value, place: aor) }
+
+    private func hash(naming place: UInt32) -> TextsHash {
+        let aor = AoRView(unchecked: arena.bytes(at: place))
         let domain = domains[Int(aor.domain)]
         var hash = TextsHash()
         unsafe hash.append(domain.span.bytes)
         hash.append(aor.name)
+        return hash
+    }
+
+    private func hashItem(_ place: UInt32) -> RecordHashes.Item {
+        let contact = ContactView(unchecked: arena.bytes(at: place))
+        var hash = hash(naming: arena.load32(place, ContactField.aor))
         hash.append(contact.uri)
         hash.append(contact.callID)
         return RecordHashes.Item(hash: hash.value, place: place, expires: contact.expires)

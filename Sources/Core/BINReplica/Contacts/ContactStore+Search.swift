@@ -48,6 +48,14 @@ extension ContactStore {
         }
     }
 
+    /// Like ``addresses(after:limit:containing:at:)``, but in an order that is the same in each process.
+    /// - Parameter body: gets the position of each address, and returns whether to go on.
+    package func forEachAddress(
+        from position: UInt64, containing word: SearchedText?, at now: UInt64, _ body: (UInt64, AoRHandle) -> Bool
+    ) {
+        positions.forEach(from: position) { !isWanted($0.place, word, now) || body($0.hash, handle(aor: $0.place)) }
+    }
+
     /// The number of index pages after which a word counts as rare.
     private static let searchedPages = 64
 

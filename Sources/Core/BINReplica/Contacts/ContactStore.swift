@@ -19,6 +19,7 @@ public struct ContactStore: Sendable {
     let hasContactIndexes: Bool
     /// Nil without ``ReplicaConfiguration/keepsHashes``.
     var keptHashes: RecordHashes?
+    var keptPositions: RecordHashes?
     var wheel = DueWheel()
     var empties = EmptyAoRs()
     /// The names of the contact tables. Each AoR stores the index of its table.
@@ -68,6 +69,7 @@ public struct ContactStore: Sendable {
     /// The memory of records and indexes, in bytes.
     public var reservedBytes: Int {
         arena.reservedBytes + aors.bytes + uris.bytes + calls.bytes + wheel.bytes + (keptHashes?.bytes ?? 0)
+            + (keptPositions?.bytes ?? 0)
     }
 
     // MARK: Look-up

@@ -76,6 +76,14 @@ extension ClusterRecord.Kind {
         self = kind
     }
 
+    package init?(capability: RawSpan) {
+        for kind in Self.allCases where kind.capability.withBytes({ $0.isEqual(capability) }) {
+            self = kind
+            return
+        }
+        return nil
+    }
+
     /// Returns the name of the capability in a release. Before 2.4, dialogs and profiles have the same one.
     package func capability(in release: Release) -> String {
         release >= Release(2, 4, 0) ? capability : self == .contact ? "ul" : self == .pipe ? "ratelimit" : "dialog"

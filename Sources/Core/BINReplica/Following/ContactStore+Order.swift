@@ -37,13 +37,13 @@ extension ContactStore {
     private static let longestDelay: UInt64 = 10
 
     private static func key(_ aor: Text, _ uri: Text, _ message: borrowing ContactMessage) -> Int {
-        [message.bytes(aor).array, message.bytes(uri).array].hashValue
+        message.bytes(aor).secretHash &* 31 &+ message.bytes(uri).secretHash
     }
 
     mutating func noteRemoval(_ delete: ContactDelete, at place: UInt32?, _ message: borrowing ContactMessage) {
         guard order != .trusted else { return }
         let removal = Removal(
-            sender: message.sender, callID: message.bytes(delete.callID).array.hashValue, cseq: delete.cseq,
+            sender: message.sender, callID: message.bytes(delete.callID).secretHash, cseq: delete.cseq,
             arrival: message.now, lastModified: place.map { arena.load64($0, ContactField.lastModified) } ?? 0,
             wasKnown: place.map { integer($0, ContactField.cseq) } == delete.cseq)
         let key = Self.key(delete.aor, delete.contact, message)
@@ -56,7 +56,7 @@ extension ContactStore {
         guard !removals.isEmpty else { return false }
         for removal in removals[Self.key(record.aor, record.contact, message)] ?? []
         where removal.sender != message.sender && message.now <= removal.arrival &+ Self.longestDelay {
-            let isSameCall = message.bytes(record.callID).array.hashValue == removal.callID
+            let isSameCall = message.bytes(record.callID).secretHash == removal.callID
             let isEarlier = record.lastModified <= removal.lastModified
             // A phone that has restarted may count from 1 again.
             if isSameCall ? record.cseq <= removal.cseq && (isEarlier || !removal.wasKnown) : isEarlier { return true }

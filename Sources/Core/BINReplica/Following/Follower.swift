@@ -133,7 +133,11 @@ package struct Follower: Sendable {
         self.uptime = uptime
         clock.advance(to: now)
         if doubted.needsCheck(at: uptime) { check(.contact) }
-        for kind in followed { recoveries[kind]?.tick(at: uptime) }
+        var index = recoveries.startIndex
+        while index != recoveries.endIndex {
+            recoveries.values[index].tick(at: uptime)
+            recoveries.formIndex(after: &index)
+        }
         var isDone = now.seconds == replica.time.seconds
         while !isDone {
             let pipes = replica.pipes
@@ -153,15 +157,11 @@ package struct Follower: Sendable {
     package mutating func receive(
         _ bytes: RawSpan, _ header: PacketHeader, of kind: Kind?, from node: Int32, in known: Release? = nil
     ) {
-        // Only the variables in a dialog tell 3.3 from 3.4.
-        let looksCloser = kind ?? .dialog == .dialog
         if let kind, !followed.contains(kind) {
             _ = releases.release(of: node, bytes, header, looksCloser: false)
             return
         }
-        let release = known ?? releases.release(of: node, bytes, header, looksCloser: looksCloser)
-        changes.removeAll()
-        replica.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
+        let release = apply(bytes, header, of: kind, from: node, in: known)
         queueChanges(from: node, formerPipes: nil)
         if known == nil { aorForms?.learn(from: changes, in: replica.contacts) }
         if let loss = changes.loss {
@@ -177,6 +177,22 @@ package struct Follower: Sendable {
             bytes: bytes.array, header: header, sender: node, release: release, arrival: uptime)
         if recoveries[kind]?.hold(packet) == false {
             note(ClusterGap("too much changed while the state was read"), in: [kind])
+        }
+    }
+
+    /// Returns the release in which the packet was read.
+    private mutating func apply(
+        _ bytes: RawSpan, _ header: PacketHeader, of kind: Kind?, from node: Int32, in known: Release?
+    ) -> Release {
+        // Only the variables in a dialog tell 3.3 from 3.4. In a long capture, further contacts tell nothing new.
+        let isContact = kind == nil && Kind(capability: bytes.extracting(header.capability.range)) == .contact
+        var looksCloser = kind ?? .dialog == .dialog && !(isContact && releases.isWellKnown(node))
+        while true {
+            let release = known ?? releases.release(of: node, bytes, header, looksCloser: looksCloser)
+            changes.removeAll()
+            replica.apply(bytes, header, from: node, release: release, at: replica.time, into: &changes)
+            // The node may have been replaced.
+            guard isContact, changes.loss != nil, !exchange(&looksCloser, with: true) else { return release }
         }
     }
 

@@ -38,6 +38,7 @@ package struct LocalChanges: Sendable {
     private let id: Int32
     private let messages: ReleaseMessages
     private var copies = BroadcastCopies()
+    private var backlog = Backlog()
     private var links: [Link: Signs] = [:]
     /// Whether the server sends its changes of contacts to a peer, once that has shown. In a federation, it sends them
     /// only within its site (UL-23).
@@ -97,7 +98,7 @@ package struct LocalChanges: Sendable {
             note("node \(id) has synced with node \(node)", in: Kind.allCases.filter { $0.capability == name })
             return nil
         }
-        guard let kind = packet.capability.validatedString().flatMap(Kind.init(capability:)) else { return nil }
+        guard let kind = Kind(capability: packet.capability) else { return nil }
         if node != id, receiver == id, kind.subject != nil {
             if let message, !accepts(packet, as: message) { return nil }
             update(Link(cluster: cluster, peer: node)) { [now] in $0.changedAt[kind] = now }
@@ -129,6 +130,7 @@ package struct LocalChanges: Sendable {
 
     /// Notes that the server has changed a contact within the last three seconds, so that each peer should get a packet.
     package mutating func noteOwnContactChange() {
+        guard links.keys.contains(where: { getsContacts[$0.peer] == nil }) else { return }
         for (link, signs) in witnesses(of: .contact) where now - (signs.since ?? now) > .seconds(3) {
             if getsContacts.count < Self.linkLimit { getsContacts[link.peer] = getsContacts[link.peer] ?? false }
         }
@@ -186,6 +188,18 @@ package struct LocalChanges: Sendable {
     /// Notes a loss. The frames may have shown the end of any link.
     package mutating func framesLost() { forgetLinks("the capture has lost frames") }
 
+    /// Notes that the system has dropped frames, because they were not read in time.
+    package mutating func captureOverflowed() {
+        backlog.noteLoss(at: now)
+        framesLost()
+    }
+
+    /// Notes how long a packet has waited in the capture. More than a minute means that the clock was set.
+    package mutating func note(delay: Duration) { if delay < .seconds(60) { backlog.note(delay: delay, at: now) } }
+
+    /// Whether the traffic arrives faster than it is read.
+    package var isBehind: Bool { backlog.isBehind(at: now) }
+
     package mutating func captureRenewed() {
         forgetLinks("the capture began anew, because node \(id) has other peers or ports")
     }
@@ -221,6 +235,7 @@ package struct LocalChanges: Sendable {
 
     /// Returns why changes of a kind may not show at present, although none is known to be lost.
     package func doubt(about kind: Kind) -> ClusterGap? {
+        if isBehind { return ClusterGap("the traffic of node \(id) arrives faster than it can be read", node: id) }
         // TCP holds back new bytes while it repeats others. One repetition is normal.
         guard case let witnesses = witnesses(of: kind), let peer = witnesses.keys.map(\.peer).min(),
             witnesses.values.allSatisfy({ $0.repeats > 1 })

@@ -9,6 +9,8 @@ package struct SenderReleases: Sendable {
         var release = Release.newest
         /// The forms of headers that the detector has read.
         var forms: [Int] = []
+        /// The number of packets that it has read since the release changed.
+        var packets = 0
     }
 
     /// The release of the nodes that ``stated`` does not name; nil to detect it.
@@ -35,6 +37,11 @@ package struct SenderReleases: Sendable {
         return possible.first { $0 >= floor } ?? possible.last ?? .newest
     }
 
+    /// Returns whether many packets in a row have shown the same release.
+    func isWellKnown(_ node: Int32) -> Bool {
+        senders.index(forKey: node).map { senders.values[$0].packets >= 1000 } ?? false
+    }
+
     /// Forgets what was detected, because the node may have been replaced.
     package mutating func forget(_ node: Int32) { senders[node] = nil }
 
@@ -50,7 +57,8 @@ package struct SenderReleases: Sendable {
         }
         var sender = senders.removeValue(forKey: node) ?? Sender()
         if let release = sender.detector.release(ofSenderOf: bytes, header) {
-            if release != sender.release { sender.forms = [] }
+            if release != sender.release { (sender.forms, sender.packets) = ([], 0) }
+            sender.packets += 1
             (sender.release, sender.possible) = (release, sender.detector.releases)
             if !sender.forms.contains(form) { sender.forms.append(form) }
         }

@@ -82,7 +82,9 @@ public struct Replica: Sendable {
             contactRules, limits: configuration.contactLimits, domains: configuration.domains,
             sockets: configuration.hasStrictContacts ? .all : configuration.sockets,
             hasContactIndexes: configuration.hasContactIndexes, seed: configuration.seed)
-        if configuration.keepsHashes { contacts.keptHashes = RecordHashes() }
+        if configuration.keepsHashes {
+            (contacts.keptHashes, contacts.keptPositions) = (RecordHashes(), RecordHashes())
+        }
         dialogs = DialogStore(
             DialogRules(release, buckets: configuration.dialogBuckets), limits: configuration.dialogLimits,
             sockets: configuration.sockets)

@@ -3,12 +3,20 @@ import BINWire
 /// SipHash-1-3 with a secret seed. Peers can cause collisions of ``BINMessages/KeyHash``, but not of this one.
 ///
 /// `Hasher` is the same function, but takes no key, so equal seeds would not give equal orders in each run.
-struct KeyedHash: Sendable {
+package struct KeyedHash: Sendable {
     let seed: UInt64
+
+    package init(seed: UInt64) { self.seed = seed }
 
     /// Returns the hash of `bytes`. Use a different `salt` for each kind of key.
     @inline(__always)
-    func hash(_ bytes: RawSpan, salt: UInt64 = 0) -> UInt32 {
+    func hash(_ bytes: RawSpan, salt: UInt64 = 0) -> UInt32 { UInt32(truncatingIfNeeded: whole(bytes, salt)) }
+
+    /// Returns all 64 bits of the hash.
+    package func longHash(_ bytes: RawSpan, salt: UInt64) -> UInt64 { whole(bytes, salt) }
+
+    @inline(__always)
+    private func whole(_ bytes: RawSpan, _ salt: UInt64) -> UInt64 {
         var state = State(
             v0: seed ^ 0x736F_6D65_7073_6575, v1: salt ^ 0x646F_7261_6E64_6F6D, v2: seed ^ 0x6C79_6765_6E65_7261,
             v3: salt ^ 0x7465_6462_7974_6573)
@@ -28,7 +36,7 @@ struct KeyedHash: Sendable {
         state.round()
         state.round()
         state.round()
-        return UInt32(truncatingIfNeeded: state.v0 ^ state.v1 ^ state.v2 ^ state.v3)
+        return state.v0 ^ state.v1 ^ state.v2 ^ state.v3
     }
 
     private struct State {
@@ -62,6 +70,13 @@ struct KeyedHash: Sendable {
 }
 
 extension RawSpan {
+    /// A hash with the secret seed of this process.
+    var secretHash: Int {
+        var hasher = Hasher()
+        unsafe withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        return hasher.finalize()
+    }
+
     /// Compares the bytes. The result is negative if this span sorts first, 0 if both are equal, otherwise positive.
     func compare(_ other: RawSpan) -> Int {
         let common = Swift.min(byteCount, other.byteCount)

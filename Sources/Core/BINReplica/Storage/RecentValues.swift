@@ -8,7 +8,10 @@ struct RecentValues<Value: Sendable>: Sendable {
     subscript(key: Int) -> Value? { recent[key] ?? earlier[key] }
 
     mutating func set(_ value: Value, for key: Int) {
-        if recent.count == 8192 { (earlier, recent) = (recent, [:]) }
+        if recent.count == 8192 {
+            swap(&earlier, &recent)
+            recent.removeAll(keepingCapacity: true)
+        }
         recent[key] = value
     }
 }
