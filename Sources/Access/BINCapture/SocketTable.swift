@@ -18,8 +18,10 @@ package struct SocketTable: Sendable {
     package let sockets: [Socket]
 
     /// Reads the table, which blocks. Returns nil on other systems.
-    package static func read() -> SocketTable? {
-        let parts = ["/proc/net/tcp", "/proc/net/tcp6"].compactMap { try? WholeFile($0).contents(upTo: 64 << 20) }
+    /// - Parameter withIPv6: whether to read the sockets of both families. The kernel searches all its buckets for each.
+    package static func read(withIPv6: Bool = true) -> SocketTable? {
+        let paths = ["/proc/net/tcp"] + (withIPv6 ? ["/proc/net/tcp6"] : [])
+        let parts = paths.compactMap { try? WholeFile($0).contents(upTo: 64 << 20) }
         return parts.isEmpty ? nil : SocketTable(Array(parts.joined()))
     }
 

@@ -29,6 +29,8 @@ public final class PacketInbox: AsyncSequence, Sendable {
         var unreadBytes = 0
         var nextWaiter: UInt64 = 0
         var finished = false
+        /// The time from which connections may let packets gather.
+        var gathersFrom = NIODeadline.distantFuture
     }
 
     /// The maximum memory of unread batches from all connections, in bytes.
@@ -56,6 +58,14 @@ public final class PacketInbox: AsyncSequence, Sendable {
         for waiter in waiters { waiter.continuation.resume(returning: nil) }
         for resume in resumed { resume() }
     }
+
+    /// Lets busy connections delay their packets by some milliseconds, which saves processor time.
+    /// - Parameter delay: the time for which they must not, because answers are awaited.
+    package func allowGathering(after delay: Duration = .zero) {
+        state.withLock { $0.gathersFrom = .now() + TimeAmount(delay) }
+    }
+
+    func gathers(at now: NIODeadline) -> Bool { state.withLock { $0.gathersFrom <= now } }
 
     func register(_ id: UInt64, limits: TransportLimits, resume: @escaping @Sendable () -> Void) {
         state.withLock { $0.sources[id] = Source(limits: limits, resume: resume) }

@@ -23,6 +23,8 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private var context: ChannelHandlerContext?
     private var unreadFull = false
     private var rateExceeded = false
+    private var gathering = ReadGathering()
+    private var isGathering = false
     private var readHeldBack = false
     private let idleTimer: StallTimer
     private var packetTask: Scheduled<Void>?
@@ -80,13 +82,14 @@ final class PacketReadHandler: ChannelDuplexHandler {
     // MARK: Reading
 
     func read(context: ChannelHandlerContext) {
-        if unreadFull || rateExceeded { readHeldBack = true } else { context.read() }
+        if unreadFull || rateExceeded || isGathering { readHeldBack = true } else { context.read() }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !failed else { return }
         idleTimer.reset()
         var buffer = unwrapInboundIn(data)
+        let length = buffer.readableBytes
         if probe != nil {
             guard let found = probe?.take(buffer) else { return watchPacket(context) }
             probe = nil
@@ -94,6 +97,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
             buffer = found.bytes
         }
         let (batch, refusal) = splitter.split(buffer.compacted, from: connection)
+        gathering.note(packets: batch.count, bytes: length)
         if batch.count > 0 {
             counters.add(.packetsReceived, batch.count)
             counters.add(.bytesReceived, batch.byteCount)
@@ -108,6 +112,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         inbox.wakeConsumers()
+        gather(context)
         context.fireChannelReadComplete()
     }
 
@@ -140,13 +145,23 @@ final class PacketReadHandler: ChannelDuplexHandler {
         }
     }
 
+    private func gather(_ context: ChannelHandlerContext) {
+        let now = NIODeadline.now()
+        guard gathering.waits(at: now), !isGathering, pendingBytes == 0, inbox.gathers(at: now) else { return }
+        isGathering = true
+        context.eventLoop.assumeIsolated().scheduleTask(deadline: now + ReadGathering.pause) {
+            self.isGathering = false
+            self.resume()
+        }
+    }
+
     private func resumeUnread() {
         unreadFull = false
         resume()
     }
 
     private func resume() {
-        guard !unreadFull, !rateExceeded, readHeldBack, let context else { return }
+        guard !unreadFull, !rateExceeded, !isGathering, readHeldBack, let context else { return }
         readHeldBack = false
         idleTimer.reset()
         // The rest of a packet could not arrive meanwhile, so its time begins anew.

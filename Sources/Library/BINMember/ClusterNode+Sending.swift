@@ -1,4 +1,5 @@
 import BINMessages
+import BINTransport
 import BINWire
 public import ClusterProtocol
 
@@ -118,6 +119,7 @@ extension ClusterNode {
     /// Sends a PING to the next hop towards `node`. Its PONG confirms the packets sent before.
     private func askForConfirmation(of node: Int32) {
         guard let hop = pacing[node]?.route?.hop else { return }
+        if configuration.gathersPackets { inbox.allowGathering(after: .milliseconds(200)) }
         let number = act { member, now in member.ping(hop, at: now) }
         if let number { pacing[node]?.notePing(number, at: clock.now.nanoseconds) }
     }

@@ -44,6 +44,8 @@ public actor ClusterNode: Service, MemberNode {
         /// Called with every packet from another node, before it is processed.
         public var observePacket: (@Sendable (_ packet: RawSpan, PacketHeader, _ source: IPAddress) -> Void)?
         package var observer: (any LinkObserver)?
+        /// Whether the packets of a busy peer may wait for some milliseconds, so that they are read together.
+        package var gathersPackets = false
         public var logger = Logger(label: "bin.node")
         #if TLS
             /// The certificates for `bins:` URLs.
@@ -111,6 +113,7 @@ public actor ClusterNode: Service, MemberNode {
             client.tls = configuration.tls
         #endif
         connections = PeerConnections(client, inbox: inbox)
+        if configuration.gathersPackets { inbox.allowGathering() }
     }
 
     /// Returns a new stream of the events that happen after this call.

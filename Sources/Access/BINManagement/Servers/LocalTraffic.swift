@@ -150,7 +150,8 @@ package struct LocalTraffic: Sendable {
 
     /// Returns the server's connections with each peer to which it can send, or has sent late packets; nil if the system does not tell.
     package func connections() async -> [Int32: PeerSockets]? {
-        guard let table = await BlockingWork.run({ _ in SocketTable.read() }) else { return nil }
+        let withIPv6 = peers.contains(where: \.endpoint.address.isIPv6) || listening.contains { $0.host.contains(":") }
+        guard let table = await BlockingWork.run({ _ in SocketTable.read(withIPv6: withIPv6) }) else { return nil }
         var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
         if ports.isEmpty { ports = Set(urls.map(\.port)) }
         // Other servers and agents of this machine connect to the same peers, but from other addresses.
