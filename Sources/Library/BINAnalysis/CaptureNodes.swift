@@ -59,7 +59,7 @@ public struct CaptureNodes: PacketSink, Sendable {
     /// The latest packet. Sinks that contain this one need not interpret it again.
     private(set) var description = PacketDescription()
     /// Whether ``description`` must list the fields of each packet.
-    private let listsFields: Bool
+    var listsFields = false
     private var votes = SmallTable<IPAddress, Votes>()
     /// The addresses in ``votes``. All ``rules(of:)`` share this set, because a capture can have thousands of nodes.
     private var addresses: Set<IPAddress> = []
@@ -73,12 +73,7 @@ public struct CaptureNodes: PacketSink, Sendable {
     private static let capabilityLimit = 64
 
     /// - Parameter release: the release of all nodes; nil to detect it.
-    public init(release: Release? = nil) { self.init(release: release, listsFields: false) }
-
-    init(release: Release?, listsFields: Bool) {
-        interpreter = Interpreter(release: release)
-        self.listsFields = listsFields
-    }
+    public init(release: Release? = nil) { interpreter = Interpreter(release: release) }
 
     public mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         firstTime = firstTime ?? origin.time

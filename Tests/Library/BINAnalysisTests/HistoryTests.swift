@@ -173,6 +173,38 @@ import Testing
         #expect(history.rates.packets == ["usrloc-contact-repl": [1]])
     }
 
+    @Test func `records that outgrow the memory leave no earlier state, and the packets keep to it`() throws {
+        let start = CaptureTime(nanosecondsSinceEpoch: 0)
+        var history = MemberHistory(at: IPEndpoint(IPAddress(127, 0, 0, 9), port: 5555), memory: 4 << 20, since: start)
+        var producer = try ReplicationProducer(
+            for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 1, destination: 9))
+        func receive(_ packets: [[UInt8]], at second: Double) throws {
+            for packet in packets {
+                let bytes = packet.span.bytes
+                history.receive(
+                    bytes, try PacketHeader(parsing: bytes, framing: .v2_3), from: IPAddress(127, 0, 0, 1),
+                    at: start.adding(seconds: second))
+            }
+        }
+        func phones(_ names: [String]) throws -> [[UInt8]] {
+            try names.map { name in
+                var contact = Contact(AddressOfRecord(name), uri: "sip:\(name)@192.0.2.18", expires: 1_800_000_000)
+                contact.attributes = String(repeating: "a", count: 50_000)
+                return try producer.insert(contact)
+            }
+        }
+        try receive(sync(of: []) + phones((0..<450).map { "user\($0)" }), at: 1)
+        let time = start.adding(seconds: 1)
+        #expect(history.memory < 6 << 20 && !history.hasRecords(at: time))
+        #expect(history.data(at: time, now: time).nodes.isEmpty)
+        #expect(history.data(at: nil, now: time).nodes.first?.contacts.count == 450)
+        #expect(history.story(of: .user("user449")) { _ in }.entries.count == 1)
+
+        try receive(sync(of: []) + phones(Array(repeating: "bob", count: 30)), at: 2)
+        #expect(!history.hasRecords(at: time))
+        #expect(history.data(at: start.adding(seconds: 3), now: time).nodes.first?.contacts.count == 1)
+    }
+
     /// Returns the packets with which node 1 sends its phones to node 9. The last one ends the sync.
     private func sync(of names: [String]) throws -> [[UInt8]] {
         var producer = try ContactSyncProducer(

@@ -28,24 +28,30 @@ package struct NodeCopies: CollectingSink, Sendable {
     private var ignored = ReplicaChanges()
     private var cleanedMinute: UInt64 = 0
     private let isWatched: Bool
-    var recordsChanges = false
+    var recordsChanges: Bool {
+        get { nodes.listsFields }
+        set { nodes.listsFields = newValue }
+    }
     var changes: [MemberHistory.Change] = []
 
     private static let nodeLimit = 64
     private static let changeLimit = 4096
 
-    /// - Parameter isWatched: whether the copies are read again and again. Only then can ``changes`` be recorded.
+    /// - Parameter isWatched: whether the copies are read again and again.
     package init(release: Release?, isWatched: Bool = false) {
-        (nodes, self.isWatched) = (CaptureNodes(release: release, listsFields: isWatched), isWatched)
+        (nodes, self.isWatched) = (CaptureNodes(release: release), isWatched)
         counters = Replica(.exact(release ?? .newest))
         counters.pipes.followsLimits = true
     }
 
     /// The memory of all data, in bytes.
-    var size: Int {
-        (Array(replicas.values) + incoming.values.map(\.replica)).reduce(0) {
-            $0 + $1.contacts.reservedBytes + $1.dialogs.bytes
-        }
+    var size: Int { Self.size(of: replicas.values) + Self.size(of: incoming.values.map(\.replica)) }
+
+    /// The same, as far as it lasts: a sync replaces a copy.
+    var lastingSize: Int { max(Self.size(of: replicas.values), Self.size(of: incoming.values.map(\.replica))) }
+
+    private static func size(of replicas: some Sequence<Replica>) -> Int {
+        replicas.reduce(0) { $0 + $1.contacts.reservedBytes + $1.dialogs.bytes }
     }
 
     /// Applies a packet of a sync, or a change.

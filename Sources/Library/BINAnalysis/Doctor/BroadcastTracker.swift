@@ -54,6 +54,8 @@ struct BroadcastTracker: Sendable {
     private var bits = SmallTable<Int32, UInt64>()
     /// The bits of all nodes of a cluster.
     private var members = SmallTable<Int32, UInt64>()
+    /// Whether to look for losses. That is a large part of the work for a packet.
+    var isWanted = true
     private var recent: [UInt64: Broadcast] = [:]
     private var order: [UInt64] = []
     private var finished = 0
@@ -110,6 +112,7 @@ struct BroadcastTracker: Sendable {
 
     /// - Parameter isNew: false if the packet may be a retransmission, whose other copies are older than the capture.
     mutating func note(_ change: Change, to receiver: Int32, isNew: Bool = true, at time: CaptureTime) {
+        guard isWanted else { return }
         finish(before: time.adding(seconds: -BroadcastTracker.copyingTime))
         guard let bit = bits[receiver], bits[change.sender] != nil else { return }
         deliveries[Delivery(sender: change.sender, receiver: receiver, capability: change.capability)] = time

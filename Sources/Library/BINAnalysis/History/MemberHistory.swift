@@ -5,7 +5,7 @@ public import BINWire
 
 /// The recent past of a live cluster, as one of its members sees it.
 ///
-/// The memory is limited: the oldest packets are forgotten first.
+/// The memory is limited: the oldest packets are forgotten first. If the records alone need more, only the latest ones are known.
 public struct MemberHistory: Sendable {
     /// A change of a contact or dialog that a node reported.
     public struct Change: Sendable {
@@ -28,6 +28,8 @@ public struct MemberHistory: Sendable {
     private var lastSegment = -1
     /// Whether packets that leave the memory are kept for ``takeForgotten()``.
     public var keepsForgotten = false
+    /// The time before which the records were too large to keep; the distant future while they are.
+    private var recordsSince: CaptureTime?
     private var forgotten: [PacketLog.Segment] = []
     private let address: IPEndpoint
     private let begin: CaptureTime
@@ -64,16 +66,34 @@ public struct MemberHistory: Sendable {
     ) {
         let origin = PacketOrigin(
             time: time, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address)
-        log.receive(bytes, header, from: origin)
-        if lastSegment != log.lastSegment {
-            lastSegment = log.lastSegment
-            keepState()
-        }
+        let keepsStates = !states.states.isEmpty || recordsSince == nil
+        if keepsStates { record(bytes, header, origin) }
         current.receive(bytes, header, from: origin)
         // The syncs of the member are not traffic of the cluster.
-        if ![.syncPacket, .syncEnd].contains(current.nodes.description.candidate?.kind) {
-            rates.receive(bytes, header, from: origin)
-        }
+        guard ![.syncPacket, .syncEnd].contains(current.nodes.description.candidate?.kind) else { return }
+        rates.receive(bytes, header, from: origin)
+        guard !keepsStates else { return }
+        log.receive(bytes, header, from: origin)
+        if exchange(&lastSegment, with: log.lastSegment) != lastSegment { trimLog(at: time) }
+    }
+
+    private mutating func record(_ bytes: RawSpan, _ header: PacketHeader, _ origin: PacketOrigin) {
+        log.receive(bytes, header, from: origin)
+        guard exchange(&lastSegment, with: log.lastSegment) != lastSegment else { return }
+        guard areRecordsTooLarge else { return keepState() }
+        (states, recordsSince) = (SinkHistory(), CaptureTime(nanosecondsSinceEpoch: .max))
+    }
+
+    /// Whether one state would take more than the whole memory. With a file, the states are needed to fill that.
+    private var areRecordsTooLarge: Bool { !keepsForgotten && current.lastingSize > max(memoryLimit, 16 << 20) }
+
+    /// Limits the packets while no state is kept, and keeps states again once the records fit.
+    private mutating func trimLog(at time: CaptureTime) {
+        while log.bytes > memoryLimit, log.segments.count > 1 { log.removeSegments(before: log.removed + 1) }
+        guard !areRecordsTooLarge else { return }
+        // Applying the first packet of the segment once more changes nothing.
+        states.append(current, before: log.lastSegment)
+        recordsSince = time
     }
 
     /// Keeps the current state if the packets since the last one take more than half as much memory.
@@ -130,10 +150,14 @@ public struct MemberHistory: Sendable {
         return known ?? ClusterPicture(at: time ?? begin)
     }
 
-    /// Returns the contacts, dialogs and counters at a time.
+    /// Returns false if the records of a time were too large to keep.
+    package func hasRecords(at time: CaptureTime) -> Bool { time >= recordsSince ?? time }
+
+    /// Returns the contacts, dialogs and counters at a time; no nodes if their records were too large to keep.
     /// - Parameter now: the current time, if the latest state is wanted.
     public func data(at time: CaptureTime?, now: CaptureTime) -> ClusterData {
         guard let time else { return current.data(at: now) }
+        guard hasRecords(at: time) else { return ClusterData([], at: time) }
         return (states.state(at: time, in: log) ?? current).data(at: time)
     }
 

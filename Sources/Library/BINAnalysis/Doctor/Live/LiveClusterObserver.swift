@@ -100,6 +100,10 @@ public struct LiveClusterObserver: Sendable {
     /// Passes a packet or an event of the traffic to the observers of the recent past.
     package mutating func observe(at time: CaptureTime, _ body: (inout ClusterObserver) -> Void) {
         now = max(now, time)
+        // Agents compare the records themselves.
+        (packets.broadcasts.isWanted, successor.broadcasts.isWanted) = (
+            lastingDifferences == nil, lastingDifferences == nil
+        )
         body(&packets)
         if now.seconds(since: successorStart) > Self.generation / 2 { body(&successor) }
         if now.seconds(since: successorStart) > Self.generation {
