@@ -52,16 +52,19 @@ extension ClusterNode {
     /// A server opens a new connection only for its next packet, and can lose that one. So it gets frequent PINGs for a while.
     func renewConnections() async {
         var renewed: [Int32: (url: BINEndpoint, time: ContinuousClock.Instant)] = [:]
+        // The own server is also silent while it sends a large sync. If that connection ends, it floods its peers (TR-12).
+        var cutOff: Set<Int32> = []
         func isSilent(_ node: Int32) -> Bool { member.silentNodes(at: clock.now).contains { $0.node == node } }
         while !isStopped, (try? await Task.sleep(for: .milliseconds(200))) != nil {
             renewed = renewed.filter { .now - $1.time < .seconds(20) }
             var urls = renewed.filter { !member.hasLink(to: $0.key) }.mapValues(\.url)
             // Further PINGs would keep a link up although its node hangs.
             for (node, url) in member.silentNodes(at: clock.now) where !member.hasLink(to: node) { urls[node] = url }
+            cutOff.formIntersection(urls.keys)
             for (node, url) in urls {
-                guard await connections.client(to: url)?.renewIfStalled() == .working, inbox.unreadBytes == 0 else {
-                    continue
-                }
+                let path = await connections.client(to: url)?.renewIfStalled()
+                if path != .working || !member.configuration.sharesID { cutOff.insert(node) }
+                guard path == .working, inbox.unreadBytes == 0, cutOff.contains(node) else { continue }
                 if isSilent(node), let incoming = senderConnections.removeValue(forKey: node) {
                     (lastConnection, renewed[node]) = (nil, (url, .now))
                     for connection in incoming { connection.close() }

@@ -26,12 +26,11 @@ extension ClusterSource {
     )
         async throws
     {
-        var copies: [NodeCopy] = []
+        guard !merges else {
+            let copies = try await nodes.reading { try await copy(question, of: $0) }
+            return _ = copies.forEachRecord(of: question.kind, on: nodes, merges: true, body)
+        }
         for node in nodes {
-            if merges {
-                copies.append(try await copy(question, of: node))
-                continue
-            }
             try await read(question, on: node) { snapshot in
                 switch snapshot {
                 case .record(let record): return body(FoundRecord(record: record, isListed: true))
@@ -39,7 +38,6 @@ extension ClusterSource {
                 }
             }
         }
-        _ = copies.forEachRecord(of: question.kind, on: nodes, merges: true, body)
     }
 
     /// Returns the number of records that one of the nodes would have to list, if that keeps it busy for many seconds.

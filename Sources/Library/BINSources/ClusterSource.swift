@@ -80,9 +80,12 @@ extension ClusterSource {
     /// Returns a copy of the records that ``read(_:on:_:)`` passes.
     package func copy(_ question: RecordQuestion, of node: SourceNode) async throws -> NodeCopy {
         var (whole, listed) = (NodeCopy?.none, ExactCopy(release: node.release))
+        let progress = ReadProgress.current
         try await read(question, on: node) { snapshot in
             switch snapshot {
-            case .record(let record): listed.insert(record)
+            case .record(let record):
+                listed.insert(record)
+                progress?.add(records: 1)
             case .copy(let copy): whole = copy
             }
             return listed.loss == nil

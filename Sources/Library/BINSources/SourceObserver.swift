@@ -56,6 +56,8 @@ package enum SourceEvent: Sendable {
     case unproved(ClusterGap?, ClusterRecord.Kind)
     /// Changes of a node arrive late, but none is lost. This is also repeated before each ``tick``.
     case late(Int32)
+    /// The traffic arrives faster than the source reads it. This is also repeated before each ``tick``.
+    case behind
     /// A tenth of a second has passed in a live cluster.
     case tick
     /// A source that is not live has reached this time.

@@ -80,7 +80,11 @@ public final class ClusterDoctor: Sendable {
 
     /// The nodes, links and findings as observed so far.
     public var picture: ClusterPicture {
-        get async { ClusterPicture(cluster, await node?.snapshot) }
+        get async { await picture(of: cluster) }
+    }
+
+    package func picture(of cluster: ObservedCluster) async -> ClusterPicture {
+        ClusterPicture(cluster, await node?.snapshot)
     }
 
     /// The events of the member; nil without one.

@@ -33,6 +33,7 @@ package final class LiveCopies: SourceObserver {
         /// The server whose traffic is read.
         var local: Int32?
         var shortfall = ContactShortfall()
+        var behindAt: ContinuousClock.Instant?
 
         mutating func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress, _ keeper: Keeper?) {
             keeper?.take(bytes, header, address)
@@ -78,6 +79,9 @@ package final class LiveCopies: SourceObserver {
     /// Whether a reading would make the copies current.
     package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
 
+    /// Whether the source gets more than it can process. A reading would then only add to that, and to the work of the server.
+    package var isBehind: Bool { state.act { $0.behindAt }.map { .now - $0 < .seconds(1) } ?? false }
+
     /// The pause that servers need after a reading. Lists may take a twentieth of their time.
     package var rest: Duration { state.act { $0.rest } }
 
@@ -95,7 +99,7 @@ package final class LiveCopies: SourceObserver {
             return
         }
         // Changes arrive through `change`. The syncs in the traffic of a server are not ours.
-        let isChange = packet.capability.validatedString().flatMap(ClusterRecord.Kind.init(capability:)) != nil
+        let isChange = ClusterRecord.Kind(capability: packet.capability) != nil
         if packet.belongsToCluster ? isMember : !isChange { take(bytes, header, origin.source.address) }
     }
 
@@ -104,10 +108,10 @@ package final class LiveCopies: SourceObserver {
     ) {
         guard isKeeping, let packet = try? OpenedPacket(bytes, header),
             spansClusters || packet.cluster ?? cluster == cluster,
-            packet.capability.validatedString() == kind?.capability
+            let kind, ClusterRecord.Kind(capability: packet.capability) == kind
         else { return }
         state.act { state in
-            guard state.held != nil, kind?.subject != nil else { return state.take(bytes, header, address, keeper) }
+            guard state.held != nil, kind.subject != nil else { return state.take(bytes, header, address, keeper) }
             state.heldBytes += bytes.byteCount
             if state.heldBytes <= Self.heldLimit { state.held?.append((bytes.array, header, address)) }
         }
@@ -118,6 +122,7 @@ package final class LiveCopies: SourceObserver {
         switch event {
         case .gap, .unproved: schedule.note(event)
         case .tick: schedule.tick()
+        case .behind: state.act { $0.behindAt = .now }
         case .local(let id, _): state.act { $0.local = id }
         case .server(let server, let contacts?): if let id = server.id { compare(contacts, withCopyOf: id) }
         default: break
@@ -174,11 +179,12 @@ package final class LiveCopies: SourceObserver {
             try Task.checkCancellation()
         }
         if !isMember || nodes.values.allSatisfy(\.isEmpty) {
-            // A short list that took long has waited for something else, such as a pause of this process.
-            let count = data.nodes.map { $0.contacts.count + $0.dialogs.count }.max() ?? 0
-            let (share, limit) = ((.now - start) * 20, Duration.seconds(10) + .milliseconds(50) * count)
+            let (duration, isListed) = (ContinuousClock.now - start, nodes.values.joined().contains(where: \.isListed))
+            let (share, count) = (duration * 20, data.nodes.map { $0.contacts.count + $0.dialogs.count }.max() ?? 0)
+            // A short list that took long has waited for something else, such as a pause of this process. A sync holds up no
+            // SIP request.
+            let limit = Duration.seconds(10) + min(.milliseconds(50) * count, isListed ? share : duration)
             // The rest of a failed sync must not count as a part of the next one.
-            let isListed = nodes.values.joined().contains(where: \.isListed)
             let afterFailure = isListed ? max(share, Self.retryPause) : .seconds(MemberHistory.syncTimeout + 1)
             state.act { $0.rest = max(min(share, limit), failures.isEmpty ? .zero : afterFailure) }
         } else {

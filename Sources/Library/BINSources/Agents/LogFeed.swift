@@ -210,7 +210,7 @@ package final class LogFeed: Sendable {
             let bytes = packet.span.bytes
             guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3),
                 let opened = try? OpenedPacket(bytes, header),
-                let kind = opened.capability.validatedString().flatMap(Kind.init(capability:)), opened.node == node,
+                let kind = Kind(capability: opened.capability), opened.node == node,
                 opened.cluster == server.cluster(sharing: kind)
             else { continue }
             let source = IPEndpoint(addresses[node] ?? .unspecified, port: 0)

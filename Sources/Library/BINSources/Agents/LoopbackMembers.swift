@@ -221,6 +221,9 @@ package final class LoopbackMembers: SourceObserver {
                 throw ServerFailure("the row \(row) needs the scheme of the server, which listens at \(end)")
             }
             var configuration = ClusterNode.Configuration(member: member)
+            configuration.gathersPackets = true
+            // A short pause of the member must not stall a sync (TR-12).
+            configuration.limits.unreadBytes = 48 << 20
             try prepare(&configuration)
             var options = MemberSource.Options()
             options.others = MemberSource.signalCapabilities

@@ -66,7 +66,11 @@ package final class CaptureSource: ClusterSource {
     private func read(_ files: inout CaptureFiles, into sink: inout Sink, until isEnough: () -> Bool) throws -> Bool {
         // The next frame of a pipe may take long.
         let batch = files.totalBytes == nil ? 1 : 64
+        // Each return costs two changes of the thread, so it gets rarer in a long file.
+        let pause = batch == 1 ? 0 : sink.bytes + min(max(sink.bytes - (1 << 20), 0), 1 << 19)
+        var former: Int
         repeat {
+            former = sink.bytes
             for _ in 0..<batch where try !files.readFrame(into: &sink) {
                 let end = files.totalBytes ?? files.bytesRead
                 progress(files.name, end, end)
@@ -76,7 +80,7 @@ package final class CaptureSource: ClusterSource {
                 return false
             }
             progress(files.name, files.bytesRead, files.totalBytes)
-        } while !isEnough()
+        } while sink.bytes < pause && sink.bytes != former || !isEnough()
         return true
     }
 
@@ -102,8 +106,11 @@ private struct Sink: PacketSink {
     var observers = SourceObservers()
     var time = ReplicaTime(milliseconds: 0)
     var copies = BroadcastCopies()
+    /// The length of all packets so far.
+    var bytes = 0
 
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        self.bytes += bytes.byteCount
         observers.receive(bytes, header, from: origin)
         guard observers.interests.contains(.changes) else { return }
         let now = ReplicaTime(milliseconds: UInt64(clamping: origin.time.nanosecondsSinceEpoch / 1_000_000))

@@ -11,7 +11,7 @@ final class MemberFeed: LinkObserver {
 
     /// A sync that the source has requested.
     struct Read {
-        let receive: SyncReceiver
+        let backlog: SyncBacklog
         let steps: AsyncStream<SyncStep>.Continuation
     }
 
@@ -27,6 +27,8 @@ final class MemberFeed: LinkObserver {
         var epochs: [Int32: Int32] = [:]
         /// The running syncs, by their capabilities.
         var reads: [String: Read] = [:]
+        /// For each donor whose latest large sync has failed.
+        var rests: [Int32?: SyncRests] = [:]
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
     }
@@ -141,7 +143,7 @@ final class MemberFeed: LinkObserver {
         }
 
         func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
-            feed.state.act { $0.reads[capability] }?.receive(part.packet.span.bytes, part.header)
+            feed.state.act { $0.reads[capability] }?.backlog.add(part.packet.span.bytes, part.header)
             if let count = part.count { return count }
             // Chunks of sync v1 have no size, but each begins with the marker.
             return part.chunks.dropLast(3).count { offset in

@@ -42,22 +42,31 @@ extension MemberSource {
     ) async throws {
         guard let turns = turns[capability] else { return }
         await turns.take()
+        defer { turns.pass() }
+        if let rest = feed.state.act({ $0.rests[donor.id]?.rest(at: .now) }) { try await Task.sleep(for: rest) }
         let (name, kind) = (WireName(capability), Kind(capability: capability))
         let (steps, continuation) = AsyncStream.makeStream(of: SyncStep.self)
+        let backlog = SyncBacklog { [progress = ReadProgress.current] bytes, header in
+            progress?.add(bytes: bytes.byteCount)
+            receive(bytes, header)
+        }
+        async let isApplied = backlog.run()
         feed.state.act {
-            $0.reads[capability] = MemberFeed.Read(receive: receive, steps: continuation)
+            $0.reads[capability] = MemberFeed.Read(backlog: backlog, steps: continuation)
             // A guest announces each of its own reads, so two guests would make each other read for ever.
             if let kind, isForCopy { $0.donors[kind] = donor.isGuest ? nil : donor.id }
         }
-        defer {
-            feed.state.act { $0.reads[capability] = nil }
-            turns.pass()
-        }
+        defer { feed.state.act { $0.reads[capability] = nil } }
         var failure = "it does not send them"
         if await node.requestSync(name, from: donor.id) {
             waiting: for await step in steps {
                 switch step {
-                case .finished(_?, _): return
+                case .finished(_?, _):
+                    backlog.finish()
+                    if backlog.isLarge { feed.state.act { $0.rests[donor.id] = nil } }
+                    if await isApplied { return }
+                    failure = "it sends them faster than they can be stored"
+                    break waiting
                 case .failed:
                     failure = "it did not send all of them"
                     break waiting
@@ -66,6 +75,7 @@ extension MemberSource {
                 }
             }
         }
+        if backlog.isLarge { feed.state.act { $0.rests[donor.id, default: SyncRests()].noteFailure(at: .now) } }
         // An unsynced member would repeat the request by itself. For a served copy, its offer sets this state.
         if kind.flatMap({ options.served?.offers($0) }) != true { await node.setSynced(name, true) }
         try Task.checkCancellation()

@@ -36,6 +36,8 @@ final class LocalFeed: Sendable {
         }
     }
 
+    var isBehind: Bool { changes.act { $0.isBehind } }
+
     func isUnheard(_ peer: Int32) -> Bool {
         changes.act { $0.isUnheard(peer) } && !server.clusters.values.contains { $0.loopbackRow?.node == peer }
     }
@@ -73,7 +75,7 @@ final class LocalFeed: Sendable {
             do throws(ServerFailure) {
                 try await traffic.watch(cluster: cluster) {
                     self.observers.note(.framesLost)
-                    self.act { $0.framesLost() }
+                    self.act { $0.captureOverflowed() }
                 } broke: { peer, fault in
                     self.act {
                         switch fault {
@@ -93,7 +95,12 @@ final class LocalFeed: Sendable {
                     }
                 } receive: { [observers] bytes, header, origin, addressee in
                     observers.receive(bytes, header, from: origin)
-                    guard let (kind, node) = self.act({ $0.receive(bytes, header, at: addressee) }) else { return }
+                    let delay = CaptureTime.now.nanosecondsSinceEpoch &- origin.time.nanosecondsSinceEpoch
+                    let change = self.act { changes in
+                        changes.note(delay: .nanoseconds(delay))
+                        return changes.receive(bytes, header, at: addressee)
+                    }
+                    guard let (kind, node) = change else { return }
                     observers.change(bytes, header, of: kind, by: node, at: origin.source.address)
                     observers.note(.pause)
                 }

@@ -121,6 +121,7 @@ package final class ServerSource: ClusterSource {
             await tick(observers) {
                 let events = feed.tick()
                 return (logs?.tick(feed.server, traffic: events, to: observers) ?? events) + poll.obstacles(of: id)
+                    + (feed.isBehind ? [.behind] : [])
             }
         }
     }
@@ -185,7 +186,11 @@ package final class ServerSource: ClusterSource {
     ) async throws {
         guard let subject = kind.subject else { return }
         if let logs, !node.isListed { return try await logs.members.sync(kind, from: node, receive) }
-        try await lister(of: node).sync(subject, in: node.cluster ?? 1, completing: complete, receive)
+        func counting(_ record: ClusterRecord) -> ClusterRecord {
+            ReadProgress.current?.add(records: 1)
+            return complete(record)
+        }
+        try await lister(of: node).sync(subject, in: node.cluster ?? 1, completing: counting, receive)
     }
 
     package func read(_ question: RecordQuestion, on node: SourceNode, _ body: (Snapshot) -> Bool) async throws {
