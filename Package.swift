@@ -127,7 +127,7 @@ let tools = [
     module(
         "Tools/BINConformance", ["BINFormats", "BINTransport", .subprocess, .system],
         settings: commonSettings + [.unsafeFlags(["-Onone"])]),
-    module("Tools/BINSimulation", ["BINGossip", "BINHealing"]),
+    module("Tools/BINSimulation", ["BINGossip", "AgentProtocol"]),
     executable("Examples/Demo", as: "demo", ["BINFormats", "BINAnalysis"]),
 ]
 

@@ -199,6 +199,20 @@ tests:
               summary: "a has stopped its repairs, because they would remove too many contacts."
               description: "'opensips-bin diff' lists them. If these phones have left, run 'opensips-bin agent resume' there."
 
+  - name: an agent that is behind
+    interval: 15s
+    input_series:
+      - {series: 'bin_agent_behind{instance="a"}', values: "1x8"}
+      - {series: 'bin_agent_behind{instance="b"}', values: "1x2 0x6"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BINAgentBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: "a gets more changes than it can process."
+              description: "It neither compares nor reads its server meanwhile. Give it more processor time."
+
   - name: a host whose agent does not answer
     interval: 15s
     input_series:

@@ -34,6 +34,14 @@ groups:
           summary: "{{ $labels.instance }} has had no answer from the agents of {{ $value }} servers for five minutes."
           description: "Their data are not compared. 'opensips-bin status' names the servers and the reason."
 
+      - alert: BINAgentBehind
+        expr: bin_agent_behind > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets more changes than it can process."
+          description: "It neither compares nor reads its server meanwhile. Give it more processor time."
+
       - alert: BINHealingStopped
         expr: bin_agent_heal_stopped > 0
         labels: {severity: critical}

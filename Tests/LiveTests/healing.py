@@ -183,18 +183,18 @@ def a_newer_log_is_kept(cluster):
     started[0].stop(signal.SIGKILL)
     file = Path(cluster.directory, "state1", "agent-1-1.db")
     with sqlite3.connect(file) as database:
-        database.execute("PRAGMA user_version = 2")
+        database.execute("PRAGMA user_version = 3")
     database.close()
     before = file.read_bytes()
     cluster.agent(1)
 
     def is_only_limit():
         spots = get(1, "/v1/findings")["notChecked"]
-        return len(spots) == 1 and "version 2" in spots[0] and not healing_problem(1)
+        return len(spots) == 1 and "version 3" in spots[0] and not healing_problem(1)
 
     time.sleep(3)
     wait("the agent heals from a sync, and names the file", is_only_limit, 90)
-    assert "version 2" in members.steps(1)["heal"]["state"] and file.read_bytes() == before
+    assert "version 3" in members.steps(1)["heal"]["state"] and file.read_bytes() == before
 
 
 def counts_hold_inside_a_cut(cluster):

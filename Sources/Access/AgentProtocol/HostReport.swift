@@ -92,11 +92,21 @@ package struct HostReport: Equatable, Sendable {
                 "enabled": .bool(peer.isEnabled), "reachable": .bool(peer.isReachable),
             ]
         }
-        let links = listing.neighbours.sorted { $0.key < $1.key }.map { id, others -> JSONValue in
-            ["node": .of(id), "neighbours": .array(others.sorted().map { .of($0) })]
+        // The neighbours of more than a hundred nodes would not fit into a message.
+        let all = Set(listing.peers.keys).union(listing.neighbours.keys)
+        var (links, meshes) = ([JSONValue](), [JSONValue]())
+        for (id, others) in listing.neighbours.sorted(by: { $0.key < $1.key }) {
+            let isMeshed = others.count > max(32, all.count / 2) && others.isSubset(of: all) && !others.contains(id)
+            let named = JSONValue.array((isMeshed ? all.subtracting(others + [id]) : others).sorted().map { .of($0) })
+            if isMeshed {
+                meshes.append(["node": .of(id), "except": named])
+            } else {
+                links.append(["node": .of(id), "neighbours": named])
+            }
         }
         return [
-            "peers": .array(peers), "links": .array(links), "capabilities": flags(listing.capabilities),
+            "peers": .array(peers), "links": .array(links), "meshes": .array(meshes),
+            "capabilities": flags(listing.capabilities),
             "tags": flags(listing.tags), "disabled": .array(listing.disabledCapabilities.sorted().map { .string($0) }),
         ]
     }
@@ -116,6 +126,11 @@ package struct HostReport: Equatable, Sendable {
         for item in list("links", in: object) {
             guard let id = item["node"]?.int32 else { continue }
             listing.neighbours[id] = Set(list("neighbours", in: item).compactMap(\.int32))
+        }
+        let meshes = list("meshes", in: object).compactMap { item in item["node"]?.int32.map { (id: $0, item: item) } }
+        let all = Set(listing.peers.keys).union(listing.neighbours.keys).union(meshes.map(\.id))
+        for (id, item) in meshes {
+            listing.neighbours[id] = all.subtracting(list("except", in: item).compactMap(\.int32) + [id])
         }
         (listing.capabilities, listing.tags) = (flags("capabilities"), flags("tags"))
         listing.disabledCapabilities = Set(list("disabled", in: object).compactMap(\.string))

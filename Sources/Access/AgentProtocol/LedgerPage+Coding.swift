@@ -10,7 +10,7 @@ extension LedgerRequest {
         [
             ("reader", .of(reader)), ("now", .of(now)), ("run", .of(run)), ("next", .of(next)),
             ("announcement", .of(announcement)), ("nextCount", .of(nextCount)),
-        ]
+        ] + (heard.isEmpty ? [] : [("heard", .array(heard.sorted().map { .of($0) }))])
     }
 
     init(_ object: JSONValue) throws(AgentFault) {
@@ -20,6 +20,7 @@ extension LedgerRequest {
         self.init(reader: reader)
         (self.now, nextCount) = (now, object["nextCount"]?.integer ?? 0)
         (self.run, self.next, announcement) = (run, next, object["announcement"]?.int32 ?? 0)
+        heard = Set((object["heard"]?.array ?? []).prefix(Int(ClustererLimits.nodes)).compactMap(\.int32))
     }
 }
 

@@ -30,6 +30,7 @@ extension Healer {
         guard let page = peers[node]?.page else { return request }
         (request.run, request.next, request.announcement) = (page.run, page.next, page.announcement)
         request.nextCount = page.nextCount
+        if heard.hears(node, run: page.run) { request.heard = heard.nodes }
         return request
     }
 
@@ -49,7 +50,8 @@ extension Healer {
         if request.run != run || request.announcement != announcement.number, let packet = announcement.packet {
             page.announcements = [packet]
         }
-        page.next = ledger.read(from: request.run == run ? request.next : 0) { entry in
+        let (start, sources) = request.run == run ? (request.next, request.heard) : (0, [])
+        page.next = ledger.read(from: start, without: sources) { entry in
             guard page.entries.isEmpty || page.entries.count + entry.version.packet.count < LedgerEntry.packetLimit
             else { return false }
             entry.append(to: &page.entries, forOwnUse: false)
@@ -79,10 +81,13 @@ extension Healer {
         let former = peer.page
         var head = page
         (head.entries, head.announcements, head.counts) = ([], [], [])
+        let asked = askedAt.nanoseconds / 1_000_000
+        if let former, former.run == page.run, asked <= heard.rewoundAt { head.next = former.next }
         peer.page = head
-        if !page.hasMore { peer.readUntil = askedAt.nanoseconds / 1_000_000 }
+        if !page.hasMore { peer.readUntil = asked }
         if page.run != former?.run, page.hasMore { peer.readUntil = nil }
-        peer.failure = page.isListening ? "its agent answers late" : "its agent gets no changes from it"
+        let delay = page.hasMore ? "this agent is still reading its log" : "its agent answers late"
+        peer.failure = page.isListening ? delay : "its agent gets no changes from it"
         if page.isListening {
             let hasGap = former.map { !$0.isListening || ($0.run, $0.gaps) != (page.run, page.gaps) }
             if hasGap ?? true, peer.wasUnheard || !page.hasRestarted {
@@ -94,34 +99,59 @@ extension Healer {
         adjustClock(to: page.now)
         if let former, former.link != page.link { noteDisturbance() }
         if !Set(page.tags).isSubset(of: former?.tags ?? []) { syncs.request() }
-        for entry in entries { take(logged: entry) }
+        for entry in entries { take(logged: entry, from: node) }
         if let former, former.run == page.run, former.link.drains != page.link.drains { noteLatePackets() }
         guard settings.writes else { return [] }
         // Counts that have waited would replace newer ones.
-        let isFresh = uptime - askedAt.nanoseconds / 1_000_000 < LedgerEntry.tolerance
+        let isFresh = uptime - asked < LedgerEntry.tolerance
         return page.announcements.filter { packets.update(in: $0, by: node) != nil }
             + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
     }
 
-    private mutating func take(logged entry: LedgerEntry) {
+    private mutating func take(logged entry: LedgerEntry, from source: Int32) {
         let (age, end) = (clock - entry.latestTime, ledger.end)
         // Its removal may be forgotten by now.
-        guard age <= Self.lifetime || ledger[entry.key] != nil, entry.time <= clock + Self.patience else { return }
-        let peer = peers[entry.origin]
-        let isBroken =
-            peer.map {
-                $0.link.path != .direct || isCurrent($0) && $0.page?.link.path != .direct || uptime < doubtsLinksUntil
-            } ?? false
+        guard age <= Self.lifetime || ledger.outline(of: entry.key) != nil, entry.time <= clock + Self.patience else {
+            return
+        }
+        let isBroken = peers[entry.origin].map { hasBrokenLink($0) || uptime < doubtsLinksUntil } ?? false
         var entry = entry
-        (entry.isMissing, entry.isOnTrial) = (isBroken || age >= Self.patience, false)
+        (entry.isMissing, entry.isOnTrial, entry.source) = (isBroken || age >= Self.patience, false, source)
         // A restarted server probably never had this phone, so only a sync may cause its removal (HE-17).
         let isUnknownRemoval =
             age >= Self.patience && entry.version.kind == .contact && entry.state == .removed
-            && ledger[entry.key]?.state != .live
-        take(entry, carries: memory.isRestoring && !isUnknownRemoval || isBroken && age < Self.patience)
+            && ledger.outline(of: entry.key)?.state != .live
+        let carries = isBroken && age < Self.patience || cannotAwaitSync(entry)
+        take(entry, carries: memory.isRestoring && !isUnknownRemoval || carries)
         // The agents were apart, so the servers probably were.
         let isOpen = entry.version.kind == .gateway && entry.state == .abandoned
         if age >= Self.patience || isOpen, ledger.end != end { syncs.request() }
+    }
+
+    /// Returns whether a phone has registered during a fault, and the sync that would show its lack takes many seconds.
+    private func cannotAwaitSync(_ entry: LedgerEntry) -> Bool {
+        hasManyPhones && entry.version.kind == .contact && entry.state == .live && memory.hasReadServer
+            && peers[entry.origin]?.latestBreak?.contains(entry.time - offset) == true
+    }
+
+    /// Returns whether the link between the servers is not direct at one of its ends.
+    func hasBrokenLink(_ peer: Peer) -> Bool {
+        peer.link.path != .direct || isCurrent(peer) && peer.page?.link.path != .direct
+    }
+
+    private var hasManyPhones: Bool { ledger.liveContacts > settings.slice }
+
+    /// Decides which entries the others may leave out. In a small cluster, copies cost little, and arrive sooner after a fault.
+    mutating func updateHeardLogs() {
+        guard peers.count > 6 || hasManyPhones || !heard.nodes.isEmpty else { return }
+        let readings = peers.compactMapValues { peer in
+            peer.page.map {
+                HeardLogs.Reading(run: $0.run, next: $0.next, currentUntil: isCurrent(peer) ? peer.readUntil : nil)
+            }
+        }
+        for (id, position) in heard.update(readings, own: settings.node, at: uptime) {
+            peers[id]?.page?.next = position
+        }
     }
 
     /// Whether the connection of a peer can deliver old packets at any moment.
@@ -142,11 +172,12 @@ extension Healer {
         guard step > LedgerEntry.tolerance / 10 else { return }
         if step > Self.lifetime, start > 0 {
             ledger.removeAll { $0.latestTime < start }
+            syncs.restartComparison()
             (gap, memory.hasReadServer) = (nil, false)
         }
         // This process has timed its changes by a clock that stood still while no agent ran here.
-        for key in ledger.keys(where: { $0.origin == settings.node && $0.latestTime >= start }) {
-            guard var entry = ledger[key] else { continue }
+        for id in ledger.records(where: { $0.origin == settings.node && $0.latestTime >= start }) {
+            guard var entry = ledger[id] else { continue }
             if entry.time >= start { entry.time += step } else { entry.slack += step }
             if entry.replacedTwinsAt >= start { entry.replacedTwinsAt += step }
             ledger.put(entry)

@@ -37,15 +37,15 @@ extension Healer {
         // The server's last probes can still time out, and it sends no packet about them.
         if probing.hasGateways { probing.checks = [uptime + Self.recent, uptime + Self.probingRound] }
         probing.withheld = []
-        for key in ledger.keys(where: { isOwnObservation($0) && $0.state == .live }) { change(key, to: .abandoned) }
+        for id in ledger.records(where: { isOwnObservation($0) && $0.state == .live }) { change(id, to: .abandoned) }
     }
 
     private func isOwnObservation(_ entry: LedgerEntry) -> Bool {
         entry.origin == settings.node && entry.version.gatewayState.map { $0 != .off } == true
     }
 
-    private mutating func change(_ key: RecordVersion.Key, to state: LedgerEntry.State) {
-        guard var entry = ledger[key] else { return }
+    private mutating func change(_ id: RecordID, to state: LedgerEntry.State) {
+        guard var entry = ledger[id] else { return }
         (entry.state, entry.time) = (state, entry.time + 1)
         ledger.put(entry)
     }
@@ -65,7 +65,7 @@ extension Healer {
         let isHarmless = probing.withheld.count == 1 && !probing.working.isSubset(of: probing.withheld)
         guard isHarmless || uptime - since > Self.probingRound else { return }
         for key in exchange(&probing.withheld, with: []) where ledger[key].map(isOwnObservation) == true {
-            change(key, to: .live)
+            change(ids.id(of: key), to: .live)
         }
     }
 
@@ -76,19 +76,20 @@ extension Healer {
         let probesNow = probing.tookTagAt.map { uptime - $0 < Self.lifetime } ?? false
         var differences: [Difference] = []
         for gateway in gateways {
-            guard let known = ledger[gateway.key] else { continue }
+            let id = ids.id(of: gateway.key)
+            guard let known = ledger[id] else { continue }
             if known.state != .live {
                 guard probesNow, known.origin != settings.node else { continue }
                 ledger.put(LedgerEntry(gateway, origin: settings.node, time: max(clock, known.time + 1)))
             } else if gateway.sequence == known.version.sequence {
-                ledger.mark(gateway.key) { $0.isMissing = false }
+                ledger.mark(id) { $0.isMissing = false }
             } else if known.latestTime >= horizon {
                 syncs.request()
             } else if isLearning, !known.isMissing {
                 // A change that no log has may be the later one.
-                change(gateway.key, to: .abandoned)
+                change(id, to: .abandoned)
             } else {
-                differences.append((gateway.key, .init(reason: .outdated)))
+                differences.append((id, .init(reason: .outdated)))
             }
         }
         return differences

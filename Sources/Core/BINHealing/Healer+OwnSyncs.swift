@@ -30,11 +30,11 @@ extension Healer {
         unfinishedSyncs[kind] = nil
         switch sync {
         case .waiting where kind == .dialog:
-            for key in ledger.keys(where: isYoungOwnCall) { queue.add(key, .init(reason: .protected), at: uptime) }
+            for id in ledger.records(where: isYoungOwnCall) { queue.add(id, .init(reason: .protected), at: uptime) }
         case .timedOut(let chunks) where memory.hasReadServer && (kind == .dialog || memory.hearsContacts):
             unfinishedSyncs[kind] = chunks
-            for key in ledger.keys(where: { $0.state == .live && $0.version.kind == kind }) {
-                queue.add(key, .init(reason: .restored), at: uptime)
+            for id in ledger.records(where: { $0.state == .live && $0.version.kind == kind }) {
+                queue.add(id, .init(reason: .restored), at: uptime)
             }
         default: break
         }
@@ -86,11 +86,12 @@ extension Healer {
 
     /// Queues the dialogs that a server's own sync gets wrong: young ones, and those with the id of another (DL-35, DL-41).
     mutating func queueDialogsAtRisk() {
-        let keys = ledger.keys {
-            $0.version.kind == .dialog
-                && (!$0.isFound && clock - $0.latestTime < Self.recent
-                    || $0.state == .live && !ledger.siblings(of: $0.key).isEmpty)
+        for id in ledger.records(where: { $0.version.kind == .dialog }) {
+            let group = ledger.outlines(in: id.group)
+            guard let entry = group.first(where: { $0.id == id })?.outline,
+                !entry.isFound && clock - entry.latestTime < Self.recent || entry.state == .live && group.count > 1
+            else { continue }
+            queue.add(id, .init(reason: .conflict), at: uptime)
         }
-        for key in keys { queue.add(key, .init(reason: .conflict), at: uptime) }
     }
 }

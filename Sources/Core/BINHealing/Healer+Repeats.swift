@@ -19,14 +19,19 @@ extension Healer {
     /// Queues the groups that have changed since the links were last in order. Late packets can have hit any of them.
     private mutating func queueRepeats(onlyContested: Bool) {
         let since = memory.disturbedSince ?? clock
-        let changed = ledger.groups.values.filter { $0.contains { !$0.isFound && $0.latestTime >= since } }
-        // Late packets certainly undo a change that their sender did not know. The queue begins with its last entry.
-        let isContested = { (group: [LedgerEntry]) in group.count > 1 || group.contains(where: \.isContested) }
-        for group in changed.filter({ !onlyContested && !isContested($0) }) + changed.filter(isContested) {
+        let changed = Set(ledger.records { !$0.isFound && $0.latestTime >= since }.lazy.map(\.group))
+        var contested: [RecordID] = []
+        for hash in changed.sorted() {
+            let group = ledger.outlines(in: hash)
             // Only a sync can tell how many contacts the other removals would take.
-            for entry in group where entry.state == .live || !entry.isMissing && entry.latestTime >= since {
-                queue.add(entry.key, .init(reason: .repeated), at: uptime)
+            let due = group.filter { $1.state == .live || !$1.isMissing && $1.latestTime >= since }.map(\.id)
+            if group.count > 1 || group.contains(where: \.outline.isContested) {
+                contested += due
+            } else if !onlyContested {
+                for id in due { queue.add(id, .init(reason: .repeated), at: uptime) }
             }
         }
+        // Late packets certainly undo a change that their sender did not know. The queue begins with its last entry.
+        for id in contested { queue.add(id, .init(reason: .repeated), at: uptime) }
     }
 }

@@ -34,13 +34,13 @@ extension Healer {
 
     /// Returns whether a sync must first show which contacts with this URI the server has without any repair.
     func awaitsTrial(_ entry: LedgerEntry) -> Bool {
-        ledger.groups[entry.key.group]?.contains { $0.isOnTrial && $0.key.name == entry.key.name } == true
+        ledger.entries(in: entry.key.group, where: \.isOnTrial).contains { $0.key.name == entry.key.name }
     }
 
     /// Lets each inserted contact replace its twins, unless a sync shows that the server has kept one.
     /// - Parameter start: the time at which the sync began.
     mutating func judgeTwinTrials(before start: Int64, isPresent: (RecordVersion.Key) -> Bool) {
-        let open = ledger.keys(where: \.isOnTrial).compactMap { ledger[$0] }
+        let open = ledger.records(where: \.isOnTrial).compactMap { ledger[$0] }
         if open.contains(where: { $0.latestTime >= start }) { syncs.request() }
         let due = open.filter { $0.latestTime < start }
         for entry in due where isPresent(entry.key) && entry.time > possibleSyncAt {
@@ -52,9 +52,9 @@ extension Healer {
             if isKept { memory.keepsTwins = true }
         }
         for var entry in due {
-            ledger.mark(entry.key) { $0.isOnTrial = false }
+            ledger.mark(ids.id(of: entry.key)) { $0.isOnTrial = false }
             guard !keepsTwins else { continue }
-            (entry.isOnTrial, entry.replacedTwinsAt) = (false, entry.time)
+            (entry.isOnTrial, entry.replacedTwinsAt, entry.source) = (false, entry.time, 0)
             take(entry, carries: false)
         }
     }

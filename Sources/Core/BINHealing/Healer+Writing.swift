@@ -56,7 +56,8 @@ extension Healer {
     /// The removals that wait for ``resume(at:)``, as far as a sync has shown them.
     package var heldRemovals: [Repair] {
         guard isStopped else { return [] }
-        return ledger.groups.values.joined().filter { $0.isMissing && takesPhoneAway($0) }.map { entry in
+        let removed = ledger.records { $0.isMissing && $0.state == .removed }.compactMap { ledger[$0] }
+        return removed.filter(takesPhoneAway).map { entry in
             packets.repair(
                 removing: entry.version, upTo: entry.highestSequence, .stale,
                 origin: entry.origin == 0 ? nil : entry.origin)
@@ -77,8 +78,8 @@ extension Healer {
     package mutating func repairs(limit: Int, at now: Instant) -> [Repair] {
         advance(to: now)
         // The server has these calls, so no log is needed.
-        var repairs = exchange(&queue.urgent, with: []).compactMap { key in
-            ledger[key]?.state == .live && isListening ? repair(key, .init(reason: .protected)) : nil
+        var repairs = exchange(&queue.urgent, with: []).compactMap { id in
+            ledger.outline(of: id)?.state == .live && isListening ? repair(id, .init(reason: .protected)) : nil
         }
         repairs += completeDoubledSyncs()
         if obstacle == nil { repairs += releaseTags() }
@@ -86,14 +87,14 @@ extension Healer {
         guard queue.count > 0 || !unfinishedSyncs.isEmpty, obstacle == nil
         else { return repairs }
         if !queue.hasBulk { repairs += completeSyncs() }
-        while repairs.count < limit, let (key, item) = queue.next(at: uptime) {
-            if let repair = repair(key, item) { repairs.append(repair) }
+        while repairs.count < limit, let (id, item) = queue.next(at: uptime) {
+            if let repair = repair(id, item) { repairs.append(repair) }
         }
         return repairs
     }
 
-    private mutating func repair(_ key: RecordVersion.Key, _ item: RepairQueue.Item) -> Repair? {
-        guard let entry = ledger[key], mayWrite(entry) else { return nil }
+    private mutating func repair(_ id: RecordID, _ item: RepairQueue.Item) -> Repair? {
+        guard let entry = ledger[id], mayWrite(entry) else { return nil }
         let hasExpired = entry.state == .live && entry.version.hasExpired(at: unixSeconds)
         if hasExpired, item.reason != .stale { return nil }
         if entry.isMissing, takesPhoneAway(entry) {
@@ -104,7 +105,7 @@ extension Healer {
             budget.spend()
         }
         if settings.writes {
-            ledger.mark(key) { [uptime] in ($0.writtenAt, $0.isMissing) = (uptime, $0.isMissing && $0.state == .live) }
+            ledger.mark(id) { [uptime] in ($0.writtenAt, $0.isMissing) = (uptime, $0.isMissing && $0.state == .live) }
         }
         let origin = entry.isFound || entry.origin == 0 ? nil : entry.origin
         let removal = { [packets] in
@@ -124,7 +125,7 @@ extension Healer {
         guard entry.version.kind == .contact else { return true }
         // In a federation, a member gets syncs of contacts but no changes (UL-23).
         return memory.hearsContacts && !awaitsTrial(entry)
-            && ledger.groups[entry.key.group]?.contains { $0.version.matching == .unknown } != true
+            && ledger.entries(in: entry.key.group) { $0.version.matching == .unknown }.isEmpty
     }
 
     /// Returns whether writing an entry removes a contact for which no other one with its URI stands in.

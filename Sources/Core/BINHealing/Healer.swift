@@ -23,6 +23,8 @@ package struct Healer: Sendable {
         package var writes = true
         /// Whether the server has `matching_mode` 1; nil unless the operator has said so.
         package var keepsTwins: Bool?
+        /// The number of records that one tick compares closely. A server with more phones counts as large.
+        package var slice = 20_000
 
         package init(node: Int32) { self.node = node }
     }
@@ -39,14 +41,23 @@ package struct Healer: Sendable {
         var unheardSince: Int64?
         /// Whether that has lasted, and no page has told since what its agent has missed.
         var wasUnheard = false
+        /// The uptimes of the latest break of its link, or of several in quick succession.
+        var latestBreak: ClosedRange<Int64>?
+
+        mutating func noteBreak(at uptime: Int64) {
+            // The state of a link shows a few seconds late.
+            let start = latestBreak.flatMap { uptime - $0.upperBound < 30_000 ? $0.lowerBound : nil } ?? uptime - recent
+            latestBreak = min(start, uptime)...uptime
+        }
     }
 
     package let packets: RecordPackets
     let settings: Settings
     let run: Int32
-    var ledger = Ledger()
+    var ledger: Ledger
     var memory = HealerMemory()
     var peers: [Int32: Peer] = [:]
+    var heard = HeardLogs()
     var queue = RepairQueue()
     var budget: RemovalBudget
     var syncs = SyncSchedule()
@@ -89,7 +100,9 @@ package struct Healer: Sendable {
     private var pause: Range<Int64> = 0..<0
     /// The Unix time at the start of that pause, and the uptime after which the next waiting packet was sent.
     private var backlog = (unixSeconds: Int64(0), sentAfter: Int64(0))
+    /// The end of the latest search for obsolete entries, and the hash of the group at which the running one goes on.
     private var sweptAt: Int64
+    private var sweepsFrom: UInt32 = 0
     private var blockedSince: Int64?
     /// Whether the server may have ended a sync since the latest tick.
     private var hasSynced = false
@@ -120,6 +133,7 @@ package struct Healer: Sendable {
         (self.settings, self.packets, self.run) = (settings, packets, run)
         (uptime, unixSeconds) = (now.nanoseconds / 1_000_000, now.unixSeconds)
         (offset, sweptAt, provisionalSince) = (-uptime, uptime, 0)
+        ledger = Ledger(packets, ids: RecordIDs(seed: UInt64(truncatingIfNeeded: run)))
         budget = RemovalBudget(share: settings.removalShare)
     }
 
@@ -157,10 +171,10 @@ package struct Healer: Sendable {
         let version =
             whole
             ?? packets.dialog(amendedBy: packet) { group in
-                ledger.groups[group]?.filter { $0.state == .live && $0.origin == settings.node }.map(\.version) ?? []
+                ledger.entries(in: group) { $0.state == .live && $0.origin == settings.node }.map(\.version)
             }
         guard let version, !isFull else { return }
-        let (known, sent) = (ledger[version.key], sendingTime(of: version))
+        let (known, sent) = (ledger.outline(of: version.key), sendingTime(of: version))
         let slack = sent.upperBound - sent.lowerBound
         var entry = LedgerEntry(version, origin: settings.node, time: max(sent.lowerBound + offset, 0), slack: slack)
         if let known, known.origin == settings.node { entry.time = max(entry.time, known.time + 1) }
@@ -169,7 +183,7 @@ package struct Healer: Sendable {
         if withholds(version) { entry.state = .abandoned }
         take(entry, carries: false)
         if version.kind == .dialog, !version.isRemoval, known == nil, awaitsDialogs {
-            queue.add(version.key, .init(reason: .protected), at: uptime)
+            queue.add(ids.id(of: version.key), .init(reason: .protected), at: uptime)
         }
     }
 
@@ -187,8 +201,8 @@ package struct Healer: Sendable {
         guard settings.kinds.contains(entry.version.kind) else { return }
         if entry.version.kind == .contact, !entry.isFound { memory.hearsContacts = true }
         if entry.version.isOfMidRegistrar { hasMidRegistrar = true }
-        let before = ledger.groups[entry.key.group] ?? []
-        let changed = ledger.merge(entry)
+        let before = ledger.entries(in: entry.key.group)
+        let changed = ledger.merge(entry, into: before.first { $0.key == entry.key })
         guard !changed.isEmpty else { return }
         if carries, entry.version.kind == .contact, entry.state == .live, before.isEmpty { budget.credit() }
         let isConflict = before.contains { other in
@@ -204,17 +218,17 @@ package struct Healer: Sendable {
             && before.contains {
                 $0.key == entry.key && $0.state == .live && $0.version.sequence > entry.version.sequence
             }
-        for key in changed {
+        for id in changed {
             // A repair may have overtaken this change.
-            let wasWritten = ledger[key]?.writtenAt.map { uptime - $0 < Self.recent } ?? false
+            let wasWritten = ledger.outline(of: id)?.writtenAt.map { uptime - $0 < Self.recent } ?? false
             if carries || wasWritten || isIgnored {
-                queue.add(key, .init(reason: carries ? .carried : .conflict), at: uptime)
+                queue.add(id, .init(reason: carries ? .carried : .conflict), at: uptime)
             }
         }
         guard isConflict, !entry.isFound, clock - entry.latestTime < Self.recent else { return }
-        for other in ledger.groups[entry.key.group] ?? []
+        for other in ledger.entries(in: entry.key.group)
         where other.state == .live || clock - other.latestTime < Self.recent {
-            queue.add(other.key, .init(reason: .conflict), at: uptime)
+            queue.add(ids.id(of: other.key), .init(reason: .conflict), at: uptime)
         }
         // A server cannot create a dialog again while the ended one lingers.
         if entry.version.kind == .dialog { syncs.request(twice: true) }
@@ -254,6 +268,7 @@ package struct Healer: Sendable {
         for (id, link) in links {
             var peer = peers[id] ?? Peer()
             if exchange(&peer.link, with: link) != link { noteDisturbance() }
+            if hasBrokenLink(peer) { peer.noteBreak(at: uptime) }
             if link.delivers, !isCurrent(peer) {
                 let since = peer.unheardSince ?? uptime
                 peer.unheardSince = since
@@ -263,6 +278,7 @@ package struct Healer: Sendable {
             }
             peers[id] = peer
         }
+        updateHeardLogs()
         if exchange(&hasSynced, with: false) { queueDialogsAtRisk() }
         repeatIfDue()
         checkRemovedAoRs()
@@ -287,9 +303,9 @@ package struct Healer: Sendable {
         let due = removedAoRs.prefix { clock - $0.time >= 300 }
         removedAoRs.removeFirst(due.count)
         let hasHit = due.contains { group, time in
-            ledger.groups[group]?.contains {
+            !ledger.entries(in: group) {
                 $0.state == .live && $0.time <= time && !$0.version.hasExpired(at: unixSeconds)
-            } == true
+            }.isEmpty
         }
         guard hasHit else { return }
         wrongRemovals &+= 1
@@ -298,7 +314,7 @@ package struct Healer: Sendable {
 
     mutating func queueAll() {
         queue = RepairQueue()
-        for key in ledger.keys(where: { $0.state == .live }) { queue.add(key, .init(reason: .restored), at: uptime) }
+        for id in ledger.records(where: { $0.state == .live }) { queue.add(id, .init(reason: .restored), at: uptime) }
     }
 
     mutating func noteDisturbance() {
@@ -317,21 +333,22 @@ package struct Healer: Sendable {
     private mutating func sweep() {
         let isBlocked = !isListening || peers.values.contains { $0.unheardSince != nil }
         blockedSince = isBlocked ? blockedSince ?? uptime : nil
-        if ledger.count > Self.entryLimit { isFull = true }
+        if ledger.count > Self.entryLimit || ledger.hasOverflowed { isFull = true }
         if isFull && ledger.count > 0 || uptime - (blockedSince ?? uptime) > Self.lifetime {
             forgetAll()
             blockedSince = nil
         }
         guard uptime - sweptAt > 60_000 else { return }
-        sweptAt = uptime
-        ledger.removeAll { [clock, unixSeconds] in
+        let rest = ledger.removeAll(from: sweepsFrom, among: 300) { [clock, unixSeconds] in
             clock - $0.latestTime > Self.lifetime
                 && ($0.state != .live || $0.version.kind == .gateway || $0.version.hasExpired(at: unixSeconds))
         }
+        (sweepsFrom, sweptAt) = (rest ?? 0, rest == nil ? uptime : sweptAt)
     }
 
     mutating func forgetAll() {
-        ledger.removeAll { _ in true }
+        ledger.removeAll()
+        syncs.restartComparison()
         (gap, memory.hasReadServer, unfinishedSyncs) = (nil, false, [:])
         for id in peers.keys {
             peers[id]?.page = nil

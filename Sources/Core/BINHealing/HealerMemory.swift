@@ -68,38 +68,38 @@ package struct HealerMemory: Hashable, Sendable {
 }
 
 extension Healer {
-    /// The entries of one group, as the file has them; none if the group has ended.
-    package typealias Row = (name: [UInt8], entries: [UInt8])
-
-    /// Lets the next ``takeUnsaved()`` return all rows, because the file has missed some.
-    package mutating func markAllUnsaved() { ledger.unsaved = Set(ledger.groups.keys) }
+    /// Lets the next batches replace the whole file, because that has missed one.
+    package mutating func markAllUnsaved() { ledger.saving = LedgerSaving() }
 
     /// Returns the changes since the latest call.
-    package mutating func takeUnsaved() -> (memory: HealerMemory, rows: [Row]) {
+    package mutating func takeUnsaved() -> (memory: HealerMemory, batch: LedgerBatch) {
         var saved = memory
         (saved.clock, saved.unixSeconds) = gap ?? (clock, unixSeconds)
         saved.latestClock = clock
         saved.aloneSince = peers.values.contains { $0.page != nil } ? nil : provisionalSince
-        let rows: [Row] = exchange(&ledger.unsaved, with: []).map { group in
-            var bytes: [UInt8] = []
-            for entry in ledger.groups[group] ?? [] { entry.append(to: &bytes, forOwnUse: true) }
-            return ([group.kind.rawValue] + group.name, bytes)
-        }
-        return (saved, rows)
+        let batch = ledger.takeUnsaved()
+        if ledger.saving.isPartial { saved.hasReadServer = false }
+        return (saved, batch)
     }
 
     /// Continues the log of an earlier process. Call this first. Returns false, and takes nothing, if the log is damaged.
     /// - Parameter downtime: the milliseconds since it was saved, on a clock that is never set; nil after a boot.
-    package mutating func restore(_ saved: HealerMemory, rows: [[UInt8]], downtime: Int64? = nil) -> Bool {
+    package mutating func restore(_ saved: HealerMemory, batches: some Sequence<LedgerBatch>, downtime: Int64? = nil)
+        -> Bool
+    {
         let times = [downtime ?? 0, saved.clock, saved.latestClock, saved.unixSeconds, saved.disturbedSince ?? 0]
         guard (times + [saved.aloneSince ?? 0]).allSatisfy(LedgerEntry.numbers.contains) else { return false }
-        var restored = Ledger()
-        for row in rows {
-            guard let entries = LedgerEntry.list(in: row, packets) else { return false }
+        var (restored, count) = (Ledger(packets, ids: ids), 0)
+        for batch in batches {
+            guard let forgotten = LedgerEntry.list(in: batch.forgotten, packets),
+                let entries = LedgerEntry.list(in: batch.entries, packets)
+            else { return false }
+            for entry in forgotten { restored.remove(ids.id(of: entry.key)) }
             for entry in entries { restored.put(entry) }
             if entries.contains(where: \.version.isOfMidRegistrar) { hasMidRegistrar = true }
+            count += forgotten.count + entries.count
         }
-        restored.unsaved = []
+        restored.saving = LedgerSaving(after: count)
         (ledger, memory, gap) = (restored, saved, (saved.clock, saved.unixSeconds - 1))
         let start = saved.latestClock + (downtime ?? 0) + 1
         (offset, provisionalSince) = (start - uptime, downtime == nil ? start : saved.aloneSince ?? start)

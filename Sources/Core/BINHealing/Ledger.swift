@@ -1,119 +1,197 @@
 /// The latest state of each record, in the order in which this agent learned of it. So the log is as large as the data.
+///
+/// Conditions and ``outline(of:)`` get only the ``LedgerEntry/outline(in:)`` of an entry, which has no key.
 struct Ledger: Sendable {
     typealias Group = RecordVersion.Group
+    typealias Condition = (_ outline: LedgerEntry) -> Bool
 
-    private(set) var groups: [Group: [LedgerEntry]] = [:]
+    let ids: RecordIDs
+    private var entries: PackedEntries
+    private var log = LedgerLog()
+    var saving = LedgerSaving()
     private(set) var count = 0
     private(set) var liveContacts = 0
-    /// The groups that have changed since they were saved.
-    var unsaved: Set<Group> = []
-    /// The changes, oldest first. An item is outdated if no entry has its position.
-    private var log: [(position: Int64, group: Group)] = []
-    private(set) var end: Int64 = 1
+    /// Whether an entry was lost for lack of memory.
+    private(set) var hasOverflowed = false
 
     /// The largest number of entries in a group. The oldest one makes room.
     private static let groupLimit = 1000
 
-    subscript(key: RecordVersion.Key) -> LedgerEntry? { groups[key.group]?.first { $0.key == key } }
+    init(_ packets: RecordPackets, ids: RecordIDs) { (entries, self.ids) = (PackedEntries(packets), ids) }
+
+    /// The position after the latest change.
+    var end: Int64 { log.end }
+
+    var bytes: Int { entries.bytes }
+
+    // MARK: Reading
+
+    subscript(id: RecordID) -> LedgerEntry? { entries.place(of: id).map(entries.entry) }
+
+    subscript(key: RecordVersion.Key) -> LedgerEntry? { self[ids.id(of: key)] }
+
+    func outline(of id: RecordID) -> LedgerEntry? { entries.place(of: id).map(entries.outline) }
+
+    func outline(of key: RecordVersion.Key) -> LedgerEntry? { outline(of: ids.id(of: key)) }
+
+    func entries(in group: Group, where isWanted: Condition = { _ in true }) -> [LedgerEntry] {
+        entries(in: group, ids.hash(of: group)) { isWanted(entries.outline(at: $0)) }
+    }
 
     /// Returns the other entries of the group of a record.
-    func siblings(of key: RecordVersion.Key) -> [LedgerEntry] { groups[key.group]?.filter { $0.key != key } ?? [] }
+    func siblings(of key: RecordVersion.Key) -> [LedgerEntry] {
+        let id = ids.id(of: key)
+        return entries(in: key.group, id.group) { entries.id(at: $0) != id }
+    }
+
+    private func entries(in group: Group, _ hash: UInt32, _ isWanted: (PackedEntries.Place) -> Bool) -> [LedgerEntry] {
+        var found: [LedgerEntry] = []
+        entries.forEach(in: hash) { place in
+            if isWanted(place), case let entry = entries.entry(at: place), entry.key.group == group {
+                found.append(entry)
+            }
+        }
+        return found
+    }
+
+    /// Returns the outlines of the groups with a hash.
+    func outlines(in group: UInt32) -> [(id: RecordID, outline: LedgerEntry)] {
+        var found: [(RecordID, LedgerEntry)] = []
+        entries.forEach(in: group) { found.append((entries.id(at: $0), entries.outline(at: $0))) }
+        return found
+    }
+
+    /// Returns the records that meet a condition, group by group.
+    func records(where isWanted: Condition) -> [RecordID] {
+        var found: [RecordID] = []
+        entries.forEach { if isWanted(entries.outline(at: $0)) { found.append(entries.id(at: $0)) } }
+        return found
+    }
+
+    /// Passes the entries from a position on until `body` refuses one, and returns the position of that one.
+    /// - Parameters:
+    ///   - sources: the nodes whose entries are left out.
+    ///   - body: gets an outline with its packet.
+    func read(from start: Int64, without sources: Set<Int32> = [], _ body: (LedgerEntry) -> Bool) -> Int64 {
+        log.read(from: start) { position, group in
+            var source: Int32 = 0
+            let place = entries.first(in: group) { place in
+                let outline = entries.outline(at: place)
+                source = outline.source
+                return outline.position == position
+            }
+            guard let place, source == 0 || !sources.contains(source) else { return true }
+            return body(entries.encodable(at: place))
+        }
+    }
+
+    // MARK: Changing
 
     /// Merges a change, and returns the records whose state it has changed.
-    mutating func merge(_ change: LedgerEntry) -> [RecordVersion.Key] {
-        let known = self[change.key]
+    /// - Parameter known: the present entry of that record.
+    mutating func merge(_ change: LedgerEntry, into known: LedgerEntry?) -> [RecordID] {
         var entry = known?.merged(with: change) ?? change
         if let known {
             (entry.position, entry.writtenAt, entry.isMissing) = (known.position, known.writtenAt, known.isMissing)
             (entry.isContested, entry.isOnTrial) = (known.isContested, known.isOnTrial || change.isOnTrial)
+            entry.source = known.source
             let isContested = known.isContested || !known.isFound && known.origin != change.origin
             guard entry != known else {
                 // The change that has lost can still reach the server in a late packet.
-                if isContested, !known.isContested { mark(change.key) { $0.isContested = true } }
+                if isContested, !known.isContested { mark(ids.id(of: change.key)) { $0.isContested = true } }
                 return []
             }
             entry.isContested = isContested
             entry.isMissing = change.isMissing
         }
-        put(entry)
-        return [entry.key] + removeTwins(of: entry.key)
+        return [put(entry, from: entry.isShared(as: change) ? change.source : 0)] + removeTwins(of: entry)
     }
 
     /// Removes the contacts that a later one with the same URI has replaced (HE-8).
-    private mutating func removeTwins(of key: RecordVersion.Key) -> [RecordVersion.Key] {
-        let twins = groups[key.group]?.filter { $0.key.name == key.name } ?? []
+    private mutating func removeTwins(of entry: LedgerEntry) -> [RecordID] {
+        var twins = siblings(of: entry.key).filter { $0.key.name == entry.key.name }
+        guard !twins.isEmpty else { return [] }
+        twins.append(entry)
         guard let latest = twins.max(by: { $0.replacedTwinsAt < $1.replacedTwinsAt }) else { return [] }
         let end = latest.replacedTwinsAt
         return twins.filter { $0.state != .removed && $0.latestTime < end && $0.key != latest.key }.map { twin in
             var removal = twin
             (removal.state, removal.isFound) = (.removed, false)
             (removal.origin, removal.time, removal.slack) = (latest.origin, end, 0)
-            put(removal)
-            return twin.key
+            return put(removal)
         }
     }
 
     /// Stores an entry, and appends it to the log unless it was only found.
-    mutating func put(_ entry: LedgerEntry) {
-        var entry = entry
-        let group = entry.key.group
-        remove(entry.key)
-        if let entries = groups[group], entries.count >= Self.groupLimit,
-            let oldest = entries.min(by: { $0.time < $1.time })
-        {
-            remove(oldest.key)
+    /// - Parameter source: the node whose log has this very entry.
+    @discardableResult
+    mutating func put(_ entry: LedgerEntry, from source: Int32 = 0) -> RecordID {
+        var (entry, size) = (entry, 0)
+        let id = ids.id(of: entry.key)
+        if let place = entries.place(of: id) { drop(place) }
+        entries.forEach(in: id.group) { _ in size += 1 }
+        if size >= Self.groupLimit, let oldest = outlines(in: id.group).min(by: { $0.outline.time < $1.outline.time }) {
+            remove(oldest.id)
         }
-        entry.position = entry.isFound ? 0 : end
-        groups[group, default: []].append(entry)
+        (entry.position, entry.source) = (entry.isFound ? 0 : end, source)
+        guard entries.append(entry, as: id) else {
+            hasOverflowed = true
+            return id
+        }
         tally(entry, 1)
-        guard !entry.isFound else { return }
-        log.append((end, group))
-        end += 1
-        if log.count > 2 * count + 1000 { log = log.filter { self.entry(at: $0) != nil } }
-    }
-
-    mutating func remove(_ key: RecordVersion.Key) {
-        guard let index = groups[key.group]?.firstIndex(where: { $0.key == key }),
-            let entry = groups[key.group]?.remove(at: index)
-        else { return }
-        if groups[key.group]?.isEmpty == true { groups[key.group] = nil }
-        tally(entry, -1)
-    }
-
-    mutating func removeAll(where isObsolete: (LedgerEntry) -> Bool) {
-        for key in keys(where: isObsolete) { remove(key) }
-    }
-
-    func keys(where isWanted: (LedgerEntry) -> Bool) -> [RecordVersion.Key] {
-        groups.values.flatMap { $0.lazy.filter(isWanted).map(\.key) }
+        if !entry.isFound { log.append(id.group) }
+        saving.noteChange(of: id)
+        return id
     }
 
     /// Changes the values of an entry that no other agent gets.
-    mutating func mark(_ key: RecordVersion.Key, _ change: (inout LedgerEntry) -> Void) {
-        guard let group = groups.index(forKey: key.group),
-            let index = groups.values[group].firstIndex(where: { $0.key == key })
-        else { return }
-        change(&groups.values[group][index])
-        unsaved.insert(key.group)
+    /// - Parameter change: gets the outline.
+    mutating func mark(_ id: RecordID, _ change: (inout LedgerEntry) -> Void) {
+        guard let place = entries.place(of: id) else { return }
+        let former = entries.outline(at: place)
+        var outline = former
+        change(&outline)
+        guard outline != former else { return }
+        if !entries.replaceOutline(at: place, by: outline) { hasOverflowed = true }
+        saving.noteChange(of: id)
+    }
+
+    mutating func remove(_ id: RecordID) {
+        guard let place = entries.place(of: id) else { return }
+        saving.noteRemoval(of: entries.encodable(at: place))
+        drop(place)
+    }
+
+    /// Looks at some entries from the group with a hash on, and removes the obsolete ones.
+    /// - Returns: the hash from which to go on; nil at the end.
+    @discardableResult
+    mutating func removeAll(from start: UInt32 = 0, among limit: Int = .max, where isObsolete: Condition) -> UInt32? {
+        var obsolete: [RecordID] = []
+        let rest = entries.forEach(from: start, limit: limit) {
+            if isObsolete(entries.outline(at: $0)) { obsolete.append(entries.id(at: $0)) }
+        }
+        for id in obsolete { remove(id) }
+        return rest
+    }
+
+    mutating func removeAll() {
+        entries.removeAll()
+        log.removeAll()
+        (count, liveContacts, saving) = (0, 0, LedgerSaving())
+    }
+
+    private mutating func drop(_ place: PackedEntries.Place) {
+        let outline = entries.outline(at: place)
+        entries.remove(at: place)
+        if outline.position > 0 { log.remove(outline.position) }
+        tally(outline, -1)
     }
 
     private mutating func tally(_ entry: LedgerEntry, _ step: Int) {
         count += step
         if entry.version.kind == .contact, entry.state == .live { liveContacts += step }
-        unsaved.insert(entry.key.group)
     }
 
-    /// Passes the entries from a position on until `body` refuses one, and returns the position of that one.
-    func read(from start: Int64, _ body: (LedgerEntry) -> Bool) -> Int64 {
-        var (low, high) = (0, log.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if log[middle].position < start { low = middle + 1 } else { high = middle }
-        }
-        return log[low...].first { item in entry(at: item).map { !body($0) } ?? false }?.position ?? end
-    }
-
-    private func entry(at item: (position: Int64, group: Group)) -> LedgerEntry? {
-        groups[item.group]?.first { $0.position == item.position }
-    }
+    /// Returns what the file lacks.
+    mutating func takeUnsaved() -> LedgerBatch { saving.takeBatch(of: entries, count: count) }
 }

@@ -8,37 +8,47 @@ extension LedgerEntry {
     /// The values of times and of the other numbers. Their sums cannot overflow.
     static let numbers: Range<Int64> = 0..<1 << 50
 
+    /// The number of bytes before the packet.
+    private static let headSize = 56
+
     func append(to bytes: inout [UInt8], forOwnUse: Bool) {
-        let marks = forOwnUse ? [isFound, isMissing, isContested, isOnTrial] : [isFound]
+        let ownMarks: Int32 = (isMissing ? 2 : 0) | (isContested ? 4 : 0) | (isOnTrial ? 8 : 0)
+        func append(_ number: Int64) { bytes.append(littleEndian: min(number, Self.numbers.upperBound - 1)) }
         bytes.append(littleEndian: state.rawValue)
-        bytes.append(littleEndian: marks.enumerated().reduce(Int32(0)) { $0 | ($1.element ? 1 << $1.offset : 0) })
+        bytes.append(littleEndian: (isFound ? 1 : 0) | (forOwnUse ? ownMarks : 0))
         bytes.append(littleEndian: origin)
-        for number in [time, slack, highestSequence, highestModified, replacedTwinsAt] {
-            bytes.append(littleEndian: min(number, Self.numbers.upperBound - 1))
-        }
+        append(time)
+        append(slack)
+        append(highestSequence)
+        append(highestModified)
+        append(replacedTwinsAt)
         bytes.append(littleEndian: Int32(version.packet.count))
         bytes += version.packet
     }
 
     /// Returns the entries in a page or in a row of the file; nil if they are damaged.
     static func list(in bytes: [UInt8], _ packets: RecordPackets) -> [LedgerEntry]? {
-        var cursor = FieldCursor(bytes.span.bytes, range: 0..<bytes.count, framing: .v2_3)
-        var entries: [LedgerEntry] = []
-        while !cursor.isAtEnd {
-            var words: [Int32] = []
-            while words.count < 14, let word = try? cursor.readInt32() { words.append(word) }
-            guard words.count == 14, let state = State(rawValue: words[0]),
-                let text = try? cursor.readBytes(Int(words[13])),
-                let version = packets.version(in: Array(bytes[text.range])), !version.isRemoval || state == .removed
+        var (entries, rest) = ([LedgerEntry](), bytes.span.bytes)
+        while !rest.isEmpty {
+            guard rest.byteCount >= headSize, case let end = headSize + Int(rest.uint32(uncheckedAt: headSize - 4)),
+                end <= rest.byteCount, let version = packets.version(in: rest.extracting(headSize..<end).array),
+                let entry = LedgerEntry(version, head: rest)
             else { return nil }
-            let values = [3, 5, 7, 9, 11].map { Int64(words[$0 + 1]) << 32 | Int64(UInt32(bitPattern: words[$0])) }
-            guard values.allSatisfy(numbers.contains) else { return nil }
-            var entry = LedgerEntry(version, origin: words[2], time: values[0], slack: values[1])
-            (entry.state, entry.highestSequence, entry.highestModified) = (state, values[2], values[3])
-            (entry.replacedTwinsAt, entry.isFound, entry.isMissing) = (values[4], words[1] & 1 != 0, words[1] & 2 != 0)
-            (entry.isContested, entry.isOnTrial) = (words[1] & 4 != 0, words[1] & 8 != 0)
             entries.append(entry)
+            rest = rest.extracting(droppingFirst: end)
         }
         return entries
+    }
+
+    private init?(_ version: RecordVersion, head: RawSpan) {
+        func word(_ offset: Int) -> Int32 { Int32(bitPattern: head.uint32(uncheckedAt: offset)) }
+        func number(_ index: Int) -> Int64 { Int64(bitPattern: head.uint64(uncheckedAt: 12 + 8 * index)) }
+        guard let state = State(rawValue: word(0)), !version.isRemoval || state == .removed,
+            (0..<5).allSatisfy({ Self.numbers.contains(number($0)) })
+        else { return nil }
+        let marks = word(4)
+        self.init(version, origin: word(8), time: number(0), slack: number(1))
+        (self.state, highestSequence, highestModified, replacedTwinsAt) = (state, number(2), number(3), number(4))
+        (isFound, isMissing, isContested, isOnTrial) = (marks & 1 != 0, marks & 2 != 0, marks & 4 != 0, marks & 8 != 0)
     }
 }

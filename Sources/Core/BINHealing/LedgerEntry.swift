@@ -32,6 +32,8 @@ struct LedgerEntry: Hashable, Sendable {
     var isOnTrial = false
     /// The uptime at which the record was last written.
     var writtenAt: Int64?
+    /// The node from whose log the entry has come unchanged; 0 for none.
+    var source: Int32 = 0
     /// The position in the log.
     var position: Int64 = 0
 
@@ -50,6 +52,14 @@ struct LedgerEntry: Hashable, Sendable {
     /// Whether the time of this contact is a guess, as when a sync has shown it after a gap (HE-16).
     private var isAdopted: Bool {
         version.kind == .contact && state == .live && version.matching == .keeps && slack > 0
+    }
+
+    /// Returns whether a page would have the same bytes for both.
+    func isShared(as other: LedgerEntry) -> Bool {
+        (state, origin, time, slack) == (other.state, other.origin, other.time, other.slack)
+            && (highestSequence, highestModified, replacedTwinsAt)
+                == (other.highestSequence, other.highestModified, other.replacedTwinsAt)
+            && version.packet == other.version.packet
     }
 
     /// Returns whether a version is this one, or one that it has replaced.

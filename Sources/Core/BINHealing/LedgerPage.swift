@@ -10,6 +10,8 @@ package struct LedgerRequest: Hashable, Sendable {
     package var next: Int64 = 0
     package var announcement: Int32 = 0
     package var nextCount: Int64 = 0
+    /// The nodes whose logs the reader follows, so that it needs no copies of their entries (HE-32).
+    package var heard: Set<Int32> = []
 
     package init(reader: Int32) { self.reader = reader }
 }

@@ -89,20 +89,21 @@ package struct RecordPackets: Sendable {
     /// Returns the state of a record that a packet sets; nil for other packets.
     package func version(in packet: [UInt8]) -> RecordVersion? {
         func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
-        if let (record, kind) = contact(in: packet), !record.aor.isEmpty, !record.contact.isEmpty {
-            guard (try? KeyValues.checkHarm(packet.span.bytes.extracting(record.keyValues.range))) != nil else {
-                return nil
-            }
+        if let (record, kind) = contact(in: packet) {
+            guard Self.isUsable(record, in: packet) else { return nil }
             let group = Self.group(record.domain, record.aor, in: packet)
             var version = RecordVersion(
                 .init(group: group, name: text(record.contact), instance: text(record.callID)), packet: packet)
-            (version.isRemoval, version.sequence) = (kind == .contactDelete, Int64(max(record.cseq, 0)))
-            version.modified = Int64(min(record.lastModified, 1 << 40))
-            version.expires = Int64(min(record.expires, 1 << 40))
-            let usual: RecordVersion.Matching = kind == .contactInsert ? .inserted : .updated
-            version.matching = [-1: usual, 0: .replaces, 1: .keeps][record.match.mode] ?? .unknown
-            let values = packet[record.keyValues.range]
-            version.isOfMidRegistrar = values.count > 2 && values.firstRange(of: Self.midRegistrarKey) != nil
+            (version.isRemoval, version.sequence) = (kind == .contactDelete, Int64(record.sequence))
+            (version.modified, version.expires) = (record.modified, Int64(min(record.expires, 1 << 40)))
+            version.matching =
+                switch record.match.mode {
+                case -1: kind == .contactInsert ? .inserted : .updated
+                case 0: .replaces
+                case 1: .keeps
+                default: .unknown
+                }
+            version.isOfMidRegistrar = Self.isOfMidRegistrar(record, in: packet)
             return version
         }
         if let gateway = gateway(in: packet) {
@@ -122,6 +123,16 @@ package struct RecordPackets: Sendable {
         return version
     }
 
+    /// Returns whether a contact has its names, and no key/values that would harm a server.
+    static func isUsable(_ record: ContactRecord, in packet: [UInt8]) -> Bool {
+        !record.aor.isEmpty && !record.contact.isEmpty
+            && (try? KeyValues.checkHarm(packet.span.bytes.extracting(record.keyValues.range))) != nil
+    }
+
+    static func isOfMidRegistrar(_ record: ContactRecord, in packet: [UInt8]) -> Bool {
+        record.keyValues.length > 2 && packet[record.keyValues.range].firstRange(of: midRegistrarKey) != nil
+    }
+
     /// Returns the address of record that a packet removes with all its contacts; nil for other packets.
     func group(removedBy packet: [UInt8]) -> RecordVersion.Group? {
         guard let (kind, body, _) = message(in: packet), kind == .aorDelete else { return nil }
@@ -129,7 +140,18 @@ package struct RecordPackets: Sendable {
     }
 
     private static func group(_ table: Text, _ aor: Text, in packet: [UInt8]) -> RecordVersion.Group {
-        RecordVersion.Group(kind: .contact, name: Array(packet[table.range] + [0] + packet[aor.range]))
+        var name: [UInt8] = []
+        writeGroup(table, aor, in: packet, to: &name)
+        return RecordVersion.Group(kind: .contact, name: name)
+    }
+
+    /// Replaces `name` by that of the group of a contact.
+    static func writeGroup(_ table: Text, _ aor: Text, in packet: [UInt8], to name: inout [UInt8]) {
+        name.removeAll(keepingCapacity: true)
+        name.reserveCapacity(table.range.count + 1 + aor.range.count)
+        name += packet[table.range]
+        name.append(0)
+        name += packet[aor.range]
     }
 
     private static func group(ofDialog number: Int32) -> RecordVersion.Group {
@@ -197,10 +219,10 @@ package struct RecordPackets: Sendable {
         for chunk in chunks {
             let single: [UInt8]?
             if capability == CapabilityName.contacts {
-                guard dataVersion == ContactSyncChunk.identity(in: contacts)?.version.map(Int32.init),
-                    let message = decode(ContactSyncChunk.self, chunk, chunk.indices, contacts)
-                else { return nil }
-                single = message.kind == 0 ? nil : encode(message.contact, contacts, chunk)
+                guard readsContacts(of: dataVersion), let message = contactChunk(chunk, chunk.indices) else {
+                    return nil
+                }
+                single = self.packet(of: message, in: chunk)
             } else if capability == CapabilityName.dialogs {
                 guard let message = decode(DialogCreated.self, chunk, chunk.indices, Self.dialogs) else { return nil }
                 single = encode(message, Self.dialogs, chunk)
@@ -215,6 +237,23 @@ package struct RecordPackets: Sendable {
 
     /// Returns the chunks in a packet of a sync; nil if it is damaged, or in the layout of another release.
     package func chunks(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [[UInt8]])? {
+        chunkRanges(inSync: packet).map { ($0, $1, $2.map { Array(packet[$0]) }) }
+    }
+
+    func readsContacts(of dataVersion: Int32) -> Bool {
+        dataVersion == ContactSyncChunk.identity(in: contacts)?.version.map(Int32.init)
+    }
+
+    func contactChunk(_ bytes: [UInt8], _ range: Range<Int>) -> ContactSyncChunk? {
+        decode(ContactSyncChunk.self, bytes, range, contacts)
+    }
+
+    /// Returns the packet that inserts the contact of a chunk; nil for the chunk of an address of record.
+    func packet(of chunk: ContactSyncChunk, in bytes: [UInt8]) -> [UInt8]? {
+        chunk.kind == 0 ? nil : encode(chunk.contact, contacts, bytes)
+    }
+
+    func chunkRanges(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [Range<Int>])? {
         guard let (kind, body, _) = message(in: packet), kind == .syncPacket,
             let content = decode(SyncPacket.self, packet, body, sync),
             case let chunks = SyncChunks(packet.span.bytes, range: content.chunks.range, isSized: true),
@@ -222,7 +261,7 @@ package struct RecordPackets: Sendable {
         else { return nil }
         return (
             String(wire: Array(packet[content.capability.range])), content.dataVersion,
-            chunks.contents.filter { !$0.isEmpty }.map { Array(packet[$0]) }
+            chunks.contents.filter { !$0.isEmpty }
         )
     }
 
@@ -315,4 +354,10 @@ package struct RecordPackets: Sendable {
         match.mode = 1
         return match
     }
+}
+
+extension ContactRecord {
+    /// The values of ``RecordVersion/sequence`` and ``RecordVersion/modified``.
+    var sequence: Int32 { max(cseq, 0) }
+    var modified: Int64 { Int64(min(lastModified, 1 << 40)) }
 }

@@ -19,7 +19,7 @@ package struct RecordVersion: Hashable, Sendable {
     }
 
     /// The effect of a packet on the other contacts with its URI.
-    enum Matching: Sendable {
+    enum Matching: UInt8, Sendable {
         /// `matching_mode` decides. The sender had no contact with this URI, or keeps it.
         case inserted
         /// The same, but the sender has changed a contact that it had.

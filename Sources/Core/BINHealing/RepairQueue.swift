@@ -9,19 +9,20 @@ struct RepairQueue: Sendable {
         var isShown: Bool { reason == .missing || reason == .outdated || reason == .stale }
     }
 
-    private var items: [RecordVersion.Key: Item] = [:]
-    private var fresh: ArraySlice<(key: RecordVersion.Key, due: Int64)> = []
-    private var bulk: [RecordVersion.Key] = []
+    private var items: [RecordID: Item] = [:]
+    private var fresh: ArraySlice<(key: RecordID, due: Int64)> = []
+    private var bulk: [RecordID] = []
     /// The calls to protect. They wait for nothing.
-    var urgent: [RecordVersion.Key] = []
+    var urgent: [RecordID] = []
 
     /// The time for which a fresh change waits, in milliseconds. The packets of the servers come first.
     private static let delay: Int64 = 300
 
     var count: Int { items.count }
-    var hasBulk: Bool { !bulk.isEmpty }
+    /// Whether writing all would take long enough to outdate a sync.
+    var hasBulk: Bool { !bulk.isEmpty || count > 5 * Repair.batch }
 
-    mutating func add(_ key: RecordVersion.Key, _ item: Item, at uptime: Int64) {
+    mutating func add(_ key: RecordID, _ item: Item, at uptime: Int64) {
         guard item.reason != .protected else { return urgent.append(key) }
         if let waiting = items[key] {
             // A sync knows more than the reasons for which a record is written unseen.
@@ -33,10 +34,14 @@ struct RepairQueue: Sendable {
         if item.isFresh { fresh.append((key, uptime + Self.delay)) } else { bulk.append(key) }
     }
 
-    mutating func next(at uptime: Int64) -> (key: RecordVersion.Key, item: Item)? {
+    mutating func next(at uptime: Int64) -> (key: RecordID, item: Item)? {
         while true {
             let isDue = fresh.first.map { $0.due <= uptime } ?? false
-            guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else { return nil }
+            guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else {
+                // The tables keep the memory of a large repair.
+                if items.isEmpty, items.capacity > 10_000 { (items, fresh, bulk) = ([:], [], []) }
+                return nil
+            }
             // A slice keeps the memory of the items that have left it.
             if isDue, fresh.startIndex > fresh.count + 1000 { fresh = ArraySlice(Array(fresh)) }
             if let item = items.removeValue(forKey: key) { return (key, item) }

@@ -4,8 +4,9 @@ struct SyncSchedule: Sendable {
         let start: Int64
         /// Whether it leaves out the dialogs.
         let isPartial: Bool
-        /// The records of the server, and the time at which they were complete.
-        var result: (records: [RecordVersion], end: Int64)?
+        /// The time at which its records were complete.
+        var end: Int64?
+        var comparison: Healer.Comparison?
     }
 
     private(set) var reading: Reading?
@@ -39,7 +40,21 @@ struct SyncSchedule: Sendable {
         (due, partials) = isPartial ? (due, partials + 1) : (max(due - 1, 0), 0)
     }
 
-    mutating func complete(with records: [RecordVersion], at uptime: Int64) { reading?.result = (records, uptime) }
+    mutating func complete(with records: ServerRecords, at uptime: Int64) {
+        reading?.end = uptime
+        reading?.comparison = Healer.Comparison(of: records, at: uptime)
+    }
+
+    /// Returns the comparison that is due. Pass it to ``suspend(_:)``, or call ``end(isClean:at:)``.
+    mutating func takeComparison() -> Healer.Comparison? { reading?.comparison.take() }
+
+    mutating func suspend(_ comparison: Healer.Comparison) { reading?.comparison = comparison }
+
+    /// Lets a comparison begin again, because the ledger has lost what it had found.
+    mutating func restartComparison() {
+        guard let former = takeComparison() else { return }
+        suspend(Healer.Comparison(of: former.records, at: former.advancedAt))
+    }
 
     mutating func discardReading() { if reading.take() != nil { request() } }
 
@@ -51,7 +66,7 @@ struct SyncSchedule: Sendable {
             if isClean { waitingSince = nil } else { request() }
         }
         // A sync may take a third of the server's time. A record that the server refuses must not cause one for ever.
-        let cost = 2 * ((reading.result?.end ?? uptime) - reading.start)
+        let cost = 2 * ((reading.end ?? uptime) - reading.start)
         restUntil = uptime + max(cost, 1000 << min(max(setbacks - 4, 0), 8))
     }
 }

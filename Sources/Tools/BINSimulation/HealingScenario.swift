@@ -20,12 +20,16 @@ package struct HealingScenario: Sendable {
 
     private let seed: UInt64
     private let omission: Omission?
+    private let isLarge: Bool
 
-    package init(seed: UInt64, without omission: Omission? = nil) { (self.seed, self.omission) = (seed, omission) }
+    /// - Parameter isLarge: whether the agents treat the few phones as they would a million.
+    package init(seed: UInt64, without omission: Omission? = nil, isLarge: Bool = false) {
+        (self.seed, self.omission, self.isLarge) = (seed, omission, isLarge)
+    }
 
     /// Returns the rules that were broken, as sentences.
     package func run() -> [String] {
-        var world = HealingWorld(seed: seed, without: omission)
+        var world = HealingWorld(seed: seed, without: omission, isLarge: isLarge)
         var users = SimulatedUsers()
         for step in 0..<500 {
             // A start, a time with faults, and one in which all must heal.

@@ -15,7 +15,7 @@ struct HealingWorld {
         var agent: Healer?
         /// The time and the start of the server at which the agent last saved its log.
         var saved = (time: Int64(0), starts: 0)
-        var file: (memory: HealerMemory?, rows: [[UInt8]: [UInt8]]) = (nil, [:])
+        var file: (memory: HealerMemory?, batches: [LedgerBatch]) = (nil, [])
         /// The packets that wait for a suspended agent; nil while it runs.
         var waiting: [[UInt8]]?
         /// The times at which the server and the agent return.
@@ -58,12 +58,13 @@ struct HealingWorld {
     /// For each sender and receiver, the packets that TCP still holds after a split, and the number of such bursts so far.
     private var late: [[(packets: [[UInt8]], due: Int64, drains: Int32)]] = []
     private let omission: HealingScenario.Omission?
+    private let isLarge: Bool
     private let packets = RecordPackets(ModelServer.release, routing: Routing(cluster: 1, source: 99, destination: 1))
 
     private static let stride: Int64 = 200
 
-    init(seed: UInt64, without omission: HealingScenario.Omission?) {
-        (random, self.omission) = (SeededRandom(seed: seed), omission)
+    init(seed: UInt64, without omission: HealingScenario.Omission?, isLarge: Bool) {
+        (random, self.omission, self.isLarge) = (SeededRandom(seed: seed), omission, isLarge)
         for node in 1...Int32(2 + random.below(6)) {
             let skew = (Int64(random.below(1_000_000)), random.happens(1, of: 2) ? Int64(random.below(3000) - 1500) : 0)
             hosts.append(Host(node: node, server: ModelServer(node), skew: skew))
@@ -151,12 +152,13 @@ struct HealingWorld {
     private mutating func startAgent(_ index: Int) {
         guard let packets else { return }
         let host = hosts[index]
-        var agent = Healer(
-            .init(node: host.node), packets, run: Int32(1 + random.below(1 << 30)), at: host.instant(now))
+        var settings = Healer.Settings(node: host.node)
+        if isLarge { settings.slice = 4 }
+        var agent = Healer(settings, packets, run: Int32(1 + random.below(1 << 30)), at: host.instant(now))
         // If the server has also restarted, the whole machine has.
         let downtime = host.isUp && host.starts == host.saved.starts ? now - host.saved.time : nil
         if let memory = host.file.memory {
-            _ = agent.restore(memory, rows: Array(host.file.rows.values), downtime: downtime)
+            _ = agent.restore(memory, batches: host.file.batches, downtime: downtime)
         }
         hosts[index].agent = agent
     }
@@ -238,12 +240,13 @@ struct HealingWorld {
             readLogs(&agent, at: index)
             // A server gives no sync while it waits for one.
             if hosts[index].syncAt == nil, agent.beginReading(at: time) {
-                agent.endReading(hosts[index].server.sync.compactMap(agent.packets.version(in:)), at: time)
+                agent.endReading(ServerRecords(hosts[index].server.syncPackets(), agent.packets, agent.ids), at: time)
             }
             for repair in agent.repairs(limit: 20, at: time) { apply(&hosts[index].server, repair) }
-            let (memory, rows) = agent.takeUnsaved()
+            let (memory, batch) = agent.takeUnsaved()
             (hosts[index].file.memory, hosts[index].saved) = (memory, (now, hosts[index].starts))
-            for row in rows { hosts[index].file.rows[row.name] = row.entries }
+            if !batch.isEmpty { hosts[index].file.batches.append(batch) }
+            if let keeps = batch.keeps { hosts[index].file.batches = hosts[index].file.batches.suffix(keeps) }
             hosts[index].agent = agent
         }
     }

@@ -89,6 +89,31 @@ package struct ModelServer {
         }
     }
 
+    /// Returns the packets of the syncs that an agent gets, without their ends.
+    package func syncPackets(withDialogs: Bool = true) -> [[UInt8]] {
+        var packets: [[UInt8]] = []
+        do throws(ProductionFailure) {
+            var contents = try ChunkContents(for: Self.release)
+            var packer = try SyncPacker(
+                CapabilityName.contacts, dataVersion: contents.contactVersion ?? 0, for: Self.release, routing: routing)
+            for contact in contacts { try packer.add(contents.content(of: contact)) { packets.append($0.array) } }
+            try packer.end { packets.append($0.array) }
+            packets.removeLast()
+            packer = try SyncPacker(
+                CapabilityName.dialogs, dataVersion: contents.dialogVersion ?? 0, for: Self.release, routing: routing)
+            for dialog in withDialogs ? dialogs : [] {
+                let content = try contents.content(
+                    of: dialog.state, texts: dialog.texts, variables: dialog.variables, profiles: dialog.profileRecords)
+                try packer.add(content) { packets.append($0.array) }
+            }
+            try packer.end { packets.append($0.array) }
+            packets.removeLast()
+        } catch {
+            return []
+        }
+        return packets
+    }
+
     // MARK: Requests. Each returns the packets for the other nodes.
 
     package mutating func register(_ contact: Contact) -> [[UInt8]] {

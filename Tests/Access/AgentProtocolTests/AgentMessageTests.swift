@@ -53,10 +53,27 @@ import Testing
         #expect(try AgentMessage(decoding: message.encoded()) == message)
     }
 
+    @Test func `the report of the largest cluster fits into a message`() throws {
+        var (report, listing) = (HostReport(), ClusterListing())
+        let ids = Set(1...Int32(128))
+        for id in ids {
+            let url = BINEndpoint(host: "192.0.2.\(id)", port: 5555)
+            if id != 1 { listing.peers[id] = .init(url: url, link: "Up", isEnabled: true, isReachable: true) }
+            listing.neighbours[id] = id == 9 ? [1] : ids.subtracting([id, id == 1 ? 1 : 9])
+        }
+        report.listing = listing
+        let bytes = try AgentMessage(.report(report), number: 7, node: 1).encoded()
+        #expect(try AgentMessage(decoding: bytes).content == .report(report) && bytes.count < 20_000)
+    }
+
     @Test func `the messages of ledgers are read and written`() throws {
         var (request, page) = (LedgerRequest(reader: 3), LedgerPage(release: Release(3, 6, 8)))
         (request.now, request.run, request.next) = (4, 5, 6)
         #expect(try decode(#""type":"ask-ledger","reader":3,"now":4,"run":5,"next":6"#) == .askLedger(request))
+        request.heard = [1, 3]
+        #expect(
+            try decode(#""type":"ask-ledger","reader":3,"now":4,"run":5,"next":6,"heard":[3,1]"#) == .askLedger(request)
+        )
         (page.run, page.next, page.now, page.gaps, page.isListening) = (5, 7, 8, 1, true)
         (page.link, page.announcements, page.entries) = (ServerLink(.stalled, breaks: 2), [[97]], [99])
         (page.counts, page.takenTags) = ([[98]], ["vip": 7])

@@ -309,7 +309,8 @@ import Testing
         let unsaved = pair.agents[0]?.takeUnsaved()
         let saved = try #require(unsaved)
         var next = pair.agent(0)
-        let isRestored = next.restore(saved.memory, rows: [saved.rows[0].entries, saved.rows[0].entries.dropLast()])
+        let damaged = LedgerBatch(entries: saved.batch.entries.dropLast())
+        let isRestored = next.restore(saved.memory, batches: [saved.batch, damaged])
         #expect(!isRestored && next.size.entries == 0)
     }
 }

@@ -30,9 +30,10 @@ struct Pair {
     private var milliseconds: Int64 = 0
     private let writes: Bool
     private let keepsTwins: Bool?
+    private let slice: Int?
 
-    init(writes: Bool = true, keepsTwins: Bool? = nil) {
-        (self.writes, self.keepsTwins) = (writes, keepsTwins)
+    init(writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil) {
+        (self.writes, self.keepsTwins, self.slice) = (writes, keepsTwins, slice)
         run(0.2)
         agents = [agent(0), agent(1)]
         run(8)
@@ -41,6 +42,7 @@ struct Pair {
     func agent(_ index: Int) -> Healer {
         var settings = Healer.Settings(node: Int32(index + 1))
         (settings.writes, settings.keepsTwins) = (writes, keepsTwins)
+        settings.slice = slice ?? settings.slice
         return Healer(settings, Self.packets, run: Int32(milliseconds % 1_000_000 + 1), at: now)
     }
 
@@ -86,8 +88,10 @@ struct Pair {
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
                 if givesSyncs, agent.beginReading(withDialogs: givesDialogs, at: now) {
-                    let records = (servers[index].sync + gateways[index]).compactMap(Self.packets.version(in:))
-                    agent.endReading(records.filter { givesDialogs || $0.kind != .dialog }, at: now)
+                    let sync = servers[index].syncPackets(withDialogs: givesDialogs)
+                    var records = ServerRecords(sync, Self.packets, agent.ids)
+                    for gateway in gateways[index].compactMap(Self.packets.version) { records?.add(gateway) }
+                    agent.endReading(records, at: now)
                 }
                 for repair in agent.repairs(limit: 200, at: now) {
                     repairs.append(repair)
@@ -105,6 +109,6 @@ struct Pair {
         meanwhile(&self)
         var next = agent(index)
         defer { agents[index] = next }
-        return next.restore(saved.memory, rows: saved.rows.map(\.entries))
+        return next.restore(saved.memory, batches: [saved.batch])
     }
 }

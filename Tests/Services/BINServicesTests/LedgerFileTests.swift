@@ -15,9 +15,11 @@
         /// A minute after the specimen was written.
         private let now = Instant(nanoseconds: 0, unixSeconds: 1_798_400_467)
 
-        init() throws {
-            try FileManager.default.copyItem(
-                atPath: Repository.path("Tests/Released/stored/agent-heal.db"), toPath: path)
+        init() throws { try copy("agent-heal.db") }
+
+        private func copy(_ specimen: String) throws {
+            try? FileManager.default.removeItem(atPath: path)
+            try FileManager.default.copyItem(atPath: Repository.path("Tests/Released/stored/\(specimen)"), toPath: path)
         }
 
         deinit { for suffix in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + suffix) } }
@@ -29,7 +31,14 @@
             return healer
         }
 
-        @Test func `a log of version 1 opens whole, and restores a restarted server`() throws {
+        @Test(arguments: [("agent-heal.db", false), ("agent-heal.db", true), ("agent-heal-2.db", false)])
+        func `a log of each version opens whole, and restores a restarted server`(name: String, isWritten: Bool) throws
+        {
+            try copy(name)
+            if isWritten {
+                let file = try LedgerFile(path: path)
+                try file.write(file.read().values, batch: nil, keeps: nil)
+            }
             var healer = try open()
             #expect(healer.size.entries == 15)
             healer.tick(links: [:], serverStart: "later", at: now)
@@ -40,7 +49,7 @@
         }
 
         @Test(arguments: [
-            ("PRAGMA user_version = 2", "version 2"), ("UPDATE ledger SET entries = substr(entries, 2)", "damaged"),
+            ("PRAGMA user_version = 3", "version 3"), ("UPDATE ledger SET entries = substr(entries, 2)", "damaged"),
             ("DELETE FROM healer WHERE name = 'clock'", "damaged"), ("PRAGMA user_version = 0", "other tables"),
         ])
         func `a newer, damaged or foreign log is refused and kept`(change: String, words: String) throws {
@@ -49,6 +58,16 @@
             let error = #expect(throws: StoreFailure.self) { try self.open() }
             #expect(error?.description.contains(words) == true)
             #expect(FileManager.default.contents(atPath: path) == before)
+        }
+
+        @Test func `a batch ends the ones that it does not need`() throws {
+            let file = try LedgerFile(path: path)
+            for (byte, keeps) in [(1, nil), (2, nil), (3, 2)] as [(UInt8, Int?)] {
+                try file.write([:], batch: ([], [byte]), keeps: keeps)
+            }
+            var (position, entries) = (Int64(0), [[UInt8]]())
+            while let batch = try file.batch(after: &position) { entries.append(batch.entries) }
+            #expect(entries == [[2], [3]])
         }
 
         @Test func `the latest repairs are kept`() throws {

@@ -6,13 +6,15 @@ import LibC
 ///     fault-runs 2000            whole gossip clusters
 ///     fault-runs leases 1000000  only the leases of one flag; each second run has slow disks or distant nodes
 ///     fault-runs voters 1000000  the same, while the voters change
-///     fault-runs healing 100000  servers with agents that heal
+///     fault-runs healing 100000  servers with agents that heal; each tenth run is repeated as for a million phones
+///     fault-runs agents 128      one split among that many agents, and their traffic
 ///
 /// `make test-long` builds this program with optimization, which would take many minutes for `bin-dev`. `bin-dev simulate
 /// faults` prints more and repeats single runs.
 @main enum FaultRuns {
     static func main() async {
         let arguments = CommandLine.arguments.dropFirst()
+        if arguments.first == "agents" { return measureAgents(arguments.compactMap { Int($0) }) }
         let changesVoters = arguments.first == "voters"
         let runsLeases = arguments.first == "leases" || changesVoters
         let heals = arguments.first == "healing"
@@ -29,7 +31,7 @@ import LibC
                         let violations =
                             runsLeases
                             ? LeaseScenario(seed: seed, changesVoters: changesVoters, isSlow: seed % 2 == 0).run()
-                            : heals ? HealingScenario(seed: seed).run() : GossipScenario(seed: seed).run().violations
+                            : heals ? heal(seed) : GossipScenario(seed: seed).run().violations
                         return violations.isEmpty ? nil : "seed \(seed): \(violations.joined(separator: "; "))"
                     }
                 }
@@ -43,5 +45,25 @@ import LibC
         }
         print("\(runs) runs, \(broken) broke a rule")
         if broken > 0 { exit(1) }
+    }
+
+    private static func measureAgents(_ sizes: [Int]) {
+        for nodes in sizes {
+            var scale = AgentScale(nodes: nodes)
+            let result = scale.run()
+            let rest = result.atRest
+            print(
+                """
+                \(nodes) agents, bytes of each: \(result.bytesPerChange) per change; per second \(rest.ledgers) for logs, \
+                \(rest.reports) for reports and \(rest.comparisons) for comparisons
+                """)
+            print(result.healing.map { "a split heals within \($0) s" } ?? "a split does not heal")
+            if result.healing == nil { exit(1) }
+        }
+    }
+
+    private static func heal(_ seed: UInt64) -> [String] {
+        let large = seed.isMultiple(of: 10) ? HealingScenario(seed: seed, isLarge: true).run() : []
+        return HealingScenario(seed: seed).run() + large.map { "as a large cluster: \($0)" }
     }
 }

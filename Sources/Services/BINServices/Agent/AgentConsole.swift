@@ -75,6 +75,8 @@ final class AgentConsole: ConsoleModel {
 
     var desk: ProgramDesk? { if case .running(let own, _) = state.act({ $0 }) { own.desk.act { $0 } } else { nil } }
 
+    var isBehind: Bool { if case .running(let own, _) = state.act({ $0 }) { own.isBehind } else { false } }
+
     var isLive: Bool { true }
     var period: ClosedRange<CaptureTime> { live?.period ?? start...max(start, .now) }
     var rates: TrafficRates { live?.rates ?? TrafficRates() }

@@ -141,6 +141,7 @@ package struct AgentService: Sendable {
         site.update(
             picture.findings, picture.verdict, runningNodes: picture.nodes.count(where: \.isRunning), at: picture.time)
         Gauge(label: "bin_agent_not_checked").record(picture.blindSpots.count)
+        Gauge(label: "bin_agent_behind").record(model.isBehind ? 1 : 0)
         guard hasPeers else { return }
         Gauge(label: "bin_agent_hosts_unknown").record(
             model.view?["others"]?.array?.count { $0["known"] != .bool(true) } ?? 0)
@@ -209,8 +210,8 @@ package struct AgentService: Sendable {
                 : "the address of this host is unknown; name it as 'listen' of 'agent'")
         logs.connect(others.pass)
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
-        var services: [any Service] = live.jobs { picture in
-            others.complete(&picture)
+        var services: [any Service] = live.jobs { picture, cluster in
+            others.complete(&picture, of: cluster)
             picture.blindSpots += model.parts.act { $0 }.blindSpots
         } report: {
             report($0)

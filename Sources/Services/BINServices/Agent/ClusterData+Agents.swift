@@ -36,57 +36,53 @@ extension ClusterData {
         var packer = try SyncPacker(
             search.kind.capability, dataVersion: (isContact ? contents.contactVersion : contents.dialogVersion) ?? 0,
             for: release, routing: Routing(cluster: 1, source: node.id, destination: .max))
-        var (found, bytes, last) = (FoundRecords(), 0, UInt64?.none)
+        var (found, bytes, count, last) = (FoundRecords(), 0, 0, UInt64?.none)
+        var chunks: [[UInt8]] = []
         found.isComplete = true
-        for (count, (position, records)) in matches(search, on: node).enumerated() {
-            let chunks = records().flatMap { contents.chunks(of: $0) }
-            let size = chunks.reduce(0) { $0 + ($1?.count ?? 0) + 8 }
-            if last != nil, count == search.limit || bytes + size > Self.pageBytes {
+        forEachMatch(search, on: node) { position, records in
+            let own = records.flatMap { contents.chunks(of: $0) }
+            let size = own.reduce(0) { $0 + ($1?.count ?? 0) + 8 }
+            if let last, position != last, count >= search.limit || bytes + size > Self.pageBytes {
                 found.next = last
-                break
+                return false
             }
-            last = position
-            for chunk in chunks {
+            (last, count) = (position, count + 1)
+            for chunk in own {
                 guard let chunk, bytes + chunk.count + 8 <= Self.pageBytes else {
                     found.isComplete = false
                     continue
                 }
                 bytes += chunk.count + 8
-                try packer.add(chunk) { found.packets += $0.array }
+                chunks.append(chunk)
             }
+            return true
         }
-        try packer.end { found.packets += $0.array }
+        for chunk in chunks { try packer.add(chunk) { found.packets.append($0) } }
+        try packer.end { found.packets.append($0) }
         return found
     }
 
-    /// Returns the matching records after the start of the page, by their position. Only those of the page are copied.
-    private func matches(_ search: RecordSearch, on node: Node) -> [(position: UInt64, records: () -> [ClusterRecord])]
-    {
+    /// Passes the matching records after the start of the page by their position, until `body` returns false.
+    private func forEachMatch(_ search: RecordSearch, on node: Node, _ body: (UInt64, [ClusterRecord]) -> Bool) {
+        guard search.after != .max else { return }
+        let first = search.after.map { $0 + 1 } ?? 0
+        guard search.kind == .contact, !search.isUser else {
+            let records: [ClusterRecord] =
+                search.kind == .dialog
+                ? dialogs(containing: search.text, after: nil, limit: .max).elements.map { .dialog($0.dialog) }
+                : contacts(of: search.text).map { .contact($0.contact) }
+            let groups = Dictionary(grouping: records, by: \.position).filter { $0.key >= first }
+            return _ = groups.sorted { $0.key < $1.key }.allSatisfy(body)
+        }
         let (word, store, seconds) = (SearchedText(search.text), node.contacts, time.secondsSinceEpoch)
-        func group(_ records: [ClusterRecord]) -> [(position: UInt64, records: () -> [ClusterRecord])] {
-            Dictionary(grouping: records, by: \.position).map { position, records in (position, { records }) }
-        }
-        var groups: [(position: UInt64, records: () -> [ClusterRecord])] = []
-        if search.kind == .dialog {
-            groups = group(
-                dialogs(containing: search.text, after: nil, limit: .max).elements.map { .dialog($0.dialog) })
-        } else if search.isUser {
-            groups = group(contacts(of: search.text).map { .contact($0.contact) })
-        } else {
-            for listed in store.addresses(after: nil, limit: .max, containing: word, at: seconds) {
-                guard let name = store.name(of: listed.aor), let table = store.domain(of: listed.aor) else { continue }
-                // A contact matches by its own texts, so that it does on each node that has it.
-                func records() -> [ClusterRecord] {
-                    store.contacts(of: listed.aor).compactMap(store.copy).filter { contact in
-                        contact.isValid(at: seconds)
-                            && word.map { [name, contact.uri, contact.callID].contains(where: $0.isFound) } ?? true
-                    }.map(ClusterRecord.contact)
-                }
-                groups.append((TextsHash([table, name]).value, records))
+        store.forEachAddress(from: first, containing: word, at: seconds) { position, aor in
+            // A contact matches by its own texts, so that it does on each node that has it.
+            let contacts = store.contacts(of: aor).compactMap(store.copy).filter { contact in
+                contact.isValid(at: seconds)
+                    && word.map { [contact.aor.name, contact.uri, contact.callID].contains(where: $0.isFound) } ?? true
             }
+            return body(position, contacts.map(ClusterRecord.contact))
         }
-        return groups.filter { group in search.after.map { group.position > $0 } ?? true }
-            .sorted { $0.position < $1.position }
     }
 }
 

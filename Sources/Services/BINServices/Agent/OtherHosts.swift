@@ -63,8 +63,9 @@ final class OtherHosts: Sendable {
     }
 
     /// Adds the findings in the other clusters and those of the other agents, and what no agent has checked.
-    func complete(_ picture: inout ClusterPicture) {
-        var further: Set<Int32> = []
+    /// - Parameter observed: the cluster that the picture shows.
+    func complete(_ picture: inout ClusterPicture, of observed: ObservedCluster) {
+        var (further, reached) = (Set<Int32>(), observed.reachedFromHere)
         for doctor in own.otherDoctors {
             let cluster = doctor.cluster
             var findings = cluster.findings()
@@ -79,19 +80,24 @@ final class OtherHosts: Sendable {
                 !known.contains(where: finding.isOfSameServer)
             }
             further.formUnion(cluster.servers)
+            reached.formUnion(cluster.reachedFromHere)
         }
         picture.findings = table.act { [found = picture.findings, uptime] in $0.settle(found, at: uptime) }
-        own.note(picture.findings)
+        own.note(picture.findings, reached: reached)
         let known = table.act { $0 }
         known.complete(&picture, seenFrom: own.node, further: further, doubt: own.doubt)
         // The findings of the other agents count in the ledger, too.
         picture.verdict.entries.removeAll { $0.place.cluster == nil }
         picture.verdict.entries.insert(
-            contentsOf: doctor.cluster.verdict(beside: picture.findings.filter { $0.place.cluster == nil }).entries,
+            contentsOf: observed.verdict(beside: picture.findings.filter { $0.place.cluster == nil }).entries,
             at: 0)
         for kind in LiveCopies.kinds {
             let peers = own.doubt(about: kind) == nil ? known.compared(kind) : []
             for doctor in own.doctors { doctor.note(compared: peers.isEmpty ? [] : peers.union([own.node]), kind) }
+        }
+        if own.isBehind {
+            picture.blindSpots.insert(
+                "the latest changes, because the agent is behind: they arrive faster than it can process them", at: 0)
         }
         if own.isBusy {
             picture.blindSpots.append(

@@ -63,6 +63,9 @@ final class OwnHost: SourceObserver {
     /// Whether a list has blocked the management interface for so long that the server's latest answer is outdated.
     var isBusy: Bool { report.listing != nil && latest.act { $0.map { .now - $0.time > .seconds(15) } ?? false } }
 
+    /// Whether changes arrive faster than this agent can process them.
+    var isBehind: Bool { console.doctor.copies.isBehind || healing?.thread.isBehind == true }
+
     /// The nodes that the server lists in any cluster, without known guests; nil while it is silent.
     var listedPeers: [Int32: ClusterListing.Peer]? {
         let (report, guests) = (report, guests.act { $0 })
@@ -109,11 +112,11 @@ final class OwnHost: SourceObserver {
     }
 
     /// Notes the findings that this agent has made itself. Passing on those of others would keep them alive for ever.
-    func note(_ findings: [Finding]) {
+    /// - Parameter reached: the peers to which the packets of the server get through.
+    func note(_ findings: [Finding], reached: Set<Int32>) {
         let (objects, records, now) = (findings.map(\.json), records, CaptureTime.now.secondsSinceEpoch)
         let contacts = doubt(about: .contact) == nil ? records?.contacts.registeredCount(at: now) : nil
         let dialogs = doubt(about: .dialog) == nil ? records?.dialogs.count : nil
-        let reached = doctors.reduce(into: Set<Int32>()) { $0.formUnion($1.cluster.reachedFromHere) }
         known.act { ($0.findings, $0.contacts, $0.dialogs, $0.reached) = (objects, contacts, dialogs, reached) }
     }
 

@@ -11,6 +11,7 @@ import BINStore
 import BINWeb
 import BINWire
 import ClusterProtocol
+import NIOHTTP1
 import NIOPosix
 
 /// A live cluster for the console, observed by a ``ClusterDoctor``.
@@ -25,6 +26,8 @@ package final class LiveConsole: ConsoleModel {
     private let hosts = HostDirectory()
     private let needsCheck = SharedValue(false)
     private let readingStart = SharedValue(ContinuousClock.now)
+    /// How far a long reading has come.
+    private let progress = SharedValue<String?>(nil)
     private let pastIncidents = SharedValue<[Incident]>([])
 
     /// The pause between two looks at the nodes and findings.
@@ -73,12 +76,12 @@ package final class LiveConsole: ConsoleModel {
     ///   - complete: adds to each picture what other hosts know.
     ///   - report: receives findings that appear or end, and what cannot be observed.
     func jobs(
-        completing complete: @escaping @Sendable (inout ClusterPicture) -> Void = { _ in },
+        completing complete: @escaping @Sendable (inout ClusterPicture, ObservedCluster) -> Void = { _, _ in },
         report: @escaping @Sendable (DiagnosisReport) -> Void
     ) -> [Job] {
         let stream = doctor.events()
         return [
-            Job { try await self.fetchData() }, Job { try await self.observe(complete, report) },
+            Job { try await self.fetchData(report) }, Job { try await self.observe(complete, report) },
             Job.once { if let stream { await self.reportEvents(stream) } },
             Job.once { if let file = self.file { try await self.save(to: file) } },
             Job {
@@ -97,9 +100,9 @@ package final class LiveConsole: ConsoleModel {
     var readAt: ContinuousClock.Instant { readingStart.act { $0 } }
 
     /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
-    private func fetchData() async throws {
+    private func fetchData(_ report: @escaping @Sendable (DiagnosisReport) -> Void) async throws {
         var known: Set<Int32> { Set(latest.nodes.map(\.id)) }
-        try await doctor.look(for: .seconds(1))
+        try await read(report) { try await doctor.look(for: .seconds(1)) }
         var (last, asked) = (ContinuousClock.now, known)
         while true {
             // Waits five seconds, unless the data must be read again earlier.
@@ -107,6 +110,7 @@ package final class LiveConsole: ConsoleModel {
                 try await Task.sleep(for: .milliseconds(500))
                 if doctor.copies.isDue || needsCheck.act({ $0 }), .now - last > doctor.copies.rest { break }
             }
+            if doctor.copies.isBehind { continue }
             let donors = [ClusterRecord.Kind.contact, .dialog].flatMap(doctor.donors)
             let running = Set(await doctor.picture.nodes.filter(\.isRunning).map(\.id))
             let holders = running.intersection(donors.compactMap(\.id))
@@ -121,13 +125,26 @@ package final class LiveConsole: ConsoleModel {
             guard !asked.isSuperset(of: holders) || .now - last > max(pause, doctor.copies.rest) else { continue }
             needsCheck.act { $0 = false }
             let start = ContinuousClock.now
-            try await doctor.compareData()
+            try await read(report, doctor.compareData)
             if doctor.copies.wereAllRead { readingStart.act { $0 = start } }
             (asked, last) = (holders, .now)
         }
     }
 
-    private func observe(_ complete: (inout ClusterPicture) -> Void, _ report: (DiagnosisReport) -> Void) async throws {
+    /// Runs a reading, and reports the progress of a long one that a stale copy waits for.
+    private func read(_ report: @escaping @Sendable (DiagnosisReport) -> Void, _ reading: () async throws -> Void)
+        async throws
+    {
+        defer { progress.act { $0 = nil } }
+        try await ReadProgress.watch(every: .seconds(3), during: reading) { [self] text in
+            progress.act { $0 = text }
+            if staleness != nil { report(.remark("reading the records: \(text)")) }
+        }
+    }
+
+    private func observe(
+        _ complete: (inout ClusterPicture, ObservedCluster) -> Void, _ report: (DiagnosisReport) -> Void
+    ) async throws {
         var (watch, spots) = (FindingWatch(), BlindSpotWatch(delay: isUnattended ? 30 : 3))
         var lastReason = staleness
         while true {
@@ -137,9 +154,12 @@ package final class LiveConsole: ConsoleModel {
                 lastReason = reason
             }
             let cluster = doctor.cluster
-            var picture = await doctor.picture
+            var picture = await doctor.picture(of: cluster)
             picture.blindSpots = doctor.blindSpots(of: cluster, beside: picture.findings)
-            complete(&picture)
+            complete(&picture, cluster)
+            if let text = progress.act({ $0 }), staleness != nil {
+                picture.blindSpots.append("the records, because they are being read: \(text)")
+            }
             hosts.note(cluster, picture.nodes)
             history.act { $0.note(picture) }
             pastIncidents.act { $0.note(picture.findings, at: picture.time) }
@@ -200,6 +220,10 @@ package final class LiveConsole: ConsoleModel {
 
     package func data(at time: CaptureTime?) async throws -> any ConsoleData {
         guard let time else { return latest }
+        guard history.act({ $0.hasRecords(at: time) }) else {
+            throw ConsoleProblem(
+                .notFound, "the records of that time are not kept: they need more memory than the history has")
+        }
         return try await records.answer(at: time) { [history, file] time in
             // Works on a copy, so that the member can go on.
             let copy = history.act { $0 }

@@ -1,6 +1,7 @@
 import BINHealing
 import BINMember
 import BINMessages
+import BINReplica
 import NIOPosix
 
 /// A ``Healer`` on a thread of its own. A large comparison then delays neither the agent's member nor its leases.
@@ -17,6 +18,12 @@ final class HealerThread: Sendable {
     private struct Inbox {
         var items: [(event: Event, time: Instant)] = []
         var bytes = 0
+        var backlog = Backlog()
+
+        mutating func take() -> [(event: Event, time: Instant)] {
+            bytes = 0
+            return exchange(&items, with: [])
+        }
     }
 
     let clock = NodeClock()
@@ -29,12 +36,22 @@ final class HealerThread: Sendable {
     /// Queues an event with its time, and returns at once.
     func receive(_ event: Event) {
         inbox.act { inbox in
-            if inbox.bytes > Self.byteLimit { inbox = Inbox(items: [(.gap, clock.now)]) }
+            let now = clock.now
+            if inbox.bytes > Self.byteLimit {
+                (inbox.items, inbox.bytes) = ([(.gap, now)], 0)
+                inbox.backlog.noteLoss(at: .nanoseconds(now.nanoseconds))
+            } else if case .packet = event, let oldest = inbox.items.first?.time {
+                let delay = Duration.nanoseconds(now.nanoseconds - oldest.nanoseconds)
+                inbox.backlog.note(delay: delay, at: .nanoseconds(now.nanoseconds))
+            }
             inbox.bytes += 64
             if case .packet(let packet) = event { inbox.bytes += packet.count }
-            inbox.items.append((event, clock.now))
+            inbox.items.append((event, now))
         }
     }
+
+    /// Whether packets arrive faster than the healer takes them.
+    var isBehind: Bool { inbox.act { $0.backlog.isBehind(at: .nanoseconds(clock.now.nanoseconds)) } }
 
     func replace(by make: @escaping @Sendable (Instant) -> Healer?) async throws {
         try await Self.thread.runIfActive { [self] in
@@ -47,7 +64,7 @@ final class HealerThread: Sendable {
     @discardableResult
     func act<Result: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Result) async throws -> Result? {
         try await Self.thread.runIfActive { [self] in
-            let (items, now) = inbox.act { (exchange(&$0, with: Inbox()).items, clock.now) }
+            let (items, now) = inbox.act { ($0.take(), clock.now) }
             return healer.act { stored in
                 guard var healer = stored.take() else { return nil }
                 defer { stored = healer }

@@ -37,17 +37,26 @@ extension HealingService {
         file: LedgerFile, repairs: [String]
     ) {
         let file = try LedgerFile(path: path)
-        let (values, rows, repairs) = try file.read()
-        // The packets of another release are of no use after an upgrade.
+        let (values, repairs) = try file.read()
+        // The packets of another release are of no use after an upgrade. The first batch then replaces the log.
         guard !values.isEmpty, values["release"].flatMap({ Release($0) }).map(healer.packets.accepts) != false else {
-            try file.write([:], rows: [], clears: true)
             return (file, repairs)
         }
+        var failure: StoreFailure?
+        let batches = sequence(state: Int64(0)) { position -> LedgerBatch? in
+            do throws(StoreFailure) { return try file.batch(after: &position).map(LedgerBatch.init) } catch {
+                failure = error
+                return nil
+            }
+        }
+        var restored = healer
         guard let memory = HealerMemory(values),
-            healer.restore(memory, rows: rows, downtime: BootClock.since(values["boot"]))
+            restored.restore(memory, batches: batches, downtime: BootClock.since(values["boot"]))
         else {
             throw StoreFailure("\(path) is damaged: a part of the log cannot be read")
         }
+        if let failure { throw failure }
+        healer = restored
         return (file, repairs)
     }
 
@@ -60,30 +69,29 @@ extension HealingService {
     }
 
     /// Writes the changes five times a second, until the task is cancelled. After a failure, it writes the whole log.
-    func save(to file: LedgerFile?, _ release: Release, _ output: any EventOutput) async throws {
-        var (saved, retry, repairs) = (HealerMemory?.none, ContinuousClock.Instant?.none, [String]())
+    func save(to file: LedgerFile, _ release: Release, _ output: any EventOutput) async throws {
+        var (saved, repairs) = (HealerMemory?.none, [String]())
         while true {
             try await Task.sleep(for: .milliseconds(200))
-            let (start, isWhole) = (ContinuousClock.now, retry.map { .now > $0 } == true)
-            let taken = try await thread.act { healer, _ in
-                if isWhole { healer.markAllUnsaved() }
-                return (healer.takeUnsaved(), BootClock.now)
-            }
-            guard let ((memory, rows), moment) = taken, let file, retry == nil || isWhole else { continue }
+            let start = ContinuousClock.now
+            let taken = try await thread.act { healer, _ in (healer.takeUnsaved(), BootClock.now) }
+            guard let ((memory, batch), moment) = taken else { continue }
             repairs = (repairs + journal.act { $0.takeUnsaved() }).suffix(RepairJournal.limit)
-            guard isWhole || !rows.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { continue }
+            guard !batch.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { continue }
             do {
                 let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
                 try await Self.worker.runIfActive { [repairs] in
-                    try file.write(values, rows: rows, clears: isWhole)
+                    try file.write(
+                        values, batch: batch.isEmpty ? nil : (batch.forgotten, batch.entries), keeps: batch.keeps)
                     if !repairs.isEmpty { try file.append(repairs: repairs, keeping: RepairJournal.limit) }
                 }
-                (saved, retry, repairs) = (memory, nil, [])
+                (saved, repairs) = (memory, [])
                 note(nil, output)
             } catch let failure as StoreFailure {
                 // The file keeps an earlier state. The next process takes the rest for a gap.
                 note(failure, output)
-                retry = .now + max(.seconds(2), (.now - start) * 10)
+                try await thread.act { healer, _ in healer.markAllUnsaved() }
+                try await Task.sleep(for: max(.seconds(2), (.now - start) * 10))
             }
         }
     }

@@ -87,11 +87,14 @@ extension HealingService {
             try await Task.sleep(for: .milliseconds(100))
             let kinds = place.kinds.filter(members.canSync)
             guard kinds == place.kinds || kinds == [.contact], let source = members.source(in: place.cluster),
-                try await thread.act({ $0.beginReading(withDialogs: kinds == place.kinds, at: $1) }) == true
+                !own.isBehind,
+                let ids = try await thread.act({
+                    $0.beginReading(withDialogs: kinds == place.kinds, at: $1) ? $0.ids : nil
+                }) ?? nil
             else { continue }
             let gateways = Gateway.capabilities.filter { own.server?.clusters[place.cluster]?.capabilities[$0] != nil }
             let sync = try? await source.packets(of: kinds.map(\.capability) + gateways, on: place.node)
-            let records = try await Self.worker.runIfActive { sync.flatMap(packets.versions(inSync:)) }
+            let records = try await Self.worker.runIfActive { sync.flatMap { ServerRecords($0, packets, ids) } }
             try await thread.act { $0.endReading(records, at: $1) }
         }
     }

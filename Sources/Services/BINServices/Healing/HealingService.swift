@@ -13,6 +13,7 @@ import BINStore
 import BINTransport
 import BINWeb
 import BINWire
+import ClusterProtocol
 import ManagementProtocol
 import NIOPosix
 
@@ -111,14 +112,15 @@ final class HealingService: Sendable {
                 }
                 sharers.act { $0 = PingSharers(packets) }
                 let file = try await start(at: place, packets, output)
-                let tasks: [@Sendable () async throws -> Void] = [
+                var tasks: [@Sendable () async throws -> Void] = [
                     { try await self.tick(place, own) }, { try await self.readLogs(place, own, others) },
                     { try await self.readServer(place, packets, own) }, { try await self.write(place, own) },
-                    { try await self.save(to: file, place.release, output) }, { try await self.tell(output, own) },
+                    { try await self.tell(output, own) },
                     { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
                     { try await self.beat() }, { try await self.freeLinks(place, packets, own, others) },
                     { try await self.correctCapabilities(place, packets, own, others) },
                 ]
+                if let file { tasks.append { try await self.save(to: file, place.release, output) } }
                 try await race(tasks)
             } catch let failure as ServerFailure {
                 state.act { ($0.place, $0.obstacle) = (nil, failure.description) }
@@ -188,8 +190,8 @@ final class HealingService: Sendable {
 
     private func write(_ place: Place, _ own: OwnHost) async throws {
         while true {
-            if state.act({ $0.size.waiting }) > Repair.batch {
-                // The pause limits the packets that the server gets before the start of a sync shows (CL-92).
+            if state.act({ $0.size.waiting }) > Repair.batch, await !isSynced(place, own) {
+                // The pause limits the packets that the server gets until the healer knows the state of its sync (CL-92).
                 try await Task.sleep(for: .milliseconds(25))
                 try await noteSyncs(place, own)
             }
@@ -214,6 +216,13 @@ final class HealingService: Sendable {
             }
             own.logs.noteRepairs()
         }
+    }
+
+    /// Returns whether the server had no sync of its own running when it confirmed the latest repairs.
+    private func isSynced(_ place: Place, _ own: OwnHost) async -> Bool {
+        let nodes = await own.logs.members.member(in: place.cluster)?.node.snapshot.nodes
+        let synced = nodes?.first { $0.node == place.node }?.capabilities.filter(\.isSynced).map { "\($0.name)" } ?? []
+        return settings.mode == .on && place.kinds.allSatisfy { synced.contains($0.capability) }
     }
 
     private func tell(_ output: any EventOutput, _ own: OwnHost) async throws {

@@ -68,11 +68,11 @@ struct RepairJournal: Sendable {
         for repair in repairs {
             latest.append(Line(.object([("time", .seconds(time))] + repair.members(on: node, isWritten: writes))))
             untold[repair.reason, default: 0] += 1
-            let dimensions = [
-                ("kind", repair.subject.kind.rawValue), ("action", repair.action.rawValue),
-                ("reason", repair.reason.rawValue), ("written", "\(writes)"),
-            ]
-            Counter(label: "bin_agent_repairs", dimensions: dimensions).increment()
+        }
+        let labels = repairs.map { [$0.subject.kind.rawValue, $0.action.rawValue, $0.reason.rawValue, "\(writes)"] }
+        for (values, count) in Dictionary(labels.lazy.map { ($0, 1) }, uniquingKeysWith: +) {
+            let dimensions = Array(zip(["kind", "action", "reason", "written"], values))
+            Counter(label: "bin_agent_repairs", dimensions: dimensions).increment(by: count)
         }
         unsaved = min(unsaved + repairs.count, Self.limit)
         if latest.count > Self.limit * 5 / 4 { latest.removeFirst(latest.count - Self.limit) }

@@ -68,6 +68,7 @@ struct AgentRunCommand: AsyncParsableCommand {
         let part = try await service.part(in: runner, access: access, EventPrinter(isJSON: json)) {
             $0.print(json: json)
         }
+        async let _ = trimHeap()
         try await runner.run([part], serving: "page and metrics")
     }
 }

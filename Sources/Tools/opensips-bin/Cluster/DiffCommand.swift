@@ -64,7 +64,11 @@ struct DiffCommand: Joining {
             let unknown: [ContactComparison.Field] = source is AgentSource ? [.keyValues] : []
             let ignored = ignore + unknown + nodes.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }
             let fields = ContactComparison.Field.allCases.filter { !ignored.contains($0) }
-            let survey = try await source.run { try await source.survey(.contact, on: nodes, comparing: fields) }
+            let survey = try await source.run {
+                try await Progress.whileReading("contacts") { _ in
+                    try await source.survey(.contact, on: nodes, comparing: fields)
+                }
+            }
             print(survey, nodes.map(\.phrase))
             if !survey.differences.isEmpty, source.failures.isEmpty { throw ExitCode(3) }
         }

@@ -88,7 +88,7 @@ struct RepairCommand: Joining {
         var repair = ClusterRepair(split: split, group: group)
         repair.restarted = restarted.isEmpty ? nil : Set(restarted.compactMap { Int32($0) })
         try await choice.usingMember { [repair] source in
-            var plan = try await repair.plan(in: source)
+            var plan = try await Progress.whileReading("servers") { _ in try await repair.plan(in: source) }
             if apply { try await repair.write(plan.repairs, in: source) }
             defer { print(plan) }
             if apply { try await repair.withdrawCopies(of: &plan, in: source) }

@@ -1,7 +1,9 @@
 import BINFormats
+import BINMember
+import BINSources
 import Synchronization
 
-/// A progress bar on standard error, shown while large files are read.
+/// A progress bar on standard error, shown while large files or servers are read.
 final class Progress: Sendable {
     private let smallest: UInt64
     private let isShown: Bool
@@ -26,6 +28,25 @@ final class Progress: Sendable {
         let filled = Int(step) * 30 / 100
         let bar = String(repeating: "█", count: filled) + String(repeating: "░", count: 30 - filled)
         Terminal.write("\r\(name) \(bar) \(step)%\u{1B}[K", to: 2)
+    }
+
+    /// Runs a reading of live nodes, and shows how far it has come.
+    /// - Parameter body: must call its argument before it prints anything.
+    static func whileReading<Result>(_ name: String, _ body: (_ end: () -> Void) async throws -> Result) async rethrows
+        -> Result
+    {
+        let (progress, hasEnded) = (Progress(besideOutput: true), SharedValue(false))
+        func end() { hasEnded.act { if !exchange(&$0, with: true) { progress.finish() } } }
+        defer { end() }
+        return try await ReadProgress.watch(every: .seconds(2), during: { try await body(end) }) { text in
+            hasEnded.act { if !$0 { progress.show("reading the \(name): \(text)") } }
+        }
+    }
+
+    private func show(_ text: String) {
+        guard isShown else { return }
+        shown.withLock { $0 = 0 }
+        Terminal.write("\r\(text)\u{1B}[K", to: 2)
     }
 
     func finish() {

@@ -79,7 +79,12 @@ struct RecordArguments: ParsableArguments {
             let merges = isMerged || source is AgentSource
             try await source.run {
                 try await print(merges: merges) { body in
-                    try await source.forEachRecord(question, of: nodes, merges: merges) { body(ListedRecord($0)) }
+                    try await Progress.whileReading("\(kind)s") { end in
+                        try await source.forEachRecord(question, of: nodes, merges: merges) { record in
+                            end()
+                            return body(ListedRecord(record))
+                        }
+                    }
                 }
             }
         }

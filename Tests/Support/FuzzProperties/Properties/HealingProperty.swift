@@ -9,7 +9,9 @@ extension FuzzProperty {
         input throws(Violation) in
         guard let packets = healingPackets else { return }
         var now = Instant(nanoseconds: 0, unixSeconds: 1000)
-        var healers = [1, 2].map { Healer(.init(node: $0), packets, run: $0, at: now) }
+        var large = Healer.Settings(node: 2)
+        large.slice = 1
+        var healers = [.init(node: 1), large].map { Healer($0, packets, run: $0.node, at: now) }
         var (sharers, wait) = (PingSharers(packets), DonorWait(packets))
         // Each step is a command, a length and that many bytes.
         var rest = input.array[...]
@@ -33,18 +35,20 @@ extension FuzzProperty {
                 try require(told.count <= 1 - own, "a server is told of a donor that it does not have")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
             case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
-                healers[own].endReading(
-                    packets.versions(inSync: bytes) ?? packets.version(in: bytes).map { [$0] }, at: now)
+                let records = ServerRecords([bytes], packets, healers[own].ids)
+                try require(
+                    (records == nil) == (packets.versions(inSync: bytes) == nil), "two readers of a sync disagree")
+                healers[own].endReading(records, at: now)
             case 4:
                 let saved = healers[own].takeUnsaved()
                 healers[own] = Healer(.init(node: Int32(own + 1)), packets, run: Int32(rest.count + 3), at: now)
                 let memory = HealerMemory(saved.memory.values)
                 try require(memory == saved.memory, "the saved values change")
-                try require(
-                    healers[own].restore(saved.memory, rows: saved.rows.map(\.entries)), "a saved log is refused")
+                try require(healers[own].restore(saved.memory, batches: [saved.batch]), "a saved log is refused")
             case 5:
                 var fresh = Healer(.init(node: 3), packets, run: 1, at: now)
-                _ = fresh.restore(HealerMemory(), rows: [bytes])
+                _ = fresh.restore(
+                    HealerMemory(), batches: [LedgerBatch(entries: bytes), LedgerBatch(forgotten: bytes)])
             case 7:
                 healers[own].note(tags: ["\(amount % 3)"])
                 healers[own].note(ServerSync(report: String(wire: bytes)), of: amount < 8 ? .contact : .dialog)
@@ -64,6 +68,17 @@ extension FuzzProperty {
     private static let healingRouting = Routing(cluster: 1, source: 1, destination: 9)
     private static let healingPackets = RecordPackets(Release(3, 6, 8), routing: healingRouting)
 
+    private static func sync(of contact: Contact) throws -> [UInt8]? {
+        var contents = try ChunkContents(for: Release(3, 6, 8))
+        var packer = try SyncPacker(
+            CapabilityName.contacts, dataVersion: contents.contactVersion ?? 0, for: contents.release,
+            routing: healingRouting)
+        var packets: [[UInt8]] = []
+        try packer.add(contents.content(of: contact)) { _ in }
+        try packer.end { packets.append($0.array) }
+        return packets.first
+    }
+
     private static var healingExamples: [[UInt8]] {
         guard var producer = try? ReplicationProducer(for: Release(3, 6, 8), routing: healingRouting) else { return [] }
         var contact = Contact(AddressOfRecord("a"), uri: "sip:a", expires: 5000)
@@ -80,7 +95,7 @@ extension FuzzProperty {
             healingPackets.flatMap { ReplicationLayouts($0.release).sync }.flatMap {
                 announcement.packet(in: $0, texts: [99], routing: healingRouting)
             },
-            try? producer.insert(contact), try? producer.delete(contact.key),
+            try? producer.insert(contact), try? producer.delete(contact.key), try? sync(of: contact),
             dialog.packet(in: .l, texts: [99], routing: healingRouting),
             gateway.packet(in: .b, texts: [99], routing: healingRouting),
         ].compactMap(\.self)

@@ -1,0 +1,94 @@
+import BINMessages
+import BINWire
+
+/// All records of a server, as its syncs have shown them.
+///
+/// Contacts stay in the packets. Most are equal to their entries, and their ids and numbers show that.
+package struct ServerRecords: Sendable {
+    struct Contact: Sendable {
+        let id: RecordID
+        let sequence: Int32
+        let modified: Int64
+        /// The position of its packet in the sync, and that of its chunk in the packet.
+        fileprivate let packet: Int32
+        fileprivate let chunk: Range<UInt16>
+    }
+
+    /// Ordered by id. A server can have a contact twice.
+    private(set) var contacts: [Contact] = []
+    /// The dialogs and gateways.
+    private(set) var others: [RecordVersion] = []
+    private(set) var hasMidRegistrar = false
+    private var otherIDs: Set<RecordID> = []
+    private let sync: [[UInt8]]
+    private let packets: RecordPackets
+    private let ids: RecordIDs
+
+    /// Reads the packets of syncs. Returns nil if one cannot be read.
+    package init?(_ sync: [[UInt8]], _ packets: RecordPackets, _ ids: RecordIDs) {
+        (self.sync, self.packets, self.ids) = (sync, packets, ids)
+        for (number, packet) in sync.enumerated() {
+            guard let (capability, dataVersion, chunks) = packets.chunkRanges(inSync: packet) else { return nil }
+            if capability == CapabilityName.contacts {
+                guard chunks.isEmpty || packets.readsContacts(of: dataVersion), add(chunks, of: packet, number) else {
+                    return nil
+                }
+            } else {
+                guard let versions = packets.versions(inSync: packet) else { return nil }
+                for version in versions { add(version) }
+            }
+        }
+        contacts.sort { $0.id < $1.id }
+    }
+
+    mutating func add(_ other: RecordVersion) {
+        others.append(other)
+        otherIDs.insert(ids.id(of: other.key))
+    }
+
+    /// Returns false if a chunk cannot be read.
+    private mutating func add(_ chunks: [Range<Int>], of packet: [UInt8], _ number: Int) -> Bool {
+        let bytes = packet.span.bytes
+        var group: [UInt8] = []
+        for chunk in chunks {
+            guard let message = packets.contactChunk(packet, chunk), let end = UInt16(exactly: chunk.upperBound) else {
+                return false
+            }
+            let record = message.contact.record
+            guard message.kind != 0, RecordPackets.isUsable(record, in: packet) else { continue }
+            RecordPackets.writeGroup(record.domain, record.aor, in: packet, to: &group)
+            let id = ids.id(
+                .contact, group: group.span.bytes, name: bytes.extracting(record.contact.range),
+                instance: bytes.extracting(record.callID.range))
+            contacts.append(
+                Contact(
+                    id: id, sequence: record.sequence, modified: record.modified, packet: Int32(number),
+                    chunk: UInt16(chunk.lowerBound)..<end))
+            if RecordPackets.isOfMidRegistrar(record, in: packet) { hasMidRegistrar = true }
+        }
+        return true
+    }
+
+    func version(of contact: Contact) -> RecordVersion? {
+        let (packet, chunk) = (sync[Int(contact.packet)], contact.chunk)
+        return packets.contactChunk(packet, Int(chunk.lowerBound)..<Int(chunk.upperBound))
+            .flatMap { packets.packet(of: $0, in: packet) }.flatMap(packets.version)
+    }
+
+    /// Returns whether the server has the contact at an index more than once.
+    func isDoubled(at index: Int) -> Bool {
+        let id = contacts[index].id
+        return index > 0 && contacts[index - 1].id == id || index + 1 < contacts.count && contacts[index + 1].id == id
+    }
+
+    func has(_ id: RecordID) -> Bool {
+        var (low, high) = (0, contacts.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if contacts[middle].id < id { low = middle + 1 } else { high = middle }
+        }
+        return low < contacts.count && contacts[low].id == id || otherIDs.contains(id)
+    }
+
+    func has(_ key: RecordVersion.Key) -> Bool { has(ids.id(of: key)) }
+}
