@@ -9,7 +9,7 @@ FLAGS := --traits TLS,SQLite,Redis,Sodium $(DEBUGGING)
 # Otherwise SwiftPM passes the traits in a random order, and compiles everything again after a file was added.
 export SWIFT_DETERMINISTIC_HASHING := 1
 CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
-SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Examples/Package.swift Examples/Sources Examples/Demo \
+SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo \
     Bindings/Sources \
     Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
@@ -91,6 +91,7 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 	$(SWIFT) run $(FLAGS) -c release fault-runs leases 50000
 	$(SWIFT) run $(FLAGS) -c release fault-runs voters 50000
 	$(SWIFT) run $(FLAGS) -c release fault-runs healing 100000
+	$(SWIFT) run $(FLAGS) -c release fault-runs agents 128
 
 test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
 	@./Tests/LiveTests/live.py $(OPENSIPS)
@@ -145,9 +146,10 @@ benchmark: export BENCHMARK_RATIOS := $(CURDIR)/.build/ratios
 benchmark: release ## measure against plain C, and compare the ratios with those of Benchmarks/baseline.json
 	@rm -f $(BENCHMARK_RATIOS)
 	$(SWIFT) build $(DEBUGGING) -c release --package-path Benchmarks
+	$(SWIFT) build $(DEBUGGING) -c release --package-path Benchmarks --product _agent-work
 	@built=$$($(SWIFT) build -c release --package-path Benchmarks --show-bin-path); \
 	tool=$$($(SWIFT) build -c release --show-bin-path)/opensips-bin; set -ex; \
-	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark; \
+	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark $$built/_agent-work; \
 	else echo "counting instructions needs valgrind"; fi; \
 	$$built/contact-benchmark; $$built/counter-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; \
 	$$built/console-benchmark; $$built/library-benchmark; \

@@ -181,6 +181,8 @@ let checks = [
         dependencies: ["AgentProtocol", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "TestSupport"],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
+    // It needs declarations that the package in Benchmarks/ cannot reach.
+    executable("Benchmarks/AgentWork", as: "agent-work", ["BINHealing"]),
     executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINSimulation", "LibC"]),
 ]
 
@@ -210,6 +212,8 @@ let package = Package(
         .library(name: "_Bindings", type: .static, targets: ["Bindings"]),
         // For the package in Fuzz/ alone; nothing in it is stable.
         .library(name: "_FuzzProperties", targets: ["FuzzProperties"]),
+        // The same for the package in Benchmarks/.
+        .executable(name: "_agent-work", targets: ["agent-work"]),
     ],
     traits: [
         .trait(name: "TLS", description: "bins: connections; compiles swift-nio-ssl."),

@@ -41,6 +41,9 @@ struct TransportBenchmark {
                 """)
         }
         note("packets over TCP between two processes", best[0].rate / best[3].rate)
+        let ratio = (best[3].sending + best[3].receiving) / (best[0].sending + best[0].receiving)
+        print("    processor time of both sides, Swift to C: \(decimals(ratio))")
+        note("packets over TCP, processor time", ratio)
     }
 
     private func transfer(_ sender: String, _ receiver: String) throws -> Run {
