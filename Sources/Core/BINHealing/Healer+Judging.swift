@@ -1,4 +1,4 @@
-// What a sync means for one record (HE-4, HE-15, HE-16).
+// The comparison of one record of a sync with its entry (HE-4, HE-15, HE-16).
 
 extension Healer {
     /// Lets the calls that no log has follow the server with their sharing tag, as a server's own sync does (HE-4).

@@ -10,14 +10,14 @@ package struct LedgerBatch: Hashable, Sendable {
         (self.forgotten, self.entries) = (forgotten, entries)
     }
 
-    /// Whether the file can do without it.
+    /// Whether writing this batch would change nothing.
     package var isEmpty: Bool { forgotten.isEmpty && entries.isEmpty && keeps == nil }
 }
 
-/// Decides what the file of a ledger gets.
+/// Builds the batches for the file of a ledger.
 ///
 /// The file only grows at its end, because a change in place would write two pages of the disk for one entry. Once much of it is
-/// outdated, a *round* adds all entries again, a part with each batch. The batches before that round then go.
+/// outdated, a *round* adds all entries again, a part with each batch. Earlier batches are then deleted.
 struct LedgerSaving: Sendable {
     private struct Round {
         /// The hash of the next group.
@@ -31,7 +31,7 @@ struct LedgerSaving: Sendable {
     /// The number of entries in the file, including outdated ones.
     private var saved = 0
     private var round: Round?
-    /// Whether the next batch replaces all earlier ones. No change must be noted until then.
+    /// Whether the next batch replaces all earlier ones. Changes need not be noted until then.
     private var beginsAnew = false
     /// Whether the file lacks entries until the round ends.
     private(set) var isPartial = false
@@ -60,7 +60,6 @@ struct LedgerSaving: Sendable {
         if forgotten.count > Self.limits.forgotten { self = LedgerSaving() }
     }
 
-    /// - Parameter count: the number of the entries.
     mutating func takeBatch(of entries: PackedEntries, count: Int) -> LedgerBatch {
         var batch = LedgerBatch(forgotten: exchange(&forgotten, with: []))
         var added = 0

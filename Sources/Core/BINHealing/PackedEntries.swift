@@ -75,7 +75,7 @@ struct PackedEntries: Sendable {
 
     // MARK: Changing
 
-    /// Returns false if there is no memory for the entry.
+    /// Returns false if the arena is full.
     mutating func append(_ entry: LedgerEntry, as id: RecordID) -> Bool {
         var bytes = takeScratch()
         defer { scratch = bytes }
@@ -84,7 +84,7 @@ struct PackedEntries: Sendable {
         return lists.append(bytes.span.bytes, to: id.group)
     }
 
-    /// Gives an entry another outline. Returns false if there is no memory for that.
+    /// Keeps the packet of the entry. Returns false if the arena is full.
     mutating func replaceOutline(at place: Place, by outline: LedgerEntry) -> Bool {
         var bytes = takeScratch()
         defer { scratch = bytes }

@@ -2,7 +2,7 @@ import BINWire
 
 /// Some packets from which all others are stored as differences. Most of a contact is equal in all phones of one model.
 ///
-/// zlib would take ten times as long for such a short text, because it prepares its dictionary anew for each.
+/// zlib suits such short texts badly, because it prepares its dictionary anew for each.
 struct PacketSamples: Sendable {
     /// The kinds of steps in a packed packet. The first byte of a step has the kind in its upper bits, and the length minus 1.
     private enum Step: UInt8 {

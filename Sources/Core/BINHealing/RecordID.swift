@@ -1,7 +1,7 @@
 import BINReplica
 import BINWire
 
-/// The key of a record as hashes. Two keys with the same id are too unlikely to count.
+/// The key of a record as hashes. With 96 bits, a collision is negligible.
 struct RecordID: Hashable, Comparable, Sendable {
     /// The hash of its group. In a large ledger, some groups share it.
     let group: UInt32

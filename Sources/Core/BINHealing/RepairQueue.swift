@@ -38,7 +38,7 @@ struct RepairQueue: Sendable {
         while true {
             let isDue = fresh.first.map { $0.due <= uptime } ?? false
             guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else {
-                // The tables keep the memory of a large repair.
+                // Frees the capacity that a large repair has left.
                 if items.isEmpty, items.capacity > 10_000 { (items, fresh, bulk) = ([:], [], []) }
                 return nil
             }

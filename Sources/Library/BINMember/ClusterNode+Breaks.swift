@@ -52,7 +52,8 @@ extension ClusterNode {
     /// A server opens a new connection only for its next packet, and can lose that one. So it gets frequent PINGs for a while.
     func renewConnections() async {
         var renewed: [Int32: (url: BINEndpoint, time: ContinuousClock.Instant)] = [:]
-        // The own server is also silent while it sends a large sync. If that connection ends, it floods its peers (TR-12).
+        // The nodes whose incoming connections may be closed. The agent's own server joins them only after TCP has failed.
+        // It is also silent during a large sync, and would send the rest through its peers (TR-12).
         var cutOff: Set<Int32> = []
         func isSilent(_ node: Int32) -> Bool { member.silentNodes(at: clock.now).contains { $0.node == node } }
         while !isStopped, (try? await Task.sleep(for: .milliseconds(200))) != nil {

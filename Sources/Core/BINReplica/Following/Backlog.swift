@@ -1,11 +1,13 @@
-/// Tells whether a reader gets more than it can process. One pause or one loss does not count. It reads no clock.
+/// Tells whether a reader gets more than it can process. The caller passes the time.
+///
+/// A *sign* is a long delay or a dropped buffer. The reader is behind only if such signs repeat.
 package struct Backlog: Sendable {
-    /// The first and the latest sign of a run of signs.
+    /// The times of the first and the latest sign of the present series.
     private var signs: ClosedRange<Duration>?
-    /// The time at which that run ends without a further sign.
+    /// The time at which the series ends, unless another sign follows.
     private var end = Duration.zero
 
-    /// The longest delay that is no sign, and the shortest run that counts.
+    /// A longer delay counts as a sign. A series must also last this long.
     private static let patience = Duration.seconds(2)
 
     package init() {}

@@ -64,7 +64,7 @@ package struct PackedLists: Sendable {
 
     // MARK: Changing
 
-    /// Adds a record to the end of a list. Returns false if there is no memory for it.
+    /// Returns false if the record is too long, or the arena is full.
     package mutating func append(_ content: RawSpan, to list: UInt32) -> Bool {
         guard let place = store(content, before: 0) else { return false }
         guard var last = first(in: list) else {
@@ -77,7 +77,7 @@ package struct PackedLists: Sendable {
         return true
     }
 
-    /// Puts other content in the position of a record. Returns false if there is no memory for it.
+    /// Keeps the order of the list. Returns false if the record is too long, or the arena is full.
     package mutating func replace(_ place: UInt32, in list: UInt32, by content: RawSpan) -> Bool {
         guard let other = store(content, before: arena.load32(place, Field.next)) else { return false }
         unlink(place, in: list, for: other)

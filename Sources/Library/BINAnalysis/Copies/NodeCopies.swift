@@ -47,7 +47,7 @@ package struct NodeCopies: CollectingSink, Sendable {
     /// The memory of all data, in bytes.
     var size: Int { Self.size(of: replicas.values) + Self.size(of: incoming.values.map(\.replica)) }
 
-    /// The same, as far as it lasts: a sync replaces a copy.
+    /// The memory that remains after the running syncs have replaced their copies, in bytes.
     var lastingSize: Int { max(Self.size(of: replicas.values), Self.size(of: incoming.values.map(\.replica))) }
 
     private static func size(of replicas: some Sequence<Replica>) -> Int {

@@ -181,8 +181,8 @@ package final class LiveCopies: SourceObserver {
         if !isMember || nodes.values.allSatisfy(\.isEmpty) {
             let (duration, isListed) = (ContinuousClock.now - start, nodes.values.joined().contains(where: \.isListed))
             let (share, count) = (duration * 20, data.nodes.map { $0.contacts.count + $0.dialogs.count }.max() ?? 0)
-            // A short list that took long has waited for something else, such as a pause of this process. A sync holds up no
-            // SIP request.
+            // A short list that took long has waited for something else, such as a pause of this process. A sync
+            // occupies only one worker of the server, so its pause is shorter.
             let limit = Duration.seconds(10) + min(.milliseconds(50) * count, isListed ? share : duration)
             // The rest of a failed sync must not count as a part of the next one.
             let afterFailure = isListed ? max(share, Self.retryPause) : .seconds(MemberHistory.syncTimeout + 1)

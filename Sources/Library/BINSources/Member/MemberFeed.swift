@@ -27,7 +27,7 @@ final class MemberFeed: LinkObserver {
         var epochs: [Int32: Int32] = [:]
         /// The running syncs, by their capabilities.
         var reads: [String: Read] = [:]
-        /// For each donor whose latest large sync has failed.
+        /// The pause for each donor whose latest large sync has failed.
         var rests: [Int32?: SyncRests] = [:]
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
