@@ -167,11 +167,7 @@ extension GossipMember {
     }
 
     private func contains(_ sorted: [Knowledge], _ node: Int32) -> Bool {
-        var (low, high) = (0, sorted.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if sorted[middle].node < node { low = middle + 1 } else { high = middle }
-        }
+        let low = sorted.index(afterAll: { $0.node < node })
         return low < sorted.count && sorted[low].node == node
     }
 

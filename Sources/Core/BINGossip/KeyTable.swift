@@ -94,11 +94,7 @@ package struct KeyTable: Sendable {
     /// Returns the changes after a version that fit into `budget` bytes, but at least one.
     /// - Returns: also the version that a reader has afterwards.
     func page(after base: Int32, budget: Int, at now: Int64) -> (entries: [StateEntry], version: Int32) {
-        var (low, high) = (0, changes.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if changes[middle].version <= base { low = middle + 1 } else { high = middle }
-        }
+        let low = changes.index(afterAll: { $0.version <= base })
         var (page, size) = ([StateEntry](), 0)
         for (version, key) in changes[low...] {
             guard let entry = entries[key], entry.version == version else { continue }

@@ -1,3 +1,5 @@
+import BINWire
+
 /// The order in which the entries of a ledger have changed. Each change has a *position*, which no other one gets.
 struct LedgerLog: Sendable {
     /// Twice the position of each change, plus 1 if it is outdated.
@@ -41,12 +43,5 @@ struct LedgerLog: Sendable {
     }
 
     /// Returns the index of the first change that is not before a position.
-    private func index(of position: Int64) -> Int {
-        var (low, high) = (0, keys.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if keys[middle] / 2 < position { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func index(of position: Int64) -> Int { keys.index(afterAll: { $0 / 2 < position }) }
 }

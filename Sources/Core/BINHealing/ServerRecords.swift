@@ -82,11 +82,7 @@ package struct ServerRecords: Sendable {
     }
 
     func has(_ id: RecordID) -> Bool {
-        var (low, high) = (0, contacts.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if contacts[middle].id < id { low = middle + 1 } else { high = middle }
-        }
+        let low = contacts.index(afterAll: { $0.id < id })
         return low < contacts.count && contacts[low].id == id || otherIDs.contains(id)
     }
 

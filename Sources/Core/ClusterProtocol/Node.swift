@@ -174,15 +174,7 @@ struct NodeTable: Hashable, Sendable {
         _modify { yield &nodes[index] }
     }
 
-    private func place(of id: Int32) -> Int {
-        var low = 0
-        var high = nodes.count
-        while low < high {
-            let middle = (low + high) / 2
-            if nodes[middle].id < id { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func place(of id: Int32) -> Int { nodes.index(afterAll: { $0.id < id }) }
 
     func index(of id: Int32) -> Int? {
         let place = place(of: id)

@@ -1,3 +1,5 @@
+import BINWire
+
 /// A set of node ids in ascending order, so that state machines always process nodes in the same order.
 package struct SortedIDs: Hashable, Sendable {
     package private(set) var ids: [Int32] = []
@@ -8,15 +10,7 @@ package struct SortedIDs: Hashable, Sendable {
         self.ids = Array(Set(ids)).sorted()
     }
 
-    private func place(of id: Int32) -> Int {
-        var low = 0
-        var high = ids.count
-        while low < high {
-            let middle = (low + high) / 2
-            if ids[middle] < id { low = middle + 1 } else { high = middle }
-        }
-        return low
-    }
+    private func place(of id: Int32) -> Int { ids.index(afterAll: { $0 < id }) }
 
     package func contains(_ id: Int32) -> Bool {
         let place = place(of: id)

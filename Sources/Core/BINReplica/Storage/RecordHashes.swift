@@ -1,3 +1,5 @@
+import BINWire
+
 /// The hashes of records in their order, for comparisons between agents (Spec/extensions/agent.md, AG-9 and AG-10).
 ///
 /// It follows each change, so a comparison of equal nodes reads no record. Several records with one hash count once.
@@ -29,14 +31,7 @@ package struct RecordHashes: Sendable {
         var lastSecond = UInt32.max
 
         /// Returns the position of the first item whose hash is not lower.
-        func position(of hash: UInt64) -> Int {
-            var (low, high) = (0, items.count)
-            while low < high {
-                let middle = (low + high) / 2
-                if items[middle].hash < hash { low = middle + 1 } else { high = middle }
-            }
-            return low
-        }
+        func position(of hash: UInt64) -> Int { items.index(afterAll: { $0.hash < hash }) }
 
         func has(_ hash: UInt64, at position: Int) -> Bool {
             items.indices.contains(position) && items[position].hash == hash

@@ -1,3 +1,5 @@
+import BINWire
+
 /// The latest changes of a follower, numbered, for readers that come and go. It does no I/O and reads no clock.
 ///
 /// Each kind has its own limit, so that counters cannot push out the calls.
@@ -25,14 +27,7 @@ package struct ChangeJournal: Sendable {
         var mark: (change: ClusterChange, details: ChangeDetails)?
 
         /// Returns the index of the first page that ends after a position.
-        func index(after position: UInt64) -> Int {
-            var (low, high) = (0, pages.count)
-            while low < high {
-                let middle = (low + high) / 2
-                if pages[middle].end <= position { low = middle + 1 } else { high = middle }
-            }
-            return low
-        }
+        func index(after position: UInt64) -> Int { pages.index(afterAll: { $0.end <= position }) }
     }
 
     package let run: UInt64
