@@ -38,8 +38,12 @@ extension String {
     @inlinable @inline(__always)
     package func withBytes<Result>(_ body: (RawSpan) -> Result) -> Result {
         // Only strings that are bridged from Objective-C lack contiguous storage.
-        unsafe utf8.withContiguousStorageIfAvailable { unsafe body($0.span.bytes) } ?? body(Array(utf8).span.bytes)
+        unsafe utf8.withContiguousStorageIfAvailable { unsafe body($0.span.bytes) } ?? body(copyBytes().span.bytes)
     }
+
+    /// If this were inlined, each call of ``withBytes(_:)`` would retain and release the string.
+    @usableFromInline @inline(never)
+    func copyBytes() -> [UInt8] { Array(utf8) }
 
     package init(wire bytes: [UInt8]) { unsafe self.init(wire: bytes.span.bytes) }
 

@@ -10,7 +10,7 @@ package struct TextArena: Sendable {
     package init() {}
 
     /// Creates an arena that needs no further memory for `capacity` bytes.
-    package init(capacity: Int) { grow(by: capacity) }
+    package init(capacity: Int) { storage = [UInt8](repeating: 0, count: capacity) }
 
     init(_ bytes: RawSpan) { (storage, count) = (bytes.array, bytes.byteCount) }
 
