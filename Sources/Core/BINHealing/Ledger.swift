@@ -22,6 +22,7 @@ struct Ledger: Sendable {
     /// The position after the latest change.
     var end: Int64 { log.end }
 
+    /// The memory of the entries.
     var bytes: Int { entries.bytes }
 
     // MARK: Reading
@@ -162,7 +163,7 @@ struct Ledger: Sendable {
         drop(place)
     }
 
-    /// Looks at some entries from the group with a hash on, and removes the obsolete ones.
+    /// Looks at some entries from the group with a hash on, and removes the obsolete ones. At the end, it frees unused memory.
     /// - Returns: the hash from which to go on; nil at the end.
     @discardableResult
     mutating func removeAll(from start: UInt32 = 0, among limit: Int = .max, where isObsolete: Condition) -> UInt32? {
@@ -171,6 +172,7 @@ struct Ledger: Sendable {
             if isObsolete(entries.outline(at: $0)) { obsolete.append(entries.id(at: $0)) }
         }
         for id in obsolete { remove(id) }
+        if rest == nil { entries.closeHoles() }
         return rest
     }
 

@@ -106,5 +106,7 @@ struct PackedEntries: Sendable {
 
     mutating func remove(at place: Place) { lists.remove(place.place, from: place.group) }
 
+    mutating func closeHoles() { lists.closeHoles() }
+
     mutating func removeAll() { self = PackedEntries(packets) }
 }

@@ -49,7 +49,7 @@ extension ContactStore {
         var last: UInt32 = 0
         var found: SearchResult = .notFound
         while place != 0 {
-            let contact = ContactView(unchecked: arena.bytes(at: place))
+            let contact = view(at: place)
             if case .notFound = found, !(rules.hidesDeleted && contact.expires == 10),
                 isMeant(contact, search.mode, uri: uri, callID: callID, packet: packet)
             {

@@ -114,7 +114,7 @@ extension ContactStore {
         case .old(let place): ignore(place, of: aor, .olderCSeq, &changes)
         case .same(let place): ignore(place, of: aor, .sameCSeq, &changes)
         case .match(let place):
-            let isSameCall = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(message.bytes(delete.callID))
+            let isSameCall = view(at: place).callID.isEqual(message.bytes(delete.callID))
             if !isSameCall, mayBeNewer(place, than: message), ignoresOvertaken(delete.aor, message, &changes) { return }
             noteRemoval(delete, at: place, message)
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .deleted)
@@ -190,7 +190,7 @@ extension ContactStore {
         // If the packet has no key/values, the stored ones are kept (UL-11).
         if record.keyValues.isEmpty { unsafe texts.keep(.keyValues, of: scratch.span.bytes) }
         let callID = message.bytes(record.callID)
-        let keepsCallID = ContactView(unchecked: arena.bytes(at: place)).callID.isEqual(callID)
+        let keepsCallID = view(at: place).callID.isEqual(callID)
         if !keepsCallID, isOvertaken(record, by: place, message, &changes) {
             return ignore(place, of: aor, .olderCSeq, &changes)
         }

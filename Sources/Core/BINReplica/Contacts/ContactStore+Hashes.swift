@@ -60,7 +60,7 @@ extension ContactStore {
     }
 
     private func hashItem(_ place: UInt32) -> RecordHashes.Item {
-        let contact = ContactView(unchecked: arena.bytes(at: place))
+        let contact = view(at: place)
         var hash = hash(naming: arena.load32(place, ContactField.aor))
         hash.append(contact.uri)
         hash.append(contact.callID)

@@ -40,20 +40,20 @@ extension ContactStore {
     mutating func linkKeys(_ contact: UInt32) -> Bool {
         guard hasContactIndexes else { return true }
         let place = contact - 1
-        let uri = keys.hash(ContactView(unchecked: arena.bytes(at: contact)).uri)
-        let call = keys.hash(ContactView(unchecked: arena.bytes(at: contact)).callID)
+        let uri = keys.hash(view(at: contact).uri)
+        let call = keys.hash(view(at: contact).callID)
         guard uris.hasRoom(uri), calls.hasRoom(call) else { return false }
-        let firstURI = first(in: uris, uri, .uri, ContactView(unchecked: arena.bytes(at: contact)).uri)
+        let firstURI = first(in: uris, uri, .uri, view(at: contact).uri)
         ContactStore.link(place, before: firstURI, uri, KeyField.uriNext, &uris, &arena)
-        let firstCall = first(in: calls, call, .callID, ContactView(unchecked: arena.bytes(at: contact)).callID)
+        let firstCall = first(in: calls, call, .callID, view(at: contact).callID)
         ContactStore.link(place, before: firstCall, call, KeyField.callNext, &calls, &arena)
         return true
     }
 
     mutating func unlinkKeys(_ contact: UInt32) {
         guard hasContactIndexes else { return }
-        let uri = keys.hash(ContactView(unchecked: arena.bytes(at: contact)).uri)
-        let call = keys.hash(ContactView(unchecked: arena.bytes(at: contact)).callID)
+        let uri = keys.hash(view(at: contact).uri)
+        let call = keys.hash(view(at: contact).callID)
         ContactStore.unlink(contact - 1, uri, KeyField.uriNext, &uris, &arena)
         ContactStore.unlink(contact - 1, call, KeyField.callNext, &calls, &arena)
     }
@@ -64,7 +64,7 @@ extension ContactStore {
     ) -> UInt32? {
         var search = index.search(hash)
         while let place = index.next(&search) {
-            if ContactView(unchecked: arena.bytes(at: place + 1)).text(text).isEqual(key) { return place }
+            if view(at: place + 1).text(text).isEqual(key) { return place }
         }
         return nil
     }

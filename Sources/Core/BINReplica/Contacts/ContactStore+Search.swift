@@ -96,7 +96,7 @@ extension ContactStore {
         var isRegistered = false
         var next = aor.firstContact
         while next != 0, !(isFound && isRegistered) {
-            let contact = ContactView(unchecked: arena.bytes(at: next))
+            let contact = view(at: next)
             if contact.isValid(at: now) {
                 isRegistered = true
                 if let word, !isFound {

@@ -13,7 +13,7 @@ extension ContactStore {
         var place = firstContact(of: aor)
         var last: UInt32 = 0
         while place != 0 {
-            let contact = ContactView(unchecked: arena.bytes(at: place))
+            let contact = view(at: place)
             if contact.callID.isEqual(callID), contact.uri.isEqual(uri) { return (place, last) }
             last = place
             place = arena.load32(place, ContactField.next)
@@ -29,11 +29,13 @@ extension ContactStore {
     ) throws(ReplicaChange.Reason) {
         let aor = if let known { known } else { try addAoR(record.aor, domain, hash, label: 0, message, &changes) }
         let found = findExactly(message.bytes(record.contact), message.bytes(record.callID), in: aor)
-        var numbers = ContactNumbers(record, sender: message.sender)
+        var (numbers, texts) = (ContactNumbers(record, sender: message.sender), ContactTexts(record))
+        numbers.marks.userAgent = userAgents.share(message.bytes(record.userAgent))
+        if numbers.marks.userAgent != 0 { texts[.userAgent] = Text() }
         guard let place = found.place else {
             do throws(ReplicaChange.Reason) {
                 let place = try addContact(
-                    numbers, ContactTexts(record), to: aor, behind: found.last, packet: message.packet,
+                    numbers, texts, to: aor, behind: found.last, packet: message.packet,
                     older: message.packet, due: record.expires)
                 changes.append(.contact(handle(contact: place), of: handle(aor: aor)), .inserted)
             } catch {
@@ -48,14 +50,14 @@ extension ContactStore {
             numbers.marks.insert(.deleted)
         }
         if isLive {
-            let order = compare(record, message, ContactView(unchecked: arena.bytes(at: place)))
+            let order = compare(record, message, view(at: place))
             guard order > 0 else { return ignore(place, of: aor, order == 0 ? .sameCSeq : .outranked, &changes) }
         }
         numbers.deletedCSeq = deletedCSeq
         scratch.removeAll(keepingCapacity: true)
         do throws(ReplicaChange.Reason) {
             let place = try rewrite(
-                place, of: aor, numbers, ContactTexts(record), keepsKeys: true, packet: message.packet,
+                place, of: aor, numbers, texts, keepsKeys: true, packet: message.packet,
                 due: record.expires)
             changes.append(.contact(handle(contact: place), of: handle(aor: aor)), isLive ? .updated : .inserted)
         } catch {

@@ -20,6 +20,8 @@ public struct ContactStore: Sendable {
     /// Nil without ``ReplicaConfiguration/keepsHashes``.
     var keptHashes: RecordHashes?
     var keptPositions: RecordHashes?
+    /// The models of the phones. Only strict mode shares them, because such stores are the copies of whole servers.
+    var userAgents = SharedTexts()
     var wheel = DueWheel()
     var empties = EmptyAoRs()
     /// The names of the contact tables. Each AoR stores the index of its table.
@@ -69,7 +71,7 @@ public struct ContactStore: Sendable {
     /// The memory of records and indexes, in bytes.
     public var reservedBytes: Int {
         arena.reservedBytes + aors.bytes + uris.bytes + calls.bytes + wheel.bytes + (keptHashes?.bytes ?? 0)
-            + (keptPositions?.bytes ?? 0)
+            + (keptPositions?.bytes ?? 0) + userAgents.bytes
     }
 
     // MARK: Look-up
@@ -94,7 +96,7 @@ public struct ContactStore: Sendable {
     @_lifetime(borrow self)
     public func contact(_ handle: ContactHandle) -> ContactView? {
         guard arena.contains(handle.place) else { return nil }
-        return ContactView(arena.bytes(at: handle.place), serial: handle.serial)
+        return ContactView(arena.bytes(at: handle.place), serial: handle.serial, shared: userAgents.blocks)
     }
 
     /// Returns an address of record without copying it, or nil if it was deleted.
@@ -188,6 +190,13 @@ public struct ContactStore: Sendable {
     func hash(aor place: UInt32) -> UInt32 {
         let view = AoRView(unchecked: arena.bytes(at: place))
         return hash(view.name, view.domain)
+    }
+
+    /// Returns the view of a record that is known to be a contact.
+    @inline(__always)
+    @_lifetime(borrow self)
+    func view(at place: UInt32) -> ContactView {
+        ContactView(unchecked: arena.bytes(at: place), shared: userAgents.blocks)
     }
 
     func marks(_ contact: UInt32) -> ContactMarks {

@@ -5,11 +5,13 @@ import BINWire
 public struct ContactView: ~Escapable {
     /// The contact's record, and everything after it in the same chunk of the ``RecordArena``.
     private let record: RawSpan
+    /// The ``SharedTexts/blocks`` of the store.
+    private let shared: RawSpan
 
     /// Creates a view of the contact with this serial number. Returns nil if `record` was reused for another contact.
-    @_lifetime(copy record)
-    init?(_ record: RawSpan, serial: UInt64) {
-        self.init(unchecked: record)
+    @_lifetime(copy record, copy shared)
+    init?(_ record: RawSpan, serial: UInt64, shared: RawSpan) {
+        self.init(unchecked: record, shared: shared)
         guard record.byteCount >= ContactField.texts, self.serial == serial else { return nil }
         var end = ContactField.texts
         for index in 0..<ContactText.count { end += length(index) }
@@ -18,8 +20,11 @@ public struct ContactView: ~Escapable {
 
     /// Creates a view of a record that is known to be a contact.
     @inline(__always)
-    @_lifetime(copy record)
-    init(unchecked record: RawSpan) { self.record = record }
+    @_lifetime(copy record, copy shared)
+    init(unchecked record: RawSpan, shared: RawSpan) {
+        self.record = record
+        self.shared = shared
+    }
 
     @inline(__always)
     private func length(_ index: Int) -> Int { Int(record.uint16(uncheckedAt: ContactField.lengths + 2 * index)) }
@@ -40,7 +45,13 @@ public struct ContactView: ~Escapable {
 
     public var uri: RawSpan { @_lifetime(copy self) get { text(.uri) } }
     public var callID: RawSpan { @_lifetime(copy self) get { text(.callID) } }
-    public var userAgent: RawSpan { @_lifetime(copy self) get { text(.userAgent) } }
+    public var userAgent: RawSpan {
+        @_lifetime(copy self)
+        get {
+            if marks.userAgent == 0 { return text(.userAgent) }
+            return SharedTexts.text(marks.userAgent, in: shared)
+        }
+    }
     /// The value of the Path header field in the registration.
     public var path: RawSpan { @_lifetime(copy self) get { text(.path) } }
     public var attributes: RawSpan { @_lifetime(copy self) get { text(.attributes) } }

@@ -67,6 +67,12 @@ struct ContactMarks: OptionSet {
     static let live = ContactMarks(rawValue: 1)
     /// Strict mode (``ContactRules/isStrict``): the contact was deleted before. A later insert may have restored it.
     static let deleted = ContactMarks(rawValue: 2)
+
+    /// The number of the User-Agent among the ``SharedTexts`` of the store, in the upper 14 bits; 0 if the record has the text.
+    var userAgent: UInt16 {
+        get { rawValue >> 2 }
+        set { self = ContactMarks(rawValue: rawValue & 3 | newValue << 2) }
+    }
 }
 
 /// A record whose memory is free after the next change.

@@ -88,6 +88,17 @@ package struct PackedLists: Sendable {
         unlink(place, in: list, for: arena.load32(place, Field.next))
     }
 
+    /// Moves the records together if a fifth of the memory lies in holes, as after many have grown. All places then change.
+    package mutating func closeHoles() {
+        guard arena.reservedBytes - arena.usedBytes > max(arena.usedBytes / 4, 2 * RecordArena.chunkSize) else {
+            return
+        }
+        var packed = PackedLists()
+        // The same records and hashes fit again.
+        forEach { list, place in _ = packed.append(content(at: place), to: list) }
+        self = packed
+    }
+
     private mutating func store(_ content: RawSpan, before next: UInt32) -> UInt32? {
         let size = Field.content + content.byteCount
         guard size <= RecordArena.recordLimit, let place = arena.allocate(units: RecordArena.units(size)) else {
