@@ -37,7 +37,7 @@ struct Acceptor: Sendable {
         }
         let writer = AnswerWriter(
             channel: channel, peer: remote.logName, configuration: configuration, counters: counters, closing: closing)
-        let connection = PacketConnection(transport: transport, remote: remote, local: local) {
+        let connection = PacketConnection(transport: transport, remote: remote, local: local, stream: channel) {
             packet throws(SendError) in
             try writer.send(packet)
         } close: {

@@ -22,11 +22,14 @@ public final class PacketConnection: Sendable {
     let accountID: UInt64
     private let answer: @Sendable ([UInt8]) async throws(SendError) -> Void
     private let shut: @Sendable () -> Void
+    /// Nil for UDP.
+    private let stream: (any Channel)?
 
     private static let lastID = Atomic<UInt64>(0)
 
     init(
         transport: BINEndpoint.Transport, remote: SocketAddress, local: SocketAddress, accountID: UInt64? = nil,
+        stream: (any Channel)? = nil,
         answer: @escaping @Sendable ([UInt8]) async throws(SendError) -> Void,
         close: @escaping @Sendable () -> Void = {}
     ) {
@@ -38,6 +41,7 @@ public final class PacketConnection: Sendable {
         self.localAddress = local
         self.answer = answer
         self.shut = close
+        self.stream = stream
     }
 
     func certify(_ nodes: Set<Int32>?) { certified.withLock { $0 = nodes } }
@@ -51,6 +55,11 @@ public final class PacketConnection: Sendable {
     /// An accepted connection never waits: it refuses the packet if ``TransportLimits/unsentBytes`` would be exceeded.
     public func send(_ packet: [UInt8]) async throws(SendError) {
         try await answer(packet)
+    }
+
+    /// Gives the connection a ``ReceiveBuffer`` as far as the system allows, or takes that back.
+    package func setBuffer(isLarge: Bool) async {
+        if let stream { await ReceiveBuffer.set(isLarge: isLarge, for: stream) }
     }
 
     /// Closes the connection. A ``TCPClient`` then reconnects. UDP ignores the call.

@@ -224,7 +224,8 @@ public final class TCPClient: Service {
         guard let remote = channel.remoteAddress, let local = channel.localAddress else {
             throw ChannelError.inappropriateOperationForState
         }
-        let connection = PacketConnection(transport: endpoint.transport, remote: remote, local: local) {
+        let connection = PacketConnection(transport: endpoint.transport, remote: remote, local: local, stream: channel)
+        {
             [outbox] packet throws(SendError) in
             _ = try await outbox.send(packet, unpaced: false)
         } close: {

@@ -19,6 +19,11 @@ extension ClusterNode {
         noteBreak(.other, of: node)
     }
 
+    /// Lets the connections of a node hold a whole sync, or ends that.
+    package func setBuffers(of node: Int32, areLarge: Bool) async {
+        for connection in senderConnections[node] ?? [] { await connection.setBuffer(isLarge: areLarge) }
+    }
+
     /// Notes the end of the connection to a node.
     ///
     /// An overloaded server closes it, too (TR-9), but still runs. Beside the server, the next attempt to connect shows at
