@@ -24,6 +24,10 @@ extension ClusterMember {
         }
         let retries = table[index].pingRetries
         let timing = linkTiming
+        // The worker that builds a large sync may be the one that reads the PINGs (GU-10).
+        if configuration.sharesID, capabilities.contains(where: { $0.phase.donor == table[index].id }) {
+            table[index].link.excusedAt = now.nanoseconds
+        }
         let before = table[index].link
         let step = changeLink(index) { $0.tick(at: $1, retries: retries, timing) }
         if case .ping(let requestsNodeList) = step { sendPing(to: index, requestsNodeList) }

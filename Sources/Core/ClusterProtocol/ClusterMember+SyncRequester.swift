@@ -20,6 +20,8 @@ extension ClusterMember {
         return true
     }
 
+    package mutating func setSyncTimeout(_ timeout: Duration) { configuration.timing.syncTimeout = timeout }
+
     /// Whether the cluster's release can sync a capability. Requests for other capabilities can crash servers (CL-82).
     func hasSync(_ name: WireName) -> Bool {
         guard dialect.layout != nil, dialect.layout != .a else { return true }

@@ -36,6 +36,8 @@ struct Link: Hashable, Sendable {
     private var answerable: [SentPing] = []
     /// The latest PING that was certainly answered. After a connection broke, it can lag behind for a while.
     private(set) var confirmedPing: UInt64 = 0
+    /// The latest time at which the neighbour had a reason not to answer, in nanoseconds.
+    var excusedAt = Int64.min
 
     /// A neighbour that sends other packets but no PONG counts as silent after this multiple of the timeout for PONGs.
     private static let patience: Int64 = 4
@@ -82,7 +84,8 @@ struct Link: Hashable, Sendable {
         guard let first = unanswered.first else { return nil }
         let timeout = timing.pingTimeout.wholeNanoseconds
         let heard = Swift.max(first.at, lastReceived ?? .min).adding(timeout)
-        return Swift.min(heard, first.at.adding(timeout.multiplied(by: Link.patience)))
+        let limit = Swift.min(heard, first.at.adding(timeout.multiplied(by: Link.patience)))
+        return Swift.max(limit, excusedAt.adding(timeout))
     }
 
     /// Returns the next step: a PING that is due, or the report that the neighbour is down.

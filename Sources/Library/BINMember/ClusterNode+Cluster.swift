@@ -172,6 +172,8 @@ extension ClusterNode {
         try act { member, now throws(ConfigurationFault) in try member.reload(nodes, at: now) }
     }
 
+    package func setSyncTimeout(_ timeout: Duration) { act { member, _ in member.setSyncTimeout(timeout) } }
+
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
 
     /// Sends a neighbour a packet of another node as it is.

@@ -160,6 +160,23 @@ import Testing
         #expect(view(of: 9)?.link == .down)
     }
 
+    @Test(arguments: [true, false])
+    mutating func `a server that prepares a sync for its own guest need not answer its PINGs`(isSyncing: Bool) throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) {
+            $0.becomeHarmless()
+            ($0.sharesID, $0.capabilities) = (true, [CapabilityConfiguration(GuestMark.contacts)])
+            $0.capabilities[0].repeatsSyncs = false
+            ($0.timing.pingInterval, $0.timing.pingTimeout) = (.seconds(1), .seconds(2))
+        }
+        if isSyncing { simulation.act(9) { $0.requestSync(GuestMark.contacts, from: 1, at: $1) } }
+        simulation.connects = { _, _ in false }
+        simulation.run(for: .seconds(14))
+        #expect((simulation.members[9]?.link(1) == .up) == isSyncing)
+        simulation.run(for: .seconds(14))
+        #expect(simulation.members[9]?.link(1) == .down, "the excuse ends with the timeout of the sync")
+    }
+
     @Test mutating func `a member that stays down is heard all the same`() throws {
         try add(holder(1))
         try add(Simulation.configuration(9, knows: [1])) { $0.comesUp = false }
