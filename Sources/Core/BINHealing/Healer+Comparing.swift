@@ -24,11 +24,13 @@ extension Healer {
     package var ids: RecordIDs { ledger.ids }
 
     /// Returns whether to read the server now. If so, call ``endReading(_:at:)`` afterwards.
-    /// - Parameter withDialogs: false if the server gives none, because it waits for a sync of its own.
-    package mutating func beginReading(withDialogs: Bool = true, at now: Instant) -> Bool {
+    /// - Parameters:
+    ///   - withDialogs: false if the server gives none, because it waits for a sync of its own.
+    ///   - isCostly: whether a sync takes the server several seconds.
+    package mutating func beginReading(withDialogs: Bool = true, isCostly: Bool = false, at now: Instant) -> Bool {
         advance(to: now)
         guard isListening, !isPaused, unheardPeer == nil, syncs.isDue(at: uptime),
-            !queue.hasBulk || !hasLearned
+            !queue.hasBulk || !hasLearned, !isCostly || syncs.admitsCostlySync(at: uptime)
         else { return false }
         // Only a whole sync can close a gap.
         guard
@@ -55,8 +57,8 @@ extension Healer {
         else { return }
         guard uptime - advancedAt < 10_000 else { return syncs.discardReading() }
         let current = peers.values.filter(isCurrent)
-        let readUntil = max(end + 300, heard.rewoundAt + 1)
-        guard uptime - end >= 500, unheardPeer == nil, current.allSatisfy({ $0.readUntil ?? 0 >= readUntil }),
+        guard uptime - end >= 500, unheardPeer == nil, !readsLogsAgain,
+            current.allSatisfy({ $0.readUntil ?? 0 >= end + 300 }),
             !hasLearned || current.allSatisfy({ $0.page?.hasLearned == true })
         else { return }
         // The server can get a sync before the link to its donor shows, and so before the log of the donor is missed.

@@ -154,6 +154,9 @@ extension Healer {
         }
     }
 
+    /// Whether the ledger may lack entries that the others have left out for a log that has failed (HE-32).
+    var readsLogsAgain: Bool { peers.values.contains { isCurrent($0) && $0.readUntil ?? 0 <= heard.rewoundAt } }
+
     /// Whether the connection of a peer can deliver old packets at any moment.
     package var expectsLatePackets: Bool {
         peers.values.contains { isCurrent($0) && $0.page?.link.holdsPackets == true }

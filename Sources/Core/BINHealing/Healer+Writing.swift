@@ -84,8 +84,7 @@ extension Healer {
         repairs += completeDoubledSyncs()
         if obstacle == nil { repairs += releaseTags() }
         if isStopped || hasMidRegistrar { queue = RepairQueue() }
-        guard queue.count > 0 || !unfinishedSyncs.isEmpty, obstacle == nil
-        else { return repairs }
+        guard queue.count > 0 || !unfinishedSyncs.isEmpty, obstacle == nil, !readsLogsAgain else { return repairs }
         if !queue.hasBulk { repairs += completeSyncs() }
         while repairs.count < limit, let (id, item) = queue.next(at: uptime) {
             if let repair = repair(id, item) { repairs.append(repair) }

@@ -109,7 +109,7 @@ package struct ModelServer {
             try packer.end { packets.append($0.array) }
             packets.removeLast()
         } catch {
-            return []
+            preconditionFailure("a record of the model cannot be synced: \(error)")
         }
         return packets
     }

@@ -49,8 +49,9 @@ import Testing
         for number in 0..<6000 { ledger.put(try Self.entry(number)) }
         #expect(ledger.bytes < 6000 * 160)
         for number in 0..<6000 { ledger.put(try Self.entry(number, cseq: 2)) }
-        // Each record has outgrown its size class here, so its former place waits for another one.
-        #expect(ledger.count == 6000 && ledger.bytes < 2 * 6000 * 160)
+        // Each record has outgrown its size class here, so its former place is a hole until the next sweep.
+        ledger.removeAll { _ in false }
+        #expect(ledger.count == 6000 && ledger.bytes < 6000 * 200)
         var sequences: [Int64] = []
         let end = ledger.read(from: 0) { entry in
             sequences.append(entry.version.sequence)
@@ -129,6 +130,52 @@ import Testing
         for step in 1...Int64(4) { #expect(update(step * 10, at: step * 100, third: step * 100 - 50).isEmpty) }
         #expect(update(50, at: 500, third: 350).isEmpty && heard.nodes == [1, 2, 3])
         #expect(update(60, at: 600, third: nil) == [2: 30, 3: 1] && heard.nodes == [1, 2])
+    }
+
+    @Test mutating func `no repair is written until the logs are read again`() throws {
+        var agent = try #require(pair.agents[0])
+        let links: [Int32: ServerLink] = [2: ServerLink(.direct), 3: ServerLink(.none)]
+        func read(_ node: Int32) throws {
+            let page = pair.agents[1]?.page(for: agent.request(to: node), at: pair.now)
+            _ = agent.take(try #require(page), of: node, askedAt: pair.now, at: pair.now)
+        }
+        func step(reading nodes: [Int32]) throws {
+            pair.skip(0.2)
+            agent.tick(links: links, serverStart: "a", at: pair.now)
+            for node in nodes { try read(node) }
+        }
+        for _ in 0..<5 { try step(reading: [2, 3]) }
+        agent.missesOthers = false
+        while agent.heard.nodes.contains(3) { try step(reading: [2]) }
+        agent.queueAll()
+        let early = agent.repairs(limit: 10, at: pair.now)
+        #expect(agent.obstacle == nil && early.isEmpty)
+        try step(reading: [2])
+        let later = agent.repairs(limit: 10, at: pair.now)
+        #expect(later.count == 10)
+    }
+
+    @Test func `one costly sync follows a doubt, once the records have rested`() {
+        var syncs = SyncSchedule()
+        syncs.noteDoubt(at: 1000)
+        syncs.noteWaiting(at: 1000)
+        let answers = [5999, 6000].map { syncs.admitsCostlySync(at: $0) }
+        #expect(answers == [false, true])
+        syncs.begin(isPartial: false, at: 6000)
+        syncs.end(isClean: true, at: 9000)
+        #expect(syncs.isSettled)
+    }
+
+    @Test func `a link that keeps changing puts a costly sync off for half a minute, and leaves another one due`() {
+        var syncs = SyncSchedule()
+        let start = stride(from: Int64(0), to: 60_000, by: 1000).first { time in
+            syncs.noteDoubt(at: time)
+            syncs.noteWaiting(at: time)
+            return syncs.admitsCostlySync(at: time)
+        }
+        syncs.begin(isPartial: false, at: 31_000)
+        syncs.end(isClean: true, at: 32_000)
+        #expect(start == 31_000 && !syncs.isSettled)
     }
 
     @Test(arguments: 1...UInt64(10))

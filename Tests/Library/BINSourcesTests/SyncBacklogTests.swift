@@ -20,7 +20,7 @@ import Testing
         }
         for number in UInt8(0)..<100 {
             let bytes = [UInt8](repeating: number, count: SyncBacklog.immediate / 16)
-            backlog.add(bytes.span.bytes, header)
+            backlog.add(bytes, header)
         }
         backlog.finish()
         return backlog
@@ -40,7 +40,8 @@ import Testing
             defer { now += .seconds(1000) }
             return rests.rest(at: now).components.seconds
         }
-        #expect(pauses == [5, 10, 20, 40, 80, 160, 320, 320] && rests.rest(at: now) == .zero)
+        let longest: [Int64] = [10, 20, 40, 80, 160, 320, 320, 320]
+        #expect(zip(pauses, longest).allSatisfy { ($1 / 2...$1).contains($0) } && rests.rest(at: now) == .zero)
     }
 
     @Test func `a sync that exceeds the limit fails`() async throws {

@@ -51,6 +51,7 @@ package final class LoopbackMembers: SourceObserver {
 
     private struct State {
         var server: Server?
+        var contacts = 0
         var seats: [Int32: Seat] = [:]
         var log = ChangeLog(run: .random(in: .min ... .max))
     }
@@ -144,8 +145,10 @@ package final class LoopbackMembers: SourceObserver {
     package func note(_ event: SourceEvent) {
         var settled: [Kind: Duration] { Dictionary(uniqueKeysWithValues: Kind.allCases.map { ($0, uptime) }) }
         switch event {
-        case .server(let server, _):
+        case .server(let server, let contacts):
+            if let contacts, let (_, seat) = seat(sharing: .contact) { seat.member?.source.expect(contacts: contacts) }
             state.act { state in
+                state.contacts = contacts ?? state.contacts
                 state.server = server
                 for (cluster, listing) in server.clusters {
                     guard let row = choice.row(in: listing), state.seats[cluster]?.row != row else { continue }
@@ -228,6 +231,7 @@ package final class LoopbackMembers: SourceObserver {
             var options = MemberSource.Options()
             options.others = MemberSource.signalCapabilities
             let source = try MemberSource(configuration, options)
+            source.expect(contacts: state.act { $0.contacts })
             source.add(Listener(cluster: cluster, members: self))
             state.act { $0.seats[cluster]?.member = (source, end) }
             note(gap: "the agent has just joined", in: cluster)

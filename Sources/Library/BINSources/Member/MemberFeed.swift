@@ -11,7 +11,7 @@ final class MemberFeed: LinkObserver {
 
     /// A sync that the source has requested.
     struct Read {
-        let backlog: SyncBacklog
+        let backlogs: [SyncBacklog]
         let steps: AsyncStream<SyncStep>.Continuation
     }
 
@@ -29,6 +29,7 @@ final class MemberFeed: LinkObserver {
         var reads: [String: Read] = [:]
         /// The pause for each donor whose latest large sync has failed.
         var rests: [Int32?: SyncRests] = [:]
+        var size = SyncSize()
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
     }
@@ -143,7 +144,9 @@ final class MemberFeed: LinkObserver {
         }
 
         func apply(_ part: SyncPart, on connection: PacketConnection?) -> Int {
-            feed.state.act { $0.reads[capability] }?.backlog.add(part.packet.span.bytes, part.header)
+            for backlog in feed.state.act({ $0.reads[capability] })?.backlogs ?? [] {
+                backlog.add(part.packet, part.header)
+            }
             if let count = part.count { return count }
             // Chunks of sync v1 have no size, but each begins with the marker.
             return part.chunks.dropLast(3).count { offset in

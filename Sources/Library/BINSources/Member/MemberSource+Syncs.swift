@@ -14,6 +14,14 @@ extension MemberSource {
         let description: String
     }
 
+    /// About how long the server needs for a sync of its contacts. A caller waits as long for another one to share it.
+    package var effort: Duration { feed.state.act { $0.size }.effort }
+
+    /// Why no sync of contacts is requested, as a phrase after "because"; nil if it is safe.
+    package var syncObstacle: String? { feed.state.act { $0.size }.obstacle(buffer: ReceiveBuffer.available) }
+
+    func expect(contacts: Int) { feed.state.act { $0.size.contacts = contacts } }
+
     package func sync(_ kind: Kind, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
         try await sync(capability: kind.capability, from: donor, receive)
     }
@@ -40,33 +48,49 @@ extension MemberSource {
     private func sync(
         capability: String, from donor: SourceNode, isForCopy: Bool = true, _ receive: @escaping SyncReceiver
     ) async throws {
-        guard let turns = turns[capability] else { return }
-        await turns.take()
-        defer { turns.pass() }
-        if let rest = feed.state.act({ $0.rests[donor.id]?.rest(at: .now) }) { try await Task.sleep(for: rest) }
-        let (name, kind) = (WireName(capability), Kind(capability: capability))
-        let (steps, continuation) = AsyncStream.makeStream(of: SyncStep.self)
+        guard let queue = syncQueues[capability] else { return }
+        let kind = Kind(capability: capability)
+        if kind == .contact, let syncObstacle { throw BrokenSync(description: syncObstacle) }
+        if let rest = feed.state.act({ $0.rests[donor.id]?.rest(at: .now) }) {
+            // A longer wait would leave too little of the caller's time for the sync.
+            try await Task.sleep(for: min(rest, .seconds(10)))
+            guard rest <= .seconds(10) else { throw BrokenSync(description: "its latest sync has broken off") }
+        }
         let backlog = SyncBacklog { [progress = ReadProgress.current] bytes, header in
             progress?.add(bytes: bytes.byteCount)
             receive(bytes, header)
         }
         async let isApplied = backlog.run()
-        feed.state.act {
-            $0.reads[capability] = MemberFeed.Read(backlog: backlog, steps: continuation)
-            // A guest announces each of its own reads, so two guests would make each other read for ever.
-            if let kind, isForCopy { $0.donors[kind] = donor.isGuest ? nil : donor.id }
+        // A guest announces each of its own reads, so two guests would make each other read for ever.
+        if let kind, isForCopy { feed.state.act { $0.donors[kind] = donor.isGuest ? nil : donor.id } }
+        let failure = try await queue.read(from: donor.id, into: backlog, gathering: kind == .contact ? effort : .zero)
+        {
+            guard kind != nil, let id = donor.id else { return await fetch(capability, from: donor.id, into: $0) }
+            await node.setBuffers(of: id, areLarge: true)
+            let failure = await fetch(capability, from: id, into: $0)
+            await node.setBuffers(of: id, areLarge: false)
+            return failure
         }
+        if failure == nil, await isApplied { return }
+        try Task.checkCancellation()
+        throw BrokenSync(description: failure ?? "it sends them faster than they can be stored")
+    }
+
+    /// Returns why a sync has failed; nil if all its packets have arrived.
+    private func fetch(_ capability: String, from donor: Int32?, into backlogs: [SyncBacklog]) async -> String? {
+        let (name, (steps, continuation)) = (WireName(capability), AsyncStream.makeStream(of: SyncStep.self))
+        var isLarge: Bool { backlogs.contains(where: \.isLarge) }
+        feed.state.act { $0.reads[capability] = MemberFeed.Read(backlogs: backlogs, steps: continuation) }
         defer { feed.state.act { $0.reads[capability] = nil } }
+        await node.setSyncTimeout(configuration.member.timing.syncTimeout + effort * 3)
         var failure = "it does not send them"
-        if await node.requestSync(name, from: donor.id) {
+        if await node.requestSync(name, from: donor) {
             waiting: for await step in steps {
                 switch step {
                 case .finished(_?, _):
-                    backlog.finish()
-                    if backlog.isLarge { feed.state.act { $0.rests[donor.id] = nil } }
-                    if await isApplied { return }
-                    failure = "it sends them faster than they can be stored"
-                    break waiting
+                    for backlog in backlogs { backlog.finish() }
+                    if isLarge { feed.state.act { $0.rests[donor] = nil } }
+                    return nil
                 case .failed:
                     failure = "it did not send all of them"
                     break waiting
@@ -75,11 +99,12 @@ extension MemberSource {
                 }
             }
         }
-        if backlog.isLarge { feed.state.act { $0.rests[donor.id, default: SyncRests()].noteFailure(at: .now) } }
+        if isLarge { feed.state.act { $0.rests[donor, default: SyncRests()].noteFailure(at: .now) } }
         // An unsynced member would repeat the request by itself. For a served copy, its offer sets this state.
-        if kind.flatMap({ options.served?.offers($0) }) != true { await node.setSynced(name, true) }
-        try Task.checkCancellation()
-        throw BrokenSync(description: failure)
+        if Kind(capability: capability).flatMap({ options.served?.offers($0) }) != true {
+            await node.setSynced(name, true)
+        }
+        return failure
     }
 
     /// Passes a copy of all contacts or dialogs. Nodes give no counters on request.

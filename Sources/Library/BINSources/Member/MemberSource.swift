@@ -42,8 +42,7 @@ package final class MemberSource: ClusterSource {
     let configuration: ClusterNode.Configuration
     let options: Options
     let feed: MemberFeed
-    /// A member can have one sync of a capability at a time.
-    let turns: [String: Turns]
+    let syncQueues: [String: SyncQueue]
 
     /// - Parameter makeNode: creates the node, which must have the given handlers.
     package init(
@@ -90,7 +89,7 @@ package final class MemberSource: ClusterSource {
             options.kinds.map { MemberFeed.Handler(capability: $0.capability(in: release), kind: $0, feed: feed) }
             + options.others.map { MemberFeed.Handler(capability: $0, kind: nil, feed: feed) }
         let synced = [Kind.contact, .dialog].map(\.capability) + options.others
-        turns = Dictionary(synced.map { ($0, Turns()) }) { first, _ in first }
+        syncQueues = Dictionary(synced.map { ($0, SyncQueue()) }) { first, _ in first }
         node = try makeNode(configuration, handlers)
         (self.configuration, self.options, self.feed) = (configuration, options, feed)
     }

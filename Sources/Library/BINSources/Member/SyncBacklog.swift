@@ -19,14 +19,13 @@ final class SyncBacklog: Sendable {
         (queue, inlet) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(limit))
     }
 
-    func add(_ bytes: RawSpan, _ header: PacketHeader) {
-        let length = bytes.byteCount
+    func add(_ packet: [UInt8], _ header: PacketHeader) {
         let total = state.act { state in
-            state.bytes += length
+            state.bytes += packet.count
             return state.bytes
         }
-        guard total > Self.immediate else { return receive(bytes, header) }
-        if case .dropped = inlet.yield((bytes.array, header)) { state.act { $0.hasLoss = true } }
+        guard total > Self.immediate else { return receive(packet.span.bytes, header) }
+        if case .dropped = inlet.yield((packet, header)) { state.act { $0.hasLoss = true } }
     }
 
     var isLarge: Bool { state.act { $0.bytes } > 2 * Self.immediate }

@@ -27,13 +27,14 @@ extension HealingService {
             let mayBeFederated =
                 linkedSince.map { .now - $0 > .seconds(3) } == true
                 ? members.source(in: place.cluster).map { $0.roster.possiblyFederated != nil } : nil
+            let lack = members.source(in: place.cluster)?.syncObstacle
             try await thread.act { [state] healer, now in
                 healer.tick(links: links, serverStart: start, at: now)
                 if let tags { healer.note(tags: tags) }
                 if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
                 state.act {
-                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle, healer.isStopped)
-                    ($0.doubt, $0.stopOfPeer) = (healer.doubt, healer.stopOfPeer)
+                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle.map { lack ?? $0 }, healer.isStopped)
+                    ($0.doubt, $0.stopOfPeer) = (lack ?? healer.doubt, healer.stopOfPeer)
                     ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
                 }
             }
@@ -87,9 +88,10 @@ extension HealingService {
             try await Task.sleep(for: .milliseconds(100))
             let kinds = place.kinds.filter(members.canSync)
             guard kinds == place.kinds || kinds == [.contact], let source = members.source(in: place.cluster),
-                !own.isBehind,
+                !own.isBehind, source.syncObstacle == nil,
                 let ids = try await thread.act({
-                    $0.beginReading(withDialogs: kinds == place.kinds, at: $1) ? $0.ids : nil
+                    $0.beginReading(withDialogs: kinds == place.kinds, isCostly: source.effort > .zero, at: $1)
+                        ? $0.ids : nil
                 }) ?? nil
             else { continue }
             let gateways = Gateway.capabilities.filter { own.server?.clusters[place.cluster]?.capabilities[$0] != nil }
