@@ -20,6 +20,7 @@ import Testing
     private typealias Script = @Sendable (_ method: String) -> JSONValue?
 
     private let methods = SharedValue<[String]>([])
+    private let history = SharedValue(NodeCopies(release: Release(3, 6, 8)))
 
     private static func usual(_ method: String, on id: Int) -> JSONValue? {
         func cluster(_ name: String, _ items: JSONValue) -> JSONValue {
@@ -57,7 +58,8 @@ import Testing
             interfaces.append((nil, ManagementClient(address, path: "/mi")))
         }
         let source = ServerSource(try await ServerGroup(interfaces, timeout: busyLimit), cluster: nil)
-        try await body(source, source.namedNodes(for: .dialog)[0])
+        let node = try #require(source.namedNodes(for: .dialog).first, "\(source.failures)")
+        try await body(source, node)
     }
 
     private func dialogs(_ part: RecordQuestion.Part, _ source: ServerSource, _ node: SourceNode) async throws
@@ -108,13 +110,49 @@ import Testing
         }
     }
 
-    @Test func `the copies of a console keep what a later list lacks`() async throws {
-        let (history, hasRelay) = (SharedValue(NodeCopies(release: Release(3, 6, 8))), SharedValue(false))
-        let keeper = LiveCopies.Keeper { bytes, header, address in
+    private var keeper: LiveCopies.Keeper {
+        LiveCopies.Keeper { [history] bytes, header, address in
             history.act { $0.take(bytes, header, from: address, at: .now) }
-        } data: {
+        } anticipate: { [history] bytes, header, address in
+            history.act { $0.anticipate(bytes, header, from: address, at: .now) }
+        } data: { [history] in
             history.act { $0.data(at: .now) }
         }
+    }
+
+    @Test func `the copies of a console show a change during a later list, and keep it although the list lacks it`()
+        async throws
+    {
+        var producer = try ReplicationProducer(
+            for: Release(3, 6, 8), routing: Routing(cluster: 1, source: 2, destination: 1))
+        let packet = try producer.insert(Contact(AddressOfRecord("alice"), uri: "sip:alice@192.0.2.1", expires: 0))
+        let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        let (copies, counts) = (SharedValue<LiveCopies?>(nil), SharedValue<[Int]>([]))
+        let count: @Sendable () -> Void = { [history] in
+            counts.act { $0 += history.act { $0.data(at: .now) }.nodes.map(\.contacts.count) }
+        }
+        let script: Script = { method in
+            if method == "ul_dump", let copies = copies.act({ $0.take() }) {
+                count()
+                copies.change(packet.span.bytes, header, of: .contact, by: 2, at: .unspecified)
+                count()
+            }
+            let capabilities: JSONValue = [["name": "usrloc-contact-repl", "state": "Ok"]]
+            return method == "clusterer_list_cap"
+                ? ["Clusters": [["cluster_id": 1, "Capabilities": capabilities]]] : nil
+        }
+        try await withServers([script]) { source, _ in
+            let doctor = ClusterDoctor(of: 1, in: source, release: nil, keeper: keeper)
+            try await doctor.compareData()
+            copies.act { $0 = doctor.copies }
+            try await doctor.compareData()
+        }
+        count()
+        #expect(counts.act { $0 } == [0, 1, 1])
+    }
+
+    @Test func `the copies of a console keep what a later list lacks`() async throws {
+        let hasRelay = SharedValue(false)
         try await withServers([{ $0 == "which" && hasRelay.act { $0 } ? ["rtp_relay_list"] : nil }]) { source, _ in
             let doctor = ClusterDoctor(of: 1, in: source, release: nil, keeper: keeper)
             try await doctor.compareData()

@@ -61,6 +61,17 @@ package struct NodeCopies: CollectingSink, Sendable {
         receive(bytes, header, from: PacketOrigin(time: time, transport: .tcp, source: source, destination: source))
     }
 
+    /// Applies a change only to the present copies. Take it again after the running syncs, which may be older.
+    package mutating func anticipate(
+        _ bytes: RawSpan, _ header: PacketHeader, from address: IPAddress, at time: CaptureTime
+    ) {
+        guard !replicas.isEmpty else { return }
+        let (syncs, known) = (exchange(&incoming, with: [:]), changes.count)
+        take(bytes, header, from: address, at: time)
+        incoming = syncs
+        changes.removeLast(changes.count - known)
+    }
+
     mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         nodes.receive(bytes, header, from: origin)
         // A sync packet with an unreadable chunk is applied, so that its loss is known.

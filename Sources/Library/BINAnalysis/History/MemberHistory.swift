@@ -66,20 +66,28 @@ public struct MemberHistory: Sendable {
     ) {
         let origin = PacketOrigin(
             time: time, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address)
+        // A state precedes the packet that begins its segment.
         let keepsStates = !states.states.isEmpty || recordsSince == nil
-        if keepsStates { record(bytes, header, origin) }
+        if keepsStates, beginsSegment(logging: bytes, header, origin) { keepStateIfItFits() }
         current.receive(bytes, header, from: origin)
         // The syncs of the member are not traffic of the cluster.
         guard ![.syncPacket, .syncEnd].contains(current.nodes.description.candidate?.kind) else { return }
         rates.receive(bytes, header, from: origin)
-        guard !keepsStates else { return }
-        log.receive(bytes, header, from: origin)
-        if exchange(&lastSegment, with: log.lastSegment) != lastSegment { trimLog(at: time) }
+        if !keepsStates, beginsSegment(logging: bytes, header, origin) { trimLog(at: time) }
     }
 
-    private mutating func record(_ bytes: RawSpan, _ header: PacketHeader, _ origin: PacketOrigin) {
+    /// Shows a change in the latest state already. ``receive(_:_:from:at:)`` must get it later.
+    package mutating func anticipate(
+        _ bytes: RawSpan, _ header: PacketHeader, from source: IPAddress, at time: CaptureTime
+    ) { current.anticipate(bytes, header, from: source, at: time) }
+
+    private mutating func beginsSegment(logging bytes: RawSpan, _ header: PacketHeader, _ origin: PacketOrigin) -> Bool
+    {
         log.receive(bytes, header, from: origin)
-        guard exchange(&lastSegment, with: log.lastSegment) != lastSegment else { return }
+        return exchange(&lastSegment, with: log.lastSegment) != lastSegment
+    }
+
+    private mutating func keepStateIfItFits() {
         guard areRecordsTooLarge else { return keepState() }
         (states, recordsSince) = (SinkHistory(), CaptureTime(nanosecondsSinceEpoch: .max))
     }

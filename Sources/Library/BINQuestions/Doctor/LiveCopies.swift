@@ -13,19 +13,24 @@ package final class LiveCopies: SourceObserver {
     /// A place that keeps the copies between two readings, such as the history of a console.
     package struct Keeper: Sendable {
         let take: @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
+        /// Applies a change to the copies that a running reading will replace. ``take`` gets it after that reading.
+        let anticipate: @Sendable (RawSpan, PacketHeader, IPAddress) -> Void
         let data: @Sendable () -> ClusterData
 
         package init(
             take: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void,
+            anticipate: @escaping @Sendable (RawSpan, PacketHeader, IPAddress) -> Void,
             data: @escaping @Sendable () -> ClusterData
-        ) { (self.take, self.data) = (take, data) }
+        ) { (self.take, self.anticipate, self.data) = (take, anticipate, data) }
     }
 
     private struct State {
         /// The copies of the running reading, if there is no keeper.
         var copies: NodeCopies?
-        /// The changes that wait while servers give their records; nil if none does.
+        /// The changes that wait for the new copy; nil if none need to.
         var held: [(bytes: [UInt8], header: PacketHeader, address: IPAddress)]?
+        /// The kind of records that servers give at present.
+        var heldKind: ClusterRecord.Kind?
         var heldBytes = 0
         var rest = Duration.zero
         /// The kinds whose latest reading failed or was refused.
@@ -70,8 +75,8 @@ package final class LiveCopies: SourceObserver {
         return "it waits for a new reading after a gap (\(gap.reason))"
     }
 
-    /// The copies with all changes so far; nil while a reading holds changes back.
-    package var settledData: ClusterData? { state.act { $0.held == nil ? keeper?.data() : nil } }
+    /// The copies with all changes so far; nil while a server gives its records.
+    package var settledData: ClusterData? { state.act { $0.heldKind == nil ? keeper?.data() : nil } }
 
     /// Whether the latest reading has given the records of all kinds and nodes.
     package var wereAllRead: Bool { state.act { $0.unread.isEmpty } }
@@ -111,7 +116,8 @@ package final class LiveCopies: SourceObserver {
             let kind, ClusterRecord.Kind(capability: packet.capability) == kind
         else { return }
         state.act { state in
-            guard state.held != nil, kind.subject != nil else { return state.take(bytes, header, address, keeper) }
+            guard state.held != nil, kind == state.heldKind else { return state.take(bytes, header, address, keeper) }
+            keeper?.anticipate(bytes, header, address)
             state.heldBytes += bytes.byteCount
             if state.heldBytes <= Self.heldLimit { state.held?.append((bytes.array, header, address)) }
         }
@@ -156,16 +162,22 @@ package final class LiveCopies: SourceObserver {
     ) async throws -> (data: ClusterData, failures: [ClusterRecord.Kind: [SourceNode: String]]) {
         state.act { if keeper == nil { $0.copies = NodeCopies(release: release) } }
         defer { state.act { $0.copies = nil } }
-        // A reading that is not due cannot make the copies current.
+        // A reading that is not due cannot make the copies current. A server that has just linked is due in a moment.
+        if keeper != nil, !isMember, nodes[.contact]?.contains(where: { !$0.isListed }) == true {
+            for _ in 0..<20 where schedule.act({ !$0.hasRead(.contact) && !$0.due.contains(.contact) }) {
+                try await Task.sleep(for: .milliseconds(100))
+            }
+        }
         schedule.act { for kind in $0.due { $0.beginReading(kind) } }
         var failures: [ClusterRecord.Kind: [SourceNode: String]] = [:]
         let start = ContinuousClock.now
         for kind in Self.kinds {
             let nodes = nodes[kind] ?? []
             // A list may be older than the changes that arrive before it.
-            if !isMember, !nodes.isEmpty { state.act { ($0.held, $0.heldBytes) = ([], 0) } }
+            if !isMember, !nodes.isEmpty { state.act { ($0.held, $0.heldKind, $0.heldBytes) = ([], kind, 0) } }
             let reasons = try await nodes.reading { await self.read(kind, of: $0, from: source) }
             releaseHeld()
+            state.act { $0.heldKind = nil }
             let copies = data.nodes
             for (node, reason) in zip(nodes, reasons) {
                 let loss = kind.subject.flatMap { subject in copies.first { $0.id == node.id }?.losses[subject] }
@@ -201,9 +213,13 @@ package final class LiveCopies: SourceObserver {
     private func read(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async -> String?
     {
         do {
-            let limit = node.isListed ? .seconds(1 << 30) : MemberSource.syncLimit
-            let done: Void? = try await within(limit) { try await self.sync(kind, of: node, from: source) }
-            return done == nil ? "\(node.phrase): its sync takes more than a minute" : nil
+            // An agent gives way to its server, so it can need minutes for a large sync.
+            let (limit, words) =
+                spansClusters ? (.seconds(600), "ten minutes") : (MemberSource.syncLimit, "a minute")
+            let done: Void? = try await within(node.isListed ? .seconds(1 << 30) : limit) {
+                try await self.sync(kind, of: node, from: source)
+            }
+            return done == nil ? "\(node.phrase): its sync takes more than \(words)" : nil
         } catch {
             return "\(node.phrase): \(error)"
         }
@@ -213,7 +229,17 @@ package final class LiveCopies: SourceObserver {
         // The syncs of a member are in its traffic.
         let receive: SyncReceiver = { if !self.isMember { self.take($0, $1, .unspecified) } }
         guard node.isListed || isMember else {
-            try await source.sync(kind, from: node, receive)
+            let clock = SharedValue<(last: ContinuousClock.Instant?, silence: Duration)>((nil, .zero))
+            let timed: SyncReceiver = { bytes, header in
+                receive(bytes, header)
+                // The new copy exists from the first packet on, and takes the changes of contacts in any order.
+                if kind == .contact, self.keeper != nil, clock.act({ $0.last == nil }) { self.releaseHeld() }
+                clock.act { $0 = (.now, max($0.silence, .now - ($0.last ?? .now))) }
+            }
+            try await source.sync(kind, from: node, timed)
+            // After such a silence, the copies take the rest for another sync.
+            guard clock.act({ max($0.silence, .now - ($0.last ?? .now)) }) < .seconds(MemberHistory.syncTimeout - 0.5)
+            else { throw ServerFailure("its sync has paused for too long") }
             return try end(kind, of: node, receive)
         }
         guard let servers = source as? ServerSource, let known = keeper?.data().nodes.first(where: { $0.id == node.id })

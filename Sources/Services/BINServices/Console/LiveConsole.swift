@@ -62,6 +62,8 @@ package final class LiveConsole: ConsoleModel {
                 return history.takeChanges()
             }
             for change in changes { events.append(change) }
+        } anticipate: { packet, header, address in
+            history.act { $0.anticipate(packet, header, from: address, at: .now) }
         } data: {
             history.act { $0.data(at: nil, now: .now) }
         }
@@ -116,10 +118,10 @@ package final class LiveConsole: ConsoleModel {
             let holders = running.intersection(donors.compactMap(\.id))
             // A node that stopped is asked again after its return.
             asked.formIntersection(holders)
-            var pause = known.isSuperset(of: holders) ? LiveConsole.syncPause : LiveCopies.retryPause
+            var pause = known.isSuperset(of: holders) ? routinePause : LiveCopies.retryPause
             // Without the traffic, only readings show changes. Servers log each sync.
             if staleness != nil, doctor.source.member == nil, !donors.isEmpty {
-                pause = donors.contains(where: \.isListed) ? .seconds(10) : LiveCopies.retryPause
+                pause = donors.contains(where: \.isListed) ? .seconds(10) : routinePause / 10
             }
             if doctor.copies.isDue || needsCheck.act({ $0 }) { pause = .zero }
             guard !asked.isSuperset(of: holders) || .now - last > max(pause, doctor.copies.rest) else { continue }
@@ -129,6 +131,12 @@ package final class LiveConsole: ConsoleModel {
             if doctor.copies.wereAllRead { readingStart.act { $0 = start } }
             (asked, last) = (holders, .now)
         }
+    }
+
+    /// The pause between two syncs without a cause. An agent spares a large server: a million phones are read every six hours.
+    private var routinePause: Duration {
+        let count = isUnattended ? latest.nodes.map(\.contacts.count).max() ?? 0 : 0
+        return max(Self.syncPause, .microseconds(21_600) * count)
     }
 
     /// Runs a reading, and reports the progress of a long one that a stale copy waits for.
