@@ -394,6 +394,7 @@ def repair_serves_a_cluster_without_agents(cluster):
     cluster.settle()
     command = ["repair", "--id", str(live.MEMBER)]
     command += [word for node in NODES for word in ("--mi", f"http://{address(node)}:8888/mi")]
+    assert "--id 1 is a server" in cluster.look("repair", "--id", "1", *command[3:], status=2)
     plan = cluster.look(*command, status=3)
     assert "new-or-removed" in plan, plan
     plan = cluster.look(*command, "--since", str(began), status=3)

@@ -173,7 +173,12 @@ package final class LogFeed: Sendable {
         let waits = Kind.allCases.compactMap { kind -> SourceEvent? in
             if case .wait(let gap) = members.reading(of: kind) { .gap(gap, [kind]) } else { nil }
         }
-        guard isUsed else { return traffic + waits }
+        guard isUsed else {
+            // The reasons of the traffic recommend a member, which this agent has.
+            let plain = ClusterGap("the traffic of node \(own) shows no changes at present", node: own)
+            return traffic.map { if !rows.isEmpty, case .gap(_, let kinds) = $0 { .gap(plain, kinds) } else { $0 } }
+                + waits
+        }
         let obstacle = pass(on: server, peers, to: observers)
         let logged = rows.keys.filter { obstacle == nil && members.obstacle(in: $0) == nil }.map(SourceEvent.logged)
         return Kind.allCases.map { .unproved(nil, $0) } + logged + waits

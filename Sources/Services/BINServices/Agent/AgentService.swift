@@ -202,7 +202,7 @@ package struct AgentService: Sendable {
             isUnattended: true)
         let own = OwnHost(group.servers.first?.id ?? 0, site: settings.sipAddress ?? "", live, logs, healing: healing)
         source.add(own)
-        for guest in [settings.node].compactMap(\.self) + planMembers { own.ignoreGuest(guest) }
+        for guest in [settings.node].compactMap(\.self) + planMembers + settings.heal.readers { own.ignoreGuest(guest) }
         let others = OtherHosts(
             beside: own,
             absence: prepareGossip == nil

@@ -60,6 +60,7 @@ struct AgentSteps: Sendable {
             next: [
                 "Run an agent with the same key beside node \(unknown.map { "\($0.node)" }.listed).",
                 "If it runs already, check the network between the hosts.",
+                "If that node is only a row for commands such as 'repair', name it as 'id' in the configuration file.",
             ], cost: cost)
     }
 

@@ -23,6 +23,10 @@ extension SourceChoice {
             let asked = try await servers.connect(membership, timeout: timeout)
             try asked.requireAll()
             try asked.requireIDs()
+            guard !asked.servers.contains(where: { $0.id == id }) else {
+                throw ValidationError(
+                    "--id \(id) is a server; the command needs a row of its own in the table clusterer")
+            }
             group = asked
         }
         if let group, file.nodes.isEmpty || file.url == nil {
