@@ -12,12 +12,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-# The node ids of the producer that fills the servers, and of the agents' row.
-SENDER, ROW = 200, 201
+# The host number of the phones, and the node id of the agents' row.
+PHONES, ROW = 200, 201
 MODULES = "proto_udp proto_bin httpd mi_http signaling sl tm clusterer usrloc registrar".split()
-# The texts of a phone. They make a packet of about 280 bytes.
-USER, CONTACT, CALL_ID = "user{n}", "sip:user{n}@192.0.2.1:5060;ob;line={n}", "{n}-{n}-{n}@192.0.2.1"
-USER_AGENT = "Desk phone 1.0 (firmware 2026-11, with provisioning)"
 
 
 def address(node: int) -> str:
@@ -29,12 +26,12 @@ def shell(command: str) -> str:
 
 
 def enter_network() -> None:
-    """Starts this program again in namespaces of its own, whose bridge has the address of phones and producer."""
+    """Starts this program again in namespaces of its own, whose bridge has the address of the phones."""
     if "BENCHMARK_NETWORK" not in os.environ:
         command = ["unshare", "--net", "--mount", sys.executable, *sys.argv]
         os.execvpe("unshare", command, {**os.environ, "BENCHMARK_NETWORK": "1"})
     shell("mkdir -p /run/netns; mount -t tmpfs none /run/netns; ip link set lo up; ip link add hosts up type bridge")
-    shell(f"ip address add {address(SENDER)}/24 dev hosts")
+    shell(f"ip address add {address(PHONES)}/24 dev hosts")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
 
 
@@ -107,7 +104,7 @@ class Host:
     # The server
 
     def start_server(self, checkout: str, nodes: range, phones: int) -> None:
-        urls = {other: f"bin:{address(other)}:5555" for other in [*nodes, SENDER]} | {ROW: "bin:127.0.0.1:5566"}
+        urls = {other: f"bin:{address(other)}:5555" for other in nodes} | {ROW: "bin:127.0.0.1:5566"}
         own = urls.pop(self.node)
         parameters = [
             ("httpd", "ip", address(self.node)), ("httpd", "port", 8888), ("httpd", "buf_size", 200 << 20),
@@ -117,9 +114,6 @@ class Host:
             ("usrloc", "working_mode_preset", "full-sharing-cluster"), ("usrloc", "location_cluster", 1),
             ("usrloc", "use_domain", 0), ("usrloc", "hash_size", 16),
         ]
-        if phones > 500_000:
-            # The receiver of a sync shares the cores with the other hosts, so it can stall (TR-12).
-            parameters.append(("proto_bin", "bin_async_max_postponed_chunks", 16384))
         lines = [
             "log_level=-2", "stderror_enabled=yes", "syslog_enabled=no",
             f"socket=udp:{address(self.node)}:5060 tag sip", f"socket={own}", f'mpath="{checkout}/modules/"',
@@ -148,21 +142,13 @@ class Host:
                 self.ask("clusterer_set_status", cluster_id=1, node_id=peer["node_id"], status=status)
         return not missing and all(item["state"] == "Ok" for item in own["Capabilities"])
 
-    def fill(self, phones: int) -> None:
-        subprocess.run(
-            [self.tool, "send", "contact", "--to", f"tcp:{address(self.node)}:5555", "--to-node", str(self.node),
-             "--as-member", f"bin:{address(SENDER)}:5555", "--id", str(SENDER), "--release", "3.6", "--aor", USER,
-             "--contact", CONTACT, "--call-id", CALL_ID, "--user-agent", USER_AGENT, "--expires", "36000",
-             "--count", str(phones), "--window", "5000"], check=True, stderr=subprocess.DEVNULL)
-        wait("the server has all phones", lambda: self.contacts() == phones)
-
     @contextlib.contextmanager
     def cut(self) -> Iterator[None]:
         """Cuts the server and its agent off from the others. What they send meanwhile is lost."""
         rules = "tcp flags & rst == 0 reject with tcp reset", "udp dport 5581 drop"
         chains = "".join(
             f"chain {hook} {{ type filter hook {hook} priority 0;"
-            + "".join(f'{side} "eth0" ip {peer} != {address(SENDER)} {rule};' for rule in rules) + "};"
+            + "".join(f'{side} "eth0" ip {peer} != {address(PHONES)} {rule};' for rule in rules) + "};"
             for hook, side, peer in [("input", "iifname", "saddr"), ("output", "oifname", "daddr")])
         self.filter(f"table ip cut {{ {chains} }}")
         yield
@@ -174,7 +160,7 @@ class Host:
         agent = {"http": f"{address(self.node)}:5580", "key-file": "../key", "token-file": "../key"}
         agent["row"] = f"{ROW}=bin:127.0.0.1:5566"
         file = self.folder / "config.yaml"
-        file.write_text(json.dumps({"id": SENDER, "mi": self.interface, "heal": "on", "agent": agent}))
+        file.write_text(json.dumps({"mi": self.interface, "heal": "on", "agent": agent}))
         command = [self.tool, "agent", "--config", str(file), "--state", f"{self.folder}/state"]
         # This is the CPUWeight of the packaged service. Linux may share the time among sessions first.
         self.agent = self.start("agent", ["nice", "-n", "6", *command])

@@ -6,10 +6,13 @@ import socket
 import time
 from collections.abc import Sequence
 
-from hosts import CALL_ID, CONTACT, SENDER, USER, USER_AGENT, address
+from hosts import PHONES, address
 
+# The texts of a phone. They make a packet of about 280 bytes.
+USER, CONTACT, CALL_ID = "user{n}", "sip:user{n}@192.0.2.1:5060;ob;line={n}", "{n}-{n}-{n}@192.0.2.1"
+USER_AGENT = "Desk phone 1.0 (firmware 2026-11, with provisioning)"
 REQUEST = (
-    f"REGISTER sip:test SIP/2.0\r\nVia: SIP/2.0/UDP {address(SENDER)};branch=z9hG4bK{{cseq}}\r\n"
+    f"REGISTER sip:test SIP/2.0\r\nVia: SIP/2.0/UDP {address(PHONES)};branch=z9hG4bK{{cseq}}\r\n"
     f"From: <sip:{USER}@test>;tag=1\r\nTo: <sip:{USER}@test>\r\nCall-ID: {CALL_ID}\r\nCSeq: {{cseq}} REGISTER\r\n"
     f"Contact: <{CONTACT}>\r\nUser-Agent: {USER_AGENT}\r\nExpires: 36000\r\nContent-Length: 0\r\n\r\n")
 # The seconds after which a request counts as lost, with an infinite delay.
@@ -20,7 +23,7 @@ class Phones:
     def __init__(self) -> None:
         self.socket = socket.socket(type=socket.SOCK_DGRAM)
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
-        self.socket.bind((address(SENDER), 5060))
+        self.socket.bind((address(PHONES), 5060))
         self.sequence = 100
 
     def register(
