@@ -30,7 +30,12 @@ extension Healer {
         guard let page = peers[node]?.page else { return request }
         (request.run, request.next, request.announcement) = (page.run, page.next, page.announcement)
         request.nextCount = page.nextCount
-        if heard.hears(node, run: page.run) { request.heard = heard.nodes }
+        if heard.hears(node, run: page.run) {
+            request.heard = heard.nodes
+        } else if hasManyPhones, peers[node]?.readUntil != nil {
+            // A reader that has fallen behind could not catch up if it also got its own entries back.
+            request.heard = [settings.node]
+        }
         return request
     }
 

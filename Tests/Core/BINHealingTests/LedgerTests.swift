@@ -155,6 +155,23 @@ import Testing
         #expect(later.count == 10)
     }
 
+    @Test mutating func `a reader that is behind does not get its own entries back`() throws {
+        pair.link(true)
+        pair.run(10)
+        pair.agentsAreLinked = false
+        pair.register(Pair.contact("echo"), at: 0)
+        var (reader, other) = (try #require(pair.agents[0]), try #require(pair.agents[1]))
+        _ = other.take(reader.page(for: other.request(to: 1), at: pair.now), of: 1, askedAt: pair.now, at: pair.now)
+        pair.agents[1] = other
+        pair.run(4)
+        (reader, other) = (try #require(pair.agents[0]), try #require(pair.agents[1]))
+        var request = reader.request(to: 2)
+        let page = other.page(for: request, at: pair.now)
+        request.heard = []
+        let whole = other.page(for: request, at: pair.now)
+        #expect(reader.unheardPeer == 2 && page.entries.isEmpty && !whole.entries.isEmpty)
+    }
+
     @Test func `one costly sync follows a doubt, once the records have rested`() {
         var syncs = SyncSchedule()
         syncs.noteDoubt(at: 1000)
