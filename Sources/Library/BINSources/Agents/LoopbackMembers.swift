@@ -118,6 +118,7 @@ package final class LoopbackMembers: SourceObserver {
 
     func reading(of kind: Kind) -> Reading {
         guard let (cluster, seat) = seat(sharing: kind), seat.failure == nil else { return .list }
+        if kind == .contact, let reason = seat.member?.source.syncObstacle { return .wait(ClusterGap(reason)) }
         if canSync(kind) { return .sync }
         guard uptime - (seat.settledAt[kind] ?? .zero) < Self.patience else { return .list }
         return .wait(ClusterGap(obstacle(in: cluster) ?? "the server has not synced its \(kind)s"))
