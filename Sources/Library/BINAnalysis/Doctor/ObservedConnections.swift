@@ -20,7 +20,7 @@ public struct ObservedConnections: Sendable {
     var oversized: (attempts: Attempts, size: Int)?
     /// The first request from each of the latest ports that wait for an answer.
     var requests: [(port: UInt16, time: CaptureTime)] = []
-    /// The port of the latest accepted connection; nil if the destination has ended it at once.
+    /// The port of the latest accepted connection; nil if the destination has ended it at once, or the client has.
     var newest: UInt16?
 
     /// Adds the state of another port of the same host.
@@ -83,6 +83,9 @@ public struct ObservedConnections: Sendable {
         dropped.add(time)
         newest = nil
     }
+
+    /// Notes that the client has ended the connection from a port, as a probe does. The server's end is then no failure.
+    mutating func noteWithdrawal(of port: UInt16) { if port == newest { newest = nil } }
 
     /// Notes that the connection from a port carries bytes.
     mutating func noteUse(of port: UInt16, at time: CaptureTime) {
