@@ -40,18 +40,20 @@ struct StampedPacket {
         }
     }
 
-    /// Appends packets with consecutive numbers until `packets` has 16 KiB, or `sequence` reaches `end`.
-    func fill(_ packets: inout [UInt8], from sequence: inout UInt64, to end: UInt64) {
-        bytes.withUnsafeBytes { bytes in
-            while sequence < end, packets.count < 16384 {
-                let start = packets.count + sequenceOffset
-                packets.append(contentsOf: bytes)
-                withUnsafeBytes(of: UInt32(truncatingIfNeeded: sequence).littleEndian) { number in
-                    for index in 0..<4 { packets[start + index] = number[index] }
+    /// Writes packets with consecutive numbers until `buffer` is full, or `sequence` reaches `end`. Returns their length.
+    func fill(_ buffer: inout [UInt8], from sequence: inout UInt64, to end: UInt64) -> Int {
+        var length = 0
+        buffer.withUnsafeMutableBytes { buffer in
+            bytes.withUnsafeBytes { bytes in
+                while sequence < end, length + bytes.count <= buffer.count {
+                    UnsafeMutableRawBufferPointer(rebasing: buffer[length...]).copyMemory(from: bytes)
+                    let number = UInt32(truncatingIfNeeded: sequence).littleEndian
+                    buffer.storeBytes(of: number, toByteOffset: length + sequenceOffset, as: UInt32.self)
+                    (length, sequence) = (length + bytes.count, sequence + 1)
                 }
-                sequence += 1
             }
         }
+        return length
     }
 }
 

@@ -101,12 +101,12 @@ enum TransportRoles {
         let client = try TCPClient(BINEndpoint(.bin, host: "127.0.0.1", port: port), configuration: configuration)
         let running = Task { try await client.run() }
         // Hands over many packets at a time, like the loop in C.
-        var packets: [UInt8] = []
+        var buffer = [UInt8](repeating: 0, count: 16384)
         var number: UInt64 = 0
         while number < count {
-            packet.fill(&packets, from: &number, to: count)
-            if (try? client.offer(packets.span.bytes)) == nil { try await client.send(packets) }
-            packets.removeAll(keepingCapacity: true)
+            let length = packet.fill(&buffer, from: &number, to: count)
+            let isQueued = (try? client.offer(buffer.span.bytes.extracting(first: length))) != nil
+            if !isQueued { try await client.send(Array(buffer[..<length])) }
         }
         client.shutdown()
         try await running.value
