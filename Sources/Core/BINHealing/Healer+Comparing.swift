@@ -24,13 +24,11 @@ extension Healer {
     package var ids: RecordIDs { ledger.ids }
 
     /// Returns whether to read the server now. If so, call ``endReading(_:at:)`` afterwards.
-    /// - Parameters:
-    ///   - withDialogs: false if the server gives none, because it waits for a sync of its own.
-    ///   - isCostly: whether a sync takes the server several seconds.
-    package mutating func beginReading(withDialogs: Bool = true, isCostly: Bool = false, at now: Instant) -> Bool {
+    /// - Parameter withDialogs: false if the server gives none, because it waits for a sync of its own.
+    package mutating func beginReading(withDialogs: Bool = true, at now: Instant) -> Bool {
         advance(to: now)
         guard isListening, !isPaused, unheardPeer == nil, syncs.isDue(at: uptime),
-            !queue.hasBulk || !hasLearned, !isCostly || syncs.admitsCostlySync(at: uptime)
+            !queue.hasBulk || !hasLearned
         else { return false }
         // Only a whole sync can close a gap.
         guard

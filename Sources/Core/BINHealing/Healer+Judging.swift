@@ -31,7 +31,7 @@ extension Healer {
         if let known, known.isMissing, known.state != .removed { ledger.mark(id) { $0.isMissing = false } }
         if let known, known.latestTime >= horizon, !known.isFound {
             // No later change ends this fault.
-            if isDoubled { syncs.noteDoubt(at: uptime) }
+            if isDoubled { syncs.noteDoubt() }
             return nil
         }
         guard let known, known.covers(record) else {

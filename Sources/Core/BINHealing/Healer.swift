@@ -231,7 +231,7 @@ package struct Healer: Sendable {
             queue.add(ids.id(of: other.key), .init(reason: .conflict), at: uptime)
         }
         // A server cannot create a dialog again while the ended one lingers.
-        if entry.version.kind == .dialog { syncs.noteDoubt(at: uptime) }
+        if entry.version.kind == .dialog { syncs.noteDoubt() }
     }
 
     /// Notes that the agent's member may have missed packets.
@@ -293,7 +293,7 @@ package struct Healer: Sendable {
         guard let former = exchange(&memory.serverStart, with: serverStart), former != serverStart else { return }
         (memory.isRestoring, restartedAt) = (true, uptime)
         syncs.discardReading()
-        syncs.noteDoubt(at: uptime)
+        syncs.noteDoubt()
         queueAll()
     }
 
@@ -320,7 +320,7 @@ package struct Healer: Sendable {
     mutating func noteDisturbance() {
         // The state of a link shows a few seconds late.
         memory.disturbedSince = memory.disturbedSince ?? max(clock - 4000, 0)
-        syncs.noteDoubt(at: uptime)
+        syncs.noteDoubt()
     }
 
     mutating func noteGapOfPeer(until end: Int64) {

@@ -12,7 +12,6 @@ struct SyncSchedule: Sendable {
     private(set) var reading: Reading?
     /// The number of syncs that must still begin.
     private var due = 1
-    private var doubtedAt = -Healer.recent
     /// The start of the latest sync that was compared.
     var comparedAt: Int64 = 0
     /// The number of syncs without dialogs since the latest whole one, or the latest disturbance.
@@ -29,15 +28,7 @@ struct SyncSchedule: Sendable {
     mutating func request() { due = max(due, 1) }
 
     /// Notes that the records of this moment are in doubt. A sync can only judge those that have rested, so two are due.
-    mutating func noteDoubt(at uptime: Int64) { (due, partials, doubtedAt) = (2, 0, uptime) }
-
-    /// Returns whether a costly sync may begin. It waits for up to half a minute until all records have rested, and then
-    /// takes the place of both.
-    mutating func admitsCostlySync(at uptime: Int64) -> Bool {
-        guard uptime - doubtedAt >= Healer.recent else { return uptime - (waitingSince ?? uptime) > 30_000 }
-        due = min(due, 1)
-        return true
-    }
+    mutating func noteDoubt() { (due, partials) = (2, 0) }
 
     mutating func noteWaiting(at uptime: Int64) { waitingSince = isSettled ? nil : waitingSince ?? uptime }
 

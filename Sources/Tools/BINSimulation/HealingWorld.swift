@@ -239,7 +239,7 @@ struct HealingWorld {
             agent.note(hosts[index].syncAt == nil ? .complete : .waiting, of: .contact)
             readLogs(&agent, at: index)
             // A server gives no sync while it waits for one.
-            if hosts[index].syncAt == nil, agent.beginReading(isCostly: isLarge && index == 0, at: time) {
+            if hosts[index].syncAt == nil, agent.beginReading(at: time) {
                 agent.endReading(ServerRecords(hosts[index].server.syncPackets(), agent.packets, agent.ids), at: time)
             }
             for repair in agent.repairs(limit: 20, at: time) { apply(&hosts[index].server, repair) }

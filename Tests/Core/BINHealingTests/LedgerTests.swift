@@ -172,30 +172,7 @@ import Testing
         #expect(reader.unheardPeer == 2 && page.entries.isEmpty && !whole.entries.isEmpty)
     }
 
-    @Test func `one costly sync follows a doubt, once the records have rested`() {
-        var syncs = SyncSchedule()
-        syncs.noteDoubt(at: 1000)
-        syncs.noteWaiting(at: 1000)
-        let answers = [5999, 6000].map { syncs.admitsCostlySync(at: $0) }
-        #expect(answers == [false, true])
-        syncs.begin(isPartial: false, at: 6000)
-        syncs.end(isClean: true, at: 9000)
-        #expect(syncs.isSettled)
-    }
-
-    @Test func `a link that keeps changing puts a costly sync off for half a minute, and leaves another one due`() {
-        var syncs = SyncSchedule()
-        let start = stride(from: Int64(0), to: 60_000, by: 1000).first { time in
-            syncs.noteDoubt(at: time)
-            syncs.noteWaiting(at: time)
-            return syncs.admitsCostlySync(at: time)
-        }
-        syncs.begin(isPartial: false, at: 31_000)
-        syncs.end(isClean: true, at: 32_000)
-        #expect(start == 31_000 && !syncs.isSettled)
-    }
-
-    @Test(arguments: 1...UInt64(10))
+    @Test(arguments: Array(1...UInt64(10)) + [679, 760])
     func `histories heal although each comparison takes several ticks`(seed: UInt64) {
         #expect(HealingScenario(seed: seed, isLarge: true).run() == [])
     }

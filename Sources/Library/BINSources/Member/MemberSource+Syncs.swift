@@ -15,7 +15,7 @@ extension MemberSource {
     }
 
     /// About how long the server needs for a sync of its contacts. A caller waits as long for another one to share it.
-    package var effort: Duration { feed.state.act { $0.size }.effort }
+    private var effort: Duration { feed.state.act { $0.size }.effort }
 
     /// Why no sync of contacts is requested, as a phrase after "because"; nil if it is safe.
     package var syncObstacle: String? { feed.state.act { $0.size }.obstacle(buffer: ReceiveBuffer.available) }

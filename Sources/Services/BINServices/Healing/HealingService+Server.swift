@@ -90,8 +90,7 @@ extension HealingService {
             guard kinds == place.kinds || kinds == [.contact], let source = members.source(in: place.cluster),
                 !own.isBehind, source.syncObstacle == nil,
                 let ids = try await thread.act({
-                    $0.beginReading(withDialogs: kinds == place.kinds, isCostly: source.effort > .zero, at: $1)
-                        ? $0.ids : nil
+                    $0.beginReading(withDialogs: kinds == place.kinds, at: $1) ? $0.ids : nil
                 }) ?? nil
             else { continue }
             let gateways = Gateway.capabilities.filter { own.server?.clusters[place.cluster]?.capabilities[$0] != nil }

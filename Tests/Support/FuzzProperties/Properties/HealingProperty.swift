@@ -34,7 +34,7 @@ extension FuzzProperty {
                 let told = wait.repairs(awaited: [name], synced: own == 0 ? [2: [name]] : [:], among: [2], at: now)
                 try require(told.count <= 1 - own, "a server is told of a donor that it does not have")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
-            case 3 where healers[own].beginReading(withDialogs: amount != 7, isCostly: amount == 5, at: now):
+            case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
                 let records = ServerRecords([bytes], packets, healers[own].ids)
                 try require(
                     (records == nil) == (packets.versions(inSync: bytes) == nil), "two readers of a sync disagree")
