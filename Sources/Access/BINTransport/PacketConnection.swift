@@ -57,7 +57,7 @@ public final class PacketConnection: Sendable {
         try await answer(packet)
     }
 
-    /// Gives the connection a ``ReceiveBuffer`` as far as the system allows, or takes that back.
+    /// Gives the connection a ``ReceiveBuffer`` if the system allows it, or resets the buffer.
     package func setBuffer(isLarge: Bool) async {
         if let stream { await ReceiveBuffer.set(isLarge: isLarge, for: stream) }
     }

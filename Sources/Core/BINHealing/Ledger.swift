@@ -22,7 +22,6 @@ struct Ledger: Sendable {
     /// The position after the latest change.
     var end: Int64 { log.end }
 
-    /// The memory of the entries.
     var bytes: Int { entries.bytes }
 
     // MARK: Reading

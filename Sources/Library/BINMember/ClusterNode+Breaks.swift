@@ -19,7 +19,7 @@ extension ClusterNode {
         noteBreak(.other, of: node)
     }
 
-    /// Lets the connections of a node hold a whole sync, or ends that.
+    /// Enlarges the receive buffers of the connections from a node for a sync, or resets them.
     package func setBuffers(of node: Int32, areLarge: Bool) async {
         for connection in senderConnections[node] ?? [] { await connection.setBuffer(isLarge: areLarge) }
     }

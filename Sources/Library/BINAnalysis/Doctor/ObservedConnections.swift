@@ -20,7 +20,7 @@ public struct ObservedConnections: Sendable {
     var oversized: (attempts: Attempts, size: Int)?
     /// The first request from each of the latest ports that wait for an answer.
     var requests: [(port: UInt16, time: CaptureTime)] = []
-    /// The port of the latest accepted connection; nil if the destination has ended it at once, or the client has.
+    /// The port of the latest accepted connection; nil after the client has ended it, or the destination did so at once.
     var newest: UInt16?
 
     /// Adds the state of another port of the same host.

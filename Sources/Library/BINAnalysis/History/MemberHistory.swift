@@ -76,7 +76,7 @@ public struct MemberHistory: Sendable {
         if !keepsStates, beginsSegment(logging: bytes, header, origin) { trimLog(at: time) }
     }
 
-    /// Shows a change in the latest state already. ``receive(_:_:from:at:)`` must get it later.
+    /// Applies a change to the latest state without logging it. Pass it to ``receive(_:_:from:at:)`` later.
     package mutating func anticipate(
         _ bytes: RawSpan, _ header: PacketHeader, from source: IPAddress, at time: CaptureTime
     ) { current.anticipate(bytes, header, from: source, at: time) }

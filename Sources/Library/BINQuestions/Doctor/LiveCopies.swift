@@ -237,7 +237,7 @@ package final class LiveCopies: SourceObserver {
                 clock.act { $0 = (.now, max($0.silence, .now - ($0.last ?? .now))) }
             }
             try await source.sync(kind, from: node, timed)
-            // After such a silence, the copies take the rest for another sync.
+            // After a longer pause, the copies would treat the remaining packets as a new sync.
             guard clock.act({ max($0.silence, .now - ($0.last ?? .now)) }) < .seconds(MemberHistory.syncTimeout - 0.5)
             else { throw ServerFailure("its sync has paused for too long") }
             return try end(kind, of: node, receive)
