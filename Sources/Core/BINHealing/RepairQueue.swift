@@ -37,14 +37,13 @@ struct RepairQueue: Sendable {
     mutating func next(at uptime: Int64) -> (key: RecordID, item: Item)? {
         while true {
             let isDue = fresh.first.map { $0.due <= uptime } ?? false
-            guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else {
-                // Frees the capacity that a large repair has left.
-                if items.isEmpty, items.capacity > 10_000 { (items, fresh, bulk) = ([:], [], []) }
-                return nil
-            }
+            guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else { return nil }
             // A slice keeps the memory of the items that have left it.
             if isDue, fresh.startIndex > fresh.count + 1000 { fresh = ArraySlice(Array(fresh)) }
-            if let item = items.removeValue(forKey: key) { return (key, item) }
+            guard let item = items.removeValue(forKey: key) else { continue }
+            // A record that became fresh is in both lists. Its second key would count as bulk, and put off each sync.
+            if items.isEmpty { (items, fresh, bulk) = ([:], [], []) }
+            return (key, item)
         }
     }
 }

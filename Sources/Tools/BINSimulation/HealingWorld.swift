@@ -238,8 +238,9 @@ struct HealingWorld {
             agent.tick(links: links[index], serverStart: hosts[index].isUp ? "\(hosts[index].starts)" : nil, at: time)
             agent.note(hosts[index].syncAt == nil ? .complete : .waiting, of: .contact)
             readLogs(&agent, at: index)
-            // A server gives no sync while it waits for one.
-            if hosts[index].syncAt == nil, agent.beginReading(at: time) {
+            // A server gives no sync while it waits for one. A large one can take seconds, and the other agents then wait.
+            let isLate = isLarge && index == 0 && now % 5000 != 0
+            if hosts[index].syncAt == nil, !isLate, agent.beginReading(at: time) {
                 agent.endReading(ServerRecords(hosts[index].server.syncPackets(), agent.packets, agent.ids), at: time)
             }
             for repair in agent.repairs(limit: 20, at: time) { apply(&hosts[index].server, repair) }

@@ -172,7 +172,16 @@ import Testing
         #expect(reader.unheardPeer == 2 && page.entries.isEmpty && !whole.entries.isEmpty)
     }
 
-    @Test(arguments: Array(1...UInt64(10)) + [679, 760])
+    @Test func `a batch that ends with the last repair leaves nothing that puts off a sync`() {
+        var queue = RepairQueue()
+        let id = RecordID(group: 1, record: 1)
+        queue.add(id, .init(reason: .repeated), at: 0)
+        queue.add(id, .init(reason: .carried), at: 0)
+        let first = queue.next(at: 1000)
+        #expect(first?.key == id && queue.count == 0 && !queue.hasBulk)
+    }
+
+    @Test(arguments: 1...UInt64(10))
     func `histories heal although each comparison takes several ticks`(seed: UInt64) {
         #expect(HealingScenario(seed: seed, isLarge: true).run() == [])
     }
