@@ -9,7 +9,7 @@ import Testing
         (1_000_000, 268_435_456, true), (3_000_000, 2 * Int(ReceiveBuffer.requested), true), (Int.max, 1 << 30, false),
     ])
     func `a sync is safe if the kernel can hold what the server cannot`(contacts: Int, buffer: Int, isSafe: Bool) {
-        let obstacle = SyncSize(contacts: contacts).obstacle(buffer: buffer)
+        let obstacle = SyncSize(contacts: contacts, buffer: buffer).obstacle
         #expect(isSafe ? obstacle == nil : obstacle?.contains("net.core.rmem_max=600000000") == true)
     }
 

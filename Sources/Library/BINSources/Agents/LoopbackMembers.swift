@@ -51,7 +51,8 @@ package final class LoopbackMembers: SourceObserver {
 
     private struct State {
         var server: Server?
-        var contacts = 0
+        /// The result of the latest count of contacts, for a member that joins before the next one.
+        var size = SyncSize()
         var seats: [Int32: Seat] = [:]
         var log = ChangeLog(run: .random(in: .min ... .max))
     }
@@ -147,9 +148,10 @@ package final class LoopbackMembers: SourceObserver {
         var settled: [Kind: Duration] { Dictionary(uniqueKeysWithValues: Kind.allCases.map { ($0, uptime) }) }
         switch event {
         case .server(let server, let contacts):
-            if let contacts, let (_, seat) = seat(sharing: .contact) { seat.member?.source.expect(contacts: contacts) }
+            let size = contacts.map { SyncSize(contacts: $0) }
+            if let size, let (_, seat) = seat(sharing: .contact) { seat.member?.source.expect(size) }
             state.act { state in
-                state.contacts = contacts ?? state.contacts
+                state.size = size ?? state.size
                 state.server = server
                 for (cluster, listing) in server.clusters {
                     guard let row = choice.row(in: listing), state.seats[cluster]?.row != row else { continue }
@@ -232,7 +234,7 @@ package final class LoopbackMembers: SourceObserver {
             var options = MemberSource.Options()
             options.others = MemberSource.signalCapabilities
             let source = try MemberSource(configuration, options)
-            source.expect(contacts: state.act { $0.contacts })
+            source.expect(state.act { $0.size })
             source.add(Listener(cluster: cluster, members: self))
             state.act { $0.seats[cluster]?.member = (source, end) }
             note(gap: "the agent has just joined", in: cluster)

@@ -18,9 +18,9 @@ extension MemberSource {
     private var effort: Duration { feed.state.act { $0.size }.effort }
 
     /// Why no sync of contacts is requested, as a phrase after "because"; nil if it is safe.
-    package var syncObstacle: String? { feed.state.act { $0.size }.obstacle(buffer: ReceiveBuffer.available) }
+    package var syncObstacle: String? { feed.state.act { $0.size.obstacle } }
 
-    func expect(contacts: Int) { feed.state.act { $0.size.contacts = contacts } }
+    func expect(_ size: SyncSize) { feed.state.act { $0.size = size } }
 
     package func sync(_ kind: Kind, from donor: SourceNode, _ receive: @escaping SyncReceiver) async throws {
         try await sync(capability: kind.capability, from: donor, receive)

@@ -2,21 +2,24 @@ import BINTransport
 
 /// What the number of a server's contacts means for their sync (GU-10).
 struct SyncSize: Sendable {
-    /// Zero if the number is unknown.
-    var contacts = 0
+    /// About how long a busy server needs to prepare the sync; zero unless it has very many contacts.
+    let effort: Duration
+    /// Why the sync could break the links of the server, as a phrase after "because"; nil if it is safe.
+    let obstacle: String?
 
     /// The bytes of a usual contact with its address of record, and those that the queue of a server and the sockets hold by default.
     private static let bytes = (contact: 300, held: 42_000_000)
 
-    /// About how long a busy server needs to prepare the sync; zero unless it has very many contacts.
-    var effort: Duration { .seconds(min(contacts / 200_000 * 2, 10)) }
-
-    /// Returns why the sync could break the links of the server, as a phrase after "because"; nil if it is safe.
-    /// - Parameter buffer: the ``ReceiveBuffer/available`` bytes.
-    func obstacle(buffer: @autoclosure () -> Int) -> String? {
+    /// - Parameters:
+    ///   - contacts: zero if the number is unknown.
+    ///   - buffer: the bytes that the kernel can hold. Asking for them opens a socket, so only a large server causes that.
+    init(contacts: Int = 0, buffer: @autoclosure () -> Int = ReceiveBuffer.available) {
+        effort = .seconds(min(contacts / 200_000 * 2, 10))
         let safe = Self.bytes.held / Self.bytes.contact
-        guard contacts > safe, contacts > safe + buffer() / Self.bytes.contact else { return nil }
-        return "a sync of so many contacts could break the links of the server; "
+        let isSafe = contacts <= safe || contacts <= safe + buffer() / Self.bytes.contact
+        let reason =
+            "a sync of so many contacts could break the links of the server; "
             + "'sysctl -w net.core.rmem_max=\(ReceiveBuffer.requested)' gives it the buffer that it needs"
+        obstacle = isSafe ? nil : reason
     }
 }
