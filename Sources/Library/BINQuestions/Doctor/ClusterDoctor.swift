@@ -70,7 +70,7 @@ public final class ClusterDoctor: Sendable {
         sparesServers = isAgent
         (id, self.source, self.readsAll) = (cluster, source, readsAll || keeper != nil)
         evidence = Evidence(of: cluster, in: source, release: release, servers: servers)
-        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper, spansClusters: isAgent)
+        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper, isAgent: isAgent)
         source.add(evidence)
         source.add(copies)
     }

@@ -53,14 +53,18 @@ package final class LiveCopies: SourceObserver {
     private let cluster: Int32
     /// Whether the records of a server count in whichever cluster it shares them.
     let spansClusters: Bool
+    /// The longest time for a sync, also in words.
+    private let syncLimit: (time: Duration, words: String)
     private let release: Release?
     private let isMember: Bool
     private let state = SharedValue(State())
     /// A follower without records. It decides whether the copies are current, and when to read them again.
     private let schedule = LiveFollower(Follower(release: nil, seed: 0))
 
-    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?, spansClusters: Bool) {
-        self.spansClusters = spansClusters
+    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?, isAgent: Bool) {
+        spansClusters = isAgent
+        // An agent gives way to its server, so it can need minutes for a large sync.
+        syncLimit = isAgent ? (.seconds(600), "ten minutes") : (MemberSource.syncLimit, "a minute")
         (self.cluster, self.release, self.keeper, isMember) = (cluster, release, keeper, source.member != nil)
         schedule.act { $0.follow(Self.kinds) }
     }
@@ -213,13 +217,10 @@ package final class LiveCopies: SourceObserver {
     private func read(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async -> String?
     {
         do {
-            // An agent gives way to its server, so it can need minutes for a large sync.
-            let (limit, words) =
-                spansClusters ? (.seconds(600), "ten minutes") : (MemberSource.syncLimit, "a minute")
-            let done: Void? = try await within(node.isListed ? .seconds(1 << 30) : limit) {
+            let done: Void? = try await within(node.isListed ? .seconds(1 << 30) : syncLimit.time) {
                 try await self.sync(kind, of: node, from: source)
             }
-            return done == nil ? "\(node.phrase): its sync takes more than \(words)" : nil
+            return done == nil ? "\(node.phrase): its sync takes more than \(syncLimit.words)" : nil
         } catch {
             return "\(node.phrase): \(error)"
         }
