@@ -81,8 +81,8 @@ public struct ReplicationConsumer: Sendable {
     private mutating func single(_ change: consuming ReplicationChange, from origin: ReplicationOrigin)
         -> [ReplicationEvent]
     {
-        if lastEvent.isEmpty { lastEvent = [ReplicationEvent(.contactSyncBegan, from: origin)] }
-        lastEvent[0] = ReplicationEvent(change, from: origin)
+        let event = ReplicationEvent(change, from: origin)
+        if lastEvent.isEmpty { lastEvent = [event] } else { lastEvent[0] = event }
         return lastEvent
     }
 
