@@ -24,7 +24,8 @@ struct Announcement: Sendable {
     mutating func forget() { (states, hasRestarted, packet) = ([], false, nil) }
 
     /// Takes an update of the server, and the packet that has its texts.
-    mutating func note(_ update: CapabilityUpdate, in texts: [UInt8], _ packets: RecordPackets) {
+    /// - Parameter floods: whether the other servers may pass the result on, which reaches those whose agent is away.
+    mutating func note(_ update: CapabilityUpdate, in texts: [UInt8], _ packets: RecordPackets, floods: Bool) {
         if update.sequence == 0 {
             if hasRestarted { forget() }
             hasRestarted = true
@@ -41,10 +42,10 @@ struct Announcement: Sendable {
         guard hasRestarted else { return }
         // A server takes a further number 0 only with a later time (CL-21).
         timestamp = max(update.timestamp, timestamp &+ 1)
-        (packet, number) = (encode(like: update, packets), number &+ 1)
+        (packet, number) = (encode(like: update, packets, floods: floods), number &+ 1)
     }
 
-    private func encode(like own: CapabilityUpdate, _ packets: RecordPackets) -> [UInt8]? {
+    private func encode(like own: CapabilityUpdate, _ packets: RecordPackets, floods: Bool) -> [UInt8]? {
         var (texts, node) = (TextArena(), NodeCapabilities())
         node.node = own.origin.source
         node.capabilities = states.map { state in
@@ -56,6 +57,7 @@ struct Announcement: Sendable {
         (update.origin, update.timestamp, update.nodes) = (own.origin, timestamp, [node])
         // The reply tells the server its donors.
         (update.requiresReply, update.path.nodes) = (1, [node.node])
+        if !floods { update.path = .unforwarded(from: node.node) }
         return packets.encode(update, packets.sync, texts.bytes)
     }
 }

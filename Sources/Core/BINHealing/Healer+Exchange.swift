@@ -145,10 +145,11 @@ extension Healer {
     }
 
     private var hasManyPhones: Bool { ledger.liveContacts > settings.slice }
+    var hasManyPeers: Bool { peers.count > 6 }
 
     /// Decides which entries the others may leave out. In a small cluster, copies cost little, and arrive sooner after a fault.
     mutating func updateHeardLogs() {
-        guard peers.count > 6 || hasManyPhones || !heard.nodes.isEmpty else { return }
+        guard hasManyPeers || hasManyPhones || !heard.nodes.isEmpty else { return }
         let readings = peers.compactMapValues { peer in
             peer.page.map {
                 HeardLogs.Reading(run: $0.run, next: $0.next, currentUntil: isCurrent(peer) ? peer.readUntil : nil)

@@ -162,7 +162,8 @@ package struct Healer: Sendable {
             // The server sends one at the end of each sync, which adds and drops records.
             syncs.request()
             hasSynced = memory.disturbedSince != nil && memory.knewAllPeers
-            return announcement.note(update, in: packet, packets)
+            // Among many servers, the flood of a number 0 can take minutes (CL-93).
+            return announcement.note(update, in: packet, packets, floods: !hasManyPeers)
         }
         if packets.hasCounts(packet, of: settings.node) { return counts.append(packet, at: uptime) }
         if noteAnnouncedTag(in: packet) { return }

@@ -67,7 +67,8 @@ extension ClusterMember {
         update.sequence = capabilitySequence
         update.timestamp = now.timestamp
         update.nodes = nodes
-        update.path = ownPath
+        // Among the later numbers of the other members with this id, a flooded 0 would travel every path (CL-93).
+        update.path = configuration.sharesID && capabilitySequence == 0 ? .unforwarded(from: origin.source) : ownPath
         return update
     }
 
@@ -79,7 +80,7 @@ extension ClusterMember {
             // Old releases do not number updates. Two updates are equal if all bytes before the reply flag are equal.
             let end = packet.byteCount - 4 * update.path.nodes.count - 8
             let isNew = end > opened.body.lowerBound && flooded.allows(packet.extracting(0..<end).digest, at: now)
-            guard isNew || update.path.nodes.count == 1 else { throw Refusal(.staleUpdate, node: source) }
+            guard isNew || update.path.isDirect else { throw Refusal(.staleUpdate, node: source) }
             guard isNew else {
                 // When a link comes up again, the neighbour repeats its last update and still expects a reply.
                 replyIfAsked(update, index)
@@ -118,7 +119,7 @@ extension ClusterMember {
     /// Takes the capabilities of a neighbour that only an outdated update names. A later update can overtake the full list (CL-23).
     mutating func takeUnknownCapabilities(_ update: CapabilityUpdate, _ index: Int, _ opened: OpenedPacket) {
         let id = table[index].id
-        guard update.path.nodes.count == 1, table[index].announcesItself else { return }
+        guard update.path.isDirect, table[index].announcesItself else { return }
         for (node, name, isSynced) in (try? Self.capabilities(in: update, opened, of: id)) ?? [] where node == id {
             guard !table[index].capabilities.contains(where: { $0.name == name }),
                 table[index].announce(name, isSynced: isSynced) == true
@@ -144,7 +145,7 @@ extension ClusterMember {
     }
 
     mutating func replyIfAsked(_ update: CapabilityUpdate, _ index: Int) {
-        guard update.requiresReply != 0, update.path.nodes.count == 1, table[index].replyLimit.allows(at: now) else {
+        guard update.requiresReply != 0, update.path.isDirect, table[index].replyLimit.allows(at: now) else {
             return
         }
         sendCapabilities(to: index, requiresReply: false)

@@ -79,6 +79,8 @@ extension ClusterMember {
         announceLink(index, isUp: true)
         sendTopology(to: index, knows: listed)
         sendCapabilities(to: index, requiresReply: true)
+        // The server keeps that update to itself, and passes this one on to other guests.
+        if configuration.sharesID { announceAll() }
         let pause = configuration.timing.restartDelay.wholeNanoseconds
         table[index].askAgain(after: pause, at: now)
         // Needed for nodes that were already reachable through others: `nodeCameUp(_:)` is not called for them.
@@ -135,6 +137,8 @@ extension ClusterMember {
         // gets an update of its own, and would ignore it if a later one arrived first through another neighbour.
         var path = ownPath
         path.nodes += table.nodes.map(\.id).filter { $0 != table[index].id }.prefix(Int(ClustererLimits.path) - 1)
+        // A member with a shared id knows no other nodes.
+        if configuration.sharesID { path = .unforwarded(from: configuration.node) }
         announceLink(index, isUp: false, to: [index], path: path)
     }
 

@@ -160,6 +160,31 @@ import Testing
         #expect(view(of: 9)?.link == .down)
     }
 
+    @Test mutating func `a server passes on the capabilities of a member with a shared id, but no 0 and no link`()
+        throws
+    {
+        for id: Int32 in [1, 2] { try add(holder(id)) }
+        var passed: [(type: Int32, sequence: Int32)] = []
+        simulation.onSend = { from, to, packet in
+            // Each flooded update begins with the cluster, the source and the number.
+            let bytes = packet.span.bytes
+            guard (from, to) == (1, 2), let header = try? PacketHeader(datagram: bytes, framing: .v2_3),
+                let opened = try? OpenedPacket(bytes, header), opened.node == 9
+            else { return }
+            let number = packet[opened.body].dropFirst(8).prefix(4).reversed().reduce(0) { $0 << 8 | Int32($1) }
+            passed.append((header.type, number))
+        }
+        try add(Simulation.configuration(9, knows: [1])) {
+            $0.becomeHarmless()
+            ($0.sharesID, $0.discoversNodes) = (true, false)
+        }
+        simulation.act(9) { $0.leave(at: $1) }
+        simulation.run(for: .seconds(1))
+        let numbers = passed.filter { $0.type == 9 }.map(\.sequence)
+        #expect(numbers.first == 1 && !numbers.contains(0) && !passed.contains { $0.type == 2 })
+        #expect(view(of: 9)?.link != .up)
+    }
+
     @Test(arguments: [true, false])
     mutating func `a server that prepares a sync for its own guest need not answer its PINGs`(isSyncing: Bool) throws {
         try add(holder(1))

@@ -46,6 +46,18 @@ import Testing
             try passed(pair) == ["0 500 calls=0 phones=0", "0 501 calls=0 phones=1", "0 502 calls=1 phones=1"])
     }
 
+    @Test(arguments: [(6, 1), (7, 26)])
+    func `many servers do not flood number 0`(peers: Int32, length: Int) throws {
+        var pair = Pair()
+        let (links, now) = (Dictionary(uniqueKeysWithValues: (2...peers + 1).map { ($0, ServerLink(.none)) }), pair.now)
+        pair.agents[0]?.tick(links: links, serverStart: pair.starts[0], at: now)
+        try announce(0, ["phones": 0], in: &pair)
+        let bytes = try #require(pair.passed.first)
+        let body = try OpenedPacket(bytes.span.bytes, PacketHeader(datagram: bytes.span.bytes, framing: .v2_3)).body
+        let update = try CapabilityUpdate(decoding: bytes.span.bytes, range: body, in: layout)
+        #expect(update.path.nodes == Array(repeating: 1, count: length))
+    }
+
     @Test func `nothing is passed before number 0, which undoes no update that has overtaken it`() throws {
         var pair = Pair()
         try announce(1, ["phones": 1], in: &pair)

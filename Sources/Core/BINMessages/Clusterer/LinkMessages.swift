@@ -24,6 +24,16 @@ public struct FloodPath: FieldGroup, Hashable {
             "path", &nodes, countedBy: "pathLen", atMost: ClustererLimits.path, .node,
             "nodes that the packet has passed, the originator first")
     }
+
+    /// Returns a path that is too long for the receiver to forward (CL-26).
+    package static func unforwarded(from node: Int32) -> FloodPath {
+        var path = FloodPath()
+        path.nodes = Array(repeating: node, count: Int(ClustererLimits.path))
+        return path
+    }
+
+    /// Whether the path names only the originator.
+    package var isDirect: Bool { !nodes.isEmpty && nodes.allSatisfy { $0 == nodes.first } }
 }
 
 /// A probe of a link, answered by ``Pong`` (Spec/clusterer.md, PING).

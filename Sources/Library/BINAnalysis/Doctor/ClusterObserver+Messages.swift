@@ -93,18 +93,18 @@ extension ClusterObserver {
 
     private mutating func readTopology(_ packet: OpenedPacket, _ kind: MessageKind, _ context: Context) {
         var timestamp: Int32 = 0
-        var path: [Int32] = []
+        var isDirect = false
         switch kind {
         case .linkStateUpdate:
             guard let update = decode(LinkStateUpdate.self, packet, context) else { return }
-            (timestamp, path) = (update.timestamp, update.path.nodes)
+            (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
             mention(update.neighbour)
-            if update.state == 1, update.neighbour == context.destination, path.count == 1 {
+            if update.state == 1, update.neighbour == context.destination, isDirect {
                 self.update(context.node) { $0.leftAt = context.time }
             }
         case .fullTopologyUpdate:
             guard let update = decode(FullTopologyUpdate.self, packet, context) else { return }
-            (timestamp, path) = (update.timestamp, update.path.nodes)
+            (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
             if update.sequence == 0, timestamp > 0 { noteStart(context) }
             for node in update.nodes {
                 mention(node.node, at: node.description.url.string(in: packet.bytes))
@@ -116,12 +116,12 @@ extension ClusterObserver {
             mention(context.node, at: description.properties.url.string(in: packet.bytes))
         default:
             guard let update = decode(CapabilityUpdate.self, packet, context) else { return }
-            (timestamp, path) = (update.timestamp, update.path.nodes)
+            (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
             if update.sequence == 0, timestamp > 0 { noteStart(context) }
             readCapabilities(update, packet, context)
         }
         // A forwarded packet may be late.
-        guard timestamp > 0, path.count == 1 else { return }
+        guard timestamp > 0, isDirect else { return }
         let offset = Double(timestamp) - Double(context.time.nanosecondsSinceEpoch) / 1e9
         // Packets can arrive late, but not early. So the greatest difference is the most accurate.
         update(context.node) { $0.clockOffset = max($0.clockOffset ?? offset, offset) }
