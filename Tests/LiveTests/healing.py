@@ -24,6 +24,7 @@ from pathlib import Path
 import library
 import live
 import members
+import rounds
 from agents import NODES, get, wait_for_health
 from live import address, wait
 
@@ -162,6 +163,26 @@ def an_agent_stops_at_its_limit_and_lists_what_waits(cluster):
     wait("the held removals are listed", lambda: len(held()) > 100 and held() == users & cluster.servers[1].users(), 60)
     cluster.look("agent", "resume", *address_of_agent)
     wait("the phones are gone", lambda: not users & cluster.servers[1].users(), 30)
+
+
+def a_member_reads_a_repaired_server_again(cluster):
+    cluster.begin(settings=f"heal: {{readers: [{live.MEMBER}]}}")
+    with library.filtered(APART):
+        subprocess.run(["ss", "-K", "dst", address(2), "dport", "5555"], check=True, capture_output=True)
+        time.sleep(3)
+        # Each server lacks a phone, whichever becomes the donor.
+        for server in cluster.servers[:2]:
+            server.register(f"apart{server.node}")
+        copy = rounds.Copy(cluster.start("watch", "--json", "--only", "contact", "--only", "dialog"))
+        wait("the member has read a server", lambda: copy.read() or copy.reason is None, 60)
+        assert sum(str(record).count("('apart") for record in copy.records.values()) == 1, copy.records
+    wait("the servers are equal", lambda: are_equal(cluster), 90)
+    with contextlib.suppress(AssertionError):
+        wait("the member has their records", lambda: not copy.fault(cluster.servers) and copy.reason is None, 30)
+    assert not copy.fault(cluster.servers) and copy.reason is None, (copy.fault(cluster.servers), copy.history(0))
+    assert any("has repaired" in mark for _, mark in copy.marks), copy.history(0)
+    # The member needs no agent, although the agents cannot see its traffic.
+    wait("the agents' copies are current", lambda: all(get(node, "/v1/cluster")["current"] for node in NODES), 60)
 
 
 def a_restarted_server_is_logged_before_it_can_be_asked(cluster):
@@ -417,8 +438,8 @@ if __name__ == "__main__":
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
             all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
-            a_newer_log_is_kept, counts_hold_inside_a_cut, a_missed_takeover_is_told_again,
-            gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
+            a_member_reads_a_repaired_server_again, a_newer_log_is_kept, counts_hold_inside_a_cut,
+            a_missed_takeover_is_told_again, gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
             a_server_whose_first_update_is_lost_finds_a_donor,
             a_stuck_link_is_freed, a_closed_connection_of_the_agent_is_no_gap, a_sync_from_two_donors_ends,
             repair_serves_a_cluster_without_agents]))

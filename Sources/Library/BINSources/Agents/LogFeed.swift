@@ -48,6 +48,7 @@ package final class LogFeed: Sendable {
 
     package let members: LoopbackMembers
     private let guest: Int32?
+    private let readers: Set<Int32>
     private let state = SharedValue(State())
 
     /// How long the traffic may lack the signs of a peer. By default, an idle server sends a PING every four seconds.
@@ -55,8 +56,12 @@ package final class LogFeed: Sendable {
     /// The usual time between two looks at the sockets.
     static let socketPause = Duration.seconds(2)
 
-    /// - Parameter guest: a member that changes no record.
-    package init(_ members: LoopbackMembers, ignoring guest: Int32?) { (self.members, self.guest) = (members, guest) }
+    /// - Parameters:
+    ///   - guest: the id that other commands use.
+    ///   - readers: the members that change no records.
+    package init(_ members: LoopbackMembers, ignoring guest: Int32?, readers: Set<Int32>) {
+        (self.members, self.guest, self.readers) = (members, guest, readers)
+    }
 
     /// Whether the changes come from the logs at present.
     package var isUsed: Bool { state.act { $0.isUsed } }
@@ -150,7 +155,9 @@ package final class LogFeed: Sendable {
         let (now, own, rows) = (members.uptime, server.id ?? 0, members.rows)
         let shared = Set(Kind.allCases.compactMap(server.cluster(sharing:)))
         let peers = shared.flatMap { cluster in
-            (server.clusters[cluster]?.peers ?? [:]).filter { $0.key != rows[cluster]?.node && $0.key != guest }
+            (server.clusters[cluster]?.peers ?? [:]).filter {
+                $0.key != rows[cluster]?.node && $0.key != guest && !readers.contains($0.key)
+            }
         }
         let isBlind = traffic.contains { if case .gap = $0 { true } else { false } }
         let (isUsed, gaps) = state.act { state in

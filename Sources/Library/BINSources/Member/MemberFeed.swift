@@ -1,3 +1,4 @@
+import BINHealing
 import BINMember
 import BINMessages
 import BINReplica
@@ -101,14 +102,22 @@ final class MemberFeed: LinkObserver {
     func note(_ event: ClusterEvent) {
         switch event {
         case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
-        case .message(let message): observers.note(.message(message))
+        case .message(let message):
+            guard let (node, capability) = RepairNotices.subject(tag: message.tag, message: message.message) else {
+                return observers.note(.message(message))
+            }
+            noteChange(of: capability, on: node) { "the agent of node \(node) has repaired its \($0)s" }
         case .sync(let name, let step): state.act { $0.reads["\(name)"] }?.steps.yield(step)
         case .capabilityChanged(let node, let name, isSynced: true):
-            // A server does not pass on the records that it gets in a sync. Only the donor's records make up the copy.
-            guard let kind = Kind(capability: "\(name)"), state.act({ $0.donors[kind] }) == node else { return }
-            observers.note(.gap(ClusterGap("node \(node) has synced its \(kind)s", node: node), [kind]))
+            noteChange(of: "\(name)", on: node) { "node \(node) has synced its \($0)s" }
         default: break
         }
+    }
+
+    /// Reports a gap if the copy has come from this server. It passes on neither a sync nor a repair.
+    private func noteChange(of capability: String, on node: Int32, reason: (Kind) -> String) {
+        guard let kind = Kind(capability: capability), state.act({ $0.donors[kind] }) == node else { return }
+        observers.note(.gap(ClusterGap(reason(kind), node: node), [kind]))
     }
 
     func noteBreak(_ cause: LinkBreak, of node: Int32) {

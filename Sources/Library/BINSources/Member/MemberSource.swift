@@ -61,6 +61,8 @@ package final class MemberSource: ClusterSource {
             configuration.member.timing.syncTimeout = .seconds(5)
         } else {
             configuration.report(to: feed, keepsTimers: options.keepsTimers)
+            // Agents tell of their repairs by such messages (HE-33).
+            configuration.member.permissions.genericMessages = true
         }
         let release = configuration.member.release
         for kind in options.kinds where kind.subject != nil || options.isBrief {

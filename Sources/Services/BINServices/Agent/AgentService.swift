@@ -192,7 +192,8 @@ package struct AgentService: Sendable {
                 settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
                 idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
-            LoopbackMembers(rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node)
+            LoopbackMembers(rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node,
+            readers: Set(settings.heal.readers))
         let source =
             store == nil
             ? ServerSource(group, cluster: nil, logs: logs) : try await ServerSource(following: group, logs: logs)

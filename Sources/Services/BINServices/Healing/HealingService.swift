@@ -114,7 +114,7 @@ final class HealingService: Sendable {
                 let file = try await start(at: place, packets, output)
                 var tasks: [@Sendable () async throws -> Void] = [
                     { try await self.tick(place, own) }, { try await self.readLogs(place, own, others) },
-                    { try await self.readServer(place, packets, own) }, { try await self.write(place, own) },
+                    { try await self.readServer(place, packets, own) }, { try await self.write(place, packets, own) },
                     { try await self.tell(output, own) },
                     { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
                     { try await self.beat() }, { try await self.freeLinks(place, packets, own, others) },
@@ -188,8 +188,16 @@ final class HealingService: Sendable {
 
     // MARK: Repairs
 
-    private func write(_ place: Place, _ own: OwnHost) async throws {
+    private func write(_ place: Place, _ format: RecordPackets, _ own: OwnHost) async throws {
+        var notices = RepairNotices(format)
         while true {
+            // A member that the server cannot reach reads the records again anyway.
+            let readers = settings.readers.filter {
+                own.server?.clusters[place.cluster]?.peers[$0]?.isReachable == true
+            }
+            for notice in notices.take(for: readers, at: thread.clock.now) {
+                await own.logs.members.member(in: place.cluster)?.node.pass(notice, to: place.node)
+            }
             if state.act({ $0.size.waiting }) > Repair.batch, await !isSynced(place, own) {
                 // The pause limits the packets that the server gets until the healer knows the state of its sync (CL-92).
                 try await Task.sleep(for: .milliseconds(25))
@@ -215,6 +223,7 @@ final class HealingService: Sendable {
                 try await thread.act { healer, _ in healer.noteDifference() }
             }
             own.logs.noteRepairs()
+            notices.note(repairs, at: thread.clock.now)
         }
     }
 

@@ -33,6 +33,12 @@ extension FuzzProperty {
                 let name = String(decoding: bytes, as: UTF8.self)
                 let told = wait.repairs(awaited: [name], synced: own == 0 ? [2: [name]] : [:], among: [2], at: now)
                 try require(told.count <= 1 - own, "a server is told of a donor that it does not have")
+                var notices = RepairNotices(packets)
+                notices.note(
+                    [Repair(.store, .init(.contact), Repair.Reason.allCases[Int(amount) % 7], origin: nil)], at: now)
+                try require(notices.take(for: [8], at: now).isEmpty, "a reader is told of each single repair")
+                let subject = RepairNotices.subject(tag: Array("ext-repaired".utf8), message: bytes)
+                try require(subject?.capability.isEmpty != true, "a notice names no capability")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
             case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
                 let records = ServerRecords([bytes], packets, healers[own].ids)

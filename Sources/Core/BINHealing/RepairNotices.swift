@@ -1,0 +1,59 @@
+package import BINMessages
+import BINWire
+
+/// Decides when to tell the members that follow a server of its repairs (HE-33). It does no I/O and reads no clock.
+///
+/// A server passes no repair on. So a copy that was read from it before the repairs would keep its faults.
+package struct RepairNotices: Sendable {
+    private let packets: RecordPackets
+    /// For each capability, the times in nanoseconds at which a notice is due: soon, or once the carried changes have paused.
+    private var soon: [String: Int64] = [:]
+    private var afterPause: [String: Int64] = [:]
+
+    /// The tag of the generic message.
+    private static let tag = Array("ext-repaired".utf8)
+    private static let interval: Int64 = 500_000_000
+    private static let capabilities: [Repair.Subject.Kind: String] = [
+        .contact: CapabilityName.contacts, .dialog: CapabilityName.dialogs,
+    ]
+
+    package init(_ packets: RecordPackets) { self.packets = packets }
+
+    /// Takes the repairs that the server has just got.
+    package mutating func note(_ repairs: [Repair], at now: Instant) {
+        for repair in repairs {
+            guard let capability = Self.capabilities[repair.subject.kind] else { continue }
+            switch repair.reason {
+            // Members get these changes from their origins.
+            case .conflict, .protected, .stuck: break
+            // That holds for most of these, too, and they go on for as long as a link is broken.
+            case .carried: afterPause[capability] = now.nanoseconds + Healer.recent * 1_000_000
+            case .missing, .outdated, .stale, .repeated, .restored:
+                soon[capability] = soon[capability] ?? now.nanoseconds + Self.interval
+            }
+        }
+    }
+
+    /// Returns the notices that are due. The server forwards each one to its reader.
+    package mutating func take(for readers: [Int32], at now: Instant) -> [[UInt8]] {
+        let due = soon.merging(afterPause, uniquingKeysWith: min).filter { $0.value <= now.nanoseconds }.keys.sorted()
+        return due.flatMap { capability in
+            (soon[capability], afterPause[capability]) = (nil, nil)
+            var (message, texts, routing) = (GenericMessage(), TextArena(), packets.routing)
+            message.tag = texts.add(Self.tag)
+            message.message = texts.add("\(routing.destination) \(capability)")
+            return readers.compactMap { reader -> [UInt8]? in
+                routing.destination = reader
+                return message.packet(in: packets.sync, texts: texts.bytes, routing: routing)
+            }
+        }
+    }
+
+    /// Returns the server and the capability that a generic message names; nil if it is not a notice.
+    package static func subject(tag: [UInt8], message: [UInt8]) -> (node: Int32, capability: String)? {
+        guard tag == Self.tag else { return nil }
+        let words = String(decoding: message.prefix(100), as: UTF8.self).split(separator: " ")
+        guard words.count >= 2, let node = Int32(words[0]) else { return nil }
+        return (node, String(words[1]))
+    }
+}
