@@ -56,7 +56,9 @@ def database(cluster, node, tables, statements):
         for name in ("standard", *tables):
             store.executescript(Path(cluster.servers[0].checkout, f"scripts/sqlite/{name}-create.sql").read_text())
         store.executescript(statements)
-    return 'loadmodule "db_sqlite.so"\n' + parameters("db_sqlite", busy_timeout=5000) + "".join(
+    # Servers of 3.4 lack this parameter.
+    timeout = "" if cluster.release.startswith("3.4.") else parameters("db_sqlite", busy_timeout=5000)
+    return 'loadmodule "db_sqlite.so"\n' + timeout + "".join(
         f'loadmodule "{name}.so"\n' * (name not in ("usrloc", "dialog"))
         + parameters(name, db_url=f"sqlite://{cluster.directory}/server{node}.db") for name in tables)
 

@@ -239,6 +239,8 @@ class Cluster:
                 reports.append(f"server {server.node}: {server.contact_count()} contacts, {state}, links {links}")
             except OSError:
                 reports.append(f"server {server.node} does not answer")
+        reports += [f"{tool.name} ended with {tool.process.returncode}: {tool.text(tool.errors)[-300:]!r}"
+                    for tool in self.tools if (tool.process.poll() or 0) not in (0, 3, 4, -signal.SIGKILL)][-3:]
         return "; ".join(reports)
 
     def end_scenario(self):
