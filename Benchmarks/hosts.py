@@ -8,7 +8,7 @@ import subprocess
 import sys
 import time
 import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -133,7 +133,7 @@ class Host:
     def contacts(self) -> int:
         return int(self.ask("get_statistics", statistics=["location-contacts"])["usrloc:location-contacts"])
 
-    def is_ready(self, nodes: range) -> bool:
+    def is_ready(self, nodes: Container[int]) -> bool:
         """Returns whether the server is synced, and has links to some nodes. It frees those that are stuck (CL-90)."""
         (links,), (own,) = self.ask("clusterer_list")["Clusters"], self.ask("clusterer_list_cap")["Clusters"]
         missing = [peer for peer in links["Nodes"] if peer["node_id"] in nodes and peer["link_state"] != "Up"]
@@ -141,6 +141,15 @@ class Host:
             for status in (0, 1):
                 self.ask("clusterer_set_status", cluster_id=1, node_id=peer["node_id"], status=status)
         return not missing and all(item["state"] == "Ok" for item in own["Capabilities"])
+
+    def link_only(self, nodes: list[int]) -> None:
+        """Refuses the server's connections to all other servers, until ``link_all``."""
+        allowed = ", ".join(["127.0.0.1", *map(address, nodes)])
+        rule = f"tcp dport 5555 ip daddr != {{ {allowed} }} reject with tcp reset"
+        self.filter(f"table ip ring {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}")
+
+    def link_all(self) -> None:
+        self.filter("delete table ip ring")
 
     @contextlib.contextmanager
     def cut(self) -> Iterator[None]:
@@ -156,14 +165,14 @@ class Host:
 
     # The agent
 
-    def start_agent(self) -> None:
+    def start_agent(self, cores: list[int]) -> None:
         agent = {"http": f"{address(self.node)}:5580", "key-file": "../key", "token-file": "../key"}
         agent["row"] = f"{ROW}=bin:127.0.0.1:5566"
         file = self.folder / "config.yaml"
         file.write_text(json.dumps({"mi": self.interface, "heal": "on", "agent": agent}))
         command = [self.tool, "agent", "--config", str(file), "--state", f"{self.folder}/state"]
         # This is the CPUWeight of the packaged service. Linux may share the time among sessions first.
-        self.agent = self.start("agent", ["nice", "-n", "6", *command])
+        self.agent = self.start("agent", ["taskset", "-c", ",".join(map(str, cores)), "nice", "-n", "6", *command])
         if (share := Path(f"/proc/{self.agent.process.pid}/autogroup")).exists():
             share.write_text("6")
 
