@@ -1,4 +1,4 @@
-# The OpenSIPS cluster, for the commands and services of opensips-bin on this machine. 'man opensips-bin-join' lists all keys.
+# The OpenSIPS cluster, for the commands and services of opensips-bin on this machine. 'man opensips-bin-join' lists the keys of a member.
 # The services opensips-bin-mirror and -relay read this file again after 'systemctl reload'.
 
 # The id of the cluster, as in the table clusterer.
@@ -7,6 +7,7 @@ cluster: 1
 # The agent: 'systemctl enable --now opensips-bin'. It uses /etc/opensips-bin/gossip.keys and /etc/opensips-bin/token if they exist.
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
+#heal: on                           # needs the key, and a row for the agents
 #mirror: /var/lib/opensips-bin/mirror.db
 #state: on                          # shared values for the routing script
 #tags:                              # the same on all hosts; 'opensips-bin agent check' says what they need
