@@ -166,14 +166,14 @@ def an_agent_stops_at_its_limit_and_lists_what_waits(cluster):
 
 
 def a_member_reads_a_repaired_server_again(cluster):
-    cluster.begin(settings=f"heal: {{readers: [{live.MEMBER}]}}")
+    cluster.begin(settings=f"heal: {{readers: [{live.STRANGER}]}}")
     with library.filtered(APART):
         subprocess.run(["ss", "-K", "dst", address(2), "dport", "5555"], check=True, capture_output=True)
         time.sleep(3)
         # Each server lacks a phone, whichever becomes the donor.
         for server in cluster.servers[:2]:
             server.register(f"apart{server.node}")
-        copy = rounds.Copy(cluster.start("watch", "--json", "--only", "contact", "--only", "dialog"))
+        copy = rounds.Copy(cluster.start("watch", "--json", "--only", "contact", "--only", "dialog", node=live.STRANGER))
         wait("the member has read a server", lambda: copy.read() or copy.reason is None, 60)
         assert sum(str(record).count("('apart") for record in copy.records.values()) == 1, copy.records
     wait("the servers are equal", lambda: are_equal(cluster), 90)
@@ -182,7 +182,7 @@ def a_member_reads_a_repaired_server_again(cluster):
     assert not copy.fault(cluster.servers) and copy.reason is None, (copy.fault(cluster.servers), copy.history(0))
     assert any("has repaired" in mark for _, mark in copy.marks), copy.history(0)
     # The member needs no agent, although the agents cannot see its traffic.
-    wait("the agents' copies are current", lambda: all(get(node, "/v1/cluster")["current"] for node in NODES), 60)
+    wait_for_health(cluster)
 
 
 def a_restarted_server_is_logged_before_it_can_be_asked(cluster):

@@ -299,6 +299,8 @@ def restore(cluster, node, seed):
     expected = cluster.servers[0].contacts()
     tool = cluster.start("join", "--json", "--no-packets", "--serve", CAPABILITY, node=node)
     wait("the member is synced", lambda: tool.events("synced"))
+    # One link is enough for the sync, and a node that was never up is not reported as down.
+    wait("the member reports both as up", lambda: {event["node"] for event in tool.events("node_up")} == {1, 2})
     cluster.kill()
     wait("the member reports both as down", lambda: {event["node"] for event in tool.events("node_down")} == {1, 2}, 60)
     cluster.restart(seed=seed)

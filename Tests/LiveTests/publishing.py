@@ -111,6 +111,7 @@ def generated_contacts_are_stored_or_refused(cluster):
                 assert not wrong, f"{len(wrong)} are wrong: {[(c.uri, c.path, c.received) for c in wrong[:10]]}"
         cluster.servers[1].kill()
         cluster.servers[1].start()
+        library.free_links(cluster)
         wait("the restarted server has synced", cluster.servers[1].is_synced, 60)
         assert cluster.servers[0].answers()
     print(f"    {len(accepted)} of 6000 are accepted")

@@ -194,6 +194,9 @@ def a_restarted_mirror_erases_nothing(cluster):
     copies.wait_for_health(0)
     assert rows(path, "SELECT 1 FROM location WHERE username = 'later'"), "the mirror has not read the lists"
     after = [rows(path, query) for query in queries]
+    if cluster.release < "3.6":
+        # Packets have only the bits of branch flags. The list adds their names.
+        before[0] = [tuple("0x1 NAT" if value == "0x1" else value for value in row) for row in before[0]]
     assert after == before, f"{after} was {before}"
 
 
