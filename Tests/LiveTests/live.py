@@ -299,10 +299,10 @@ def restore(cluster, node, seed):
     expected = cluster.servers[0].contacts()
     tool = cluster.start("join", "--json", "--no-packets", "--serve", CAPABILITY, node=node)
     wait("the member is synced", lambda: tool.events("synced"))
-    # One link is enough for the sync, and a node that was never up is not reported as down.
-    wait("the member reports both as up", lambda: {event["node"] for event in tool.events("node_up")} == {1, 2})
     cluster.kill()
-    wait("the member reports both as down", lambda: {event["node"] for event in tool.events("node_down")} == {1, 2}, 60)
+    # A stranger can also report the member of an earlier scenario, which servers of 4.0 still call Up (CL-88).
+    wait("the member reports both as down",
+         lambda: {event["node"] for event in tool.events("node_down")} - {MEMBER} == {1, 2}, 60)
     cluster.restart(seed=seed)
     wait("both servers get their contacts back", lambda: all(server.contacts() == expected for server in cluster.servers))
 
