@@ -173,7 +173,8 @@ def a_member_reads_a_repaired_server_again(cluster):
         # Each server lacks a phone, whichever becomes the donor.
         for server in cluster.servers[:2]:
             server.register(f"apart{server.node}")
-        copy = rounds.Copy(cluster.start("watch", "--json", "--only", "contact", "--only", "dialog", node=live.STRANGER))
+        kinds = "--only", "contact", "--only", "dialog"
+        copy = rounds.Copy(cluster.start("watch", "--json", *kinds, node=live.STRANGER))
         wait("the member has read a server", lambda: copy.read() or copy.reason is None, 60)
         assert sum(str(record).count("('apart") for record in copy.records.values()) == 1, copy.records
     wait("the servers are equal", lambda: are_equal(cluster), 90)
