@@ -24,7 +24,7 @@ struct Announcement: Sendable {
     mutating func forget() { (states, hasRestarted, packet) = ([], false, nil) }
 
     /// Takes an update of the server, and the packet that has its texts.
-    /// - Parameter floods: whether the other servers may pass the result on, which reaches those whose agent is away.
+    /// - Parameter floods: whether servers may forward the announcement. It then also reaches servers whose agent is down.
     mutating func note(_ update: CapabilityUpdate, in texts: [UInt8], _ packets: RecordPackets, floods: Bool) {
         if update.sequence == 0 {
             if hasRestarted { forget() }

@@ -1,9 +1,9 @@
 package import BINMessages
 import BINWire
 
-/// Decides when to tell the members that follow a server of its repairs (HE-33). It does no I/O and reads no clock.
+/// Decides when to notify the members that copy a repaired server (HE-33). It does no I/O and reads no clock.
 ///
-/// A server passes no repair on. So a copy that was read from it before the repairs would keep its faults.
+/// A server does not forward repairs. Without a notice, a copy from before the repairs stays wrong.
 package struct RepairNotices: Sendable {
     private let packets: RecordPackets
     /// For each capability, the times in nanoseconds at which a notice is due: soon, or once the carried changes have paused.
@@ -26,7 +26,7 @@ package struct RepairNotices: Sendable {
             switch repair.reason {
             // Members get these changes from their origins.
             case .conflict, .protected, .stuck: break
-            // That holds for most of these, too, and they go on for as long as a link is broken.
+            // Members also get most carried changes. These continue while a link is broken, so the notice waits.
             case .carried: afterPause[capability] = now.nanoseconds + Healer.recent * 1_000_000
             case .missing, .outdated, .stale, .repeated, .restored:
                 soon[capability] = soon[capability] ?? now.nanoseconds + Self.interval

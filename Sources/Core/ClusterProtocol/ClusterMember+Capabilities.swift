@@ -67,7 +67,7 @@ extension ClusterMember {
         update.sequence = capabilitySequence
         update.timestamp = now.timestamp
         update.nodes = nodes
-        // Among the later numbers of the other members with this id, a flooded 0 would travel every path (CL-93).
+        // Other members with this id send higher numbers. A flooded 0 would meet them, and circle for minutes (CL-93).
         update.path = configuration.sharesID && capabilitySequence == 0 ? .unforwarded(from: origin.source) : ownPath
         return update
     }

@@ -79,7 +79,7 @@ extension ClusterMember {
         announceLink(index, isUp: true)
         sendTopology(to: index, knows: listed)
         sendCapabilities(to: index, requiresReply: true)
-        // The server keeps that update to itself, and passes this one on to other guests.
+        // The server does not forward update 0, so other guests need a second update.
         if configuration.sharesID { announceAll() }
         let pause = configuration.timing.restartDelay.wholeNanoseconds
         table[index].askAgain(after: pause, at: now)

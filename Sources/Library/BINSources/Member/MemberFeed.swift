@@ -114,7 +114,7 @@ final class MemberFeed: LinkObserver {
         }
     }
 
-    /// Reports a gap if the copy has come from this server. It passes on neither a sync nor a repair.
+    /// Reports a gap if the copy has come from this server. Servers forward neither their syncs nor repairs.
     private func noteChange(of capability: String, on node: Int32, reason: (Kind) -> String) {
         guard let kind = Kind(capability: capability), state.act({ $0.donors[kind] }) == node else { return }
         observers.note(.gap(ClusterGap(reason(kind), node: node), [kind]))

@@ -61,7 +61,7 @@ package final class MemberSource: ClusterSource {
             configuration.member.timing.syncTimeout = .seconds(5)
         } else {
             configuration.report(to: feed, keepsTimers: options.keepsTimers)
-            // Agents tell of their repairs by such messages (HE-33).
+            // Agents announce their repairs in generic messages (HE-33).
             configuration.member.permissions.genericMessages = true
         }
         let release = configuration.member.release

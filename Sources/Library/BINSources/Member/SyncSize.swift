@@ -12,7 +12,7 @@ struct SyncSize: Sendable {
 
     /// - Parameters:
     ///   - contacts: zero if the number is unknown.
-    ///   - buffer: the bytes that the kernel can hold. Asking for them opens a socket, so only a large server causes that.
+    ///   - buffer: the bytes that the kernel can hold. Evaluated only for a large server, because that opens a socket.
     init(contacts: Int = 0, buffer: @autoclosure () -> Int = ReceiveBuffer.available) {
         effort = .seconds(min(contacts / 200_000 * 2, 10))
         let safe = Self.bytes.held / Self.bytes.contact
