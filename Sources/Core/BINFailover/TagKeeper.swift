@@ -59,7 +59,7 @@ public struct TagKeeper: Sendable {
         /// The lease that was announced with ``TagAction/started(_:fence:)``.
         var startedLease: UInt64?
         var isActivating = false
-        /// The number of requests to activate the tag since it was last active.
+        /// The number of requests to activate the tag during this lease, since it was last active.
         var attempts = 0
         /// When the server was first asked to bring the tag into its present state. Earlier reports are outdated.
         var changedAt: Instant?
@@ -147,6 +147,7 @@ public struct TagKeeper: Sendable {
     public mutating func acquired(_ tag: WireName, fence: UInt64, at now: Instant) {
         guard let index = index(of: tag) else { return }
         tags[index].lease = fence
+        tags[index].attempts = 0
         tags[index].adoption = nil
         tags[index].handover = nil
         // The node may have asked for the lease before it stopped being a candidate.

@@ -59,6 +59,16 @@ private struct Bench {
         #expect(bench.look() == [])
     }
 
+    @Test func `leases that end before the next look do not count as refusals of the server`() {
+        var bench = Bench()
+        for fence: UInt64 in 1...10 {
+            _ = bench.look()
+            #expect(bench.act { $0.acquired("vip", fence: fence, at: $1) } == [.activate("vip", fence: fence)])
+            _ = bench.act { $0.activationEnded("vip", at: $1) }
+            _ = bench.act { $0.lost("vip", at: $1) }
+        }
+    }
+
     @Test func `a server that ends its tag gets it again while the lease lasts`() {
         var bench = Bench.active()
         bench.isActive = false
