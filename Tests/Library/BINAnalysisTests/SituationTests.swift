@@ -55,6 +55,17 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(try observed(situation("healthy-\(name)")).findings().filter { $0.severity > .notice } == [])
     }
 
+    @Test func `a refused probe from the host of a node is not a failed link`() throws {
+        var cluster = try observed(situation("healthy-pipe"))
+        let address = try #require(cluster.nodes[2]?.address)
+        var (state, attempts) = (ObservedConnections(), Attempts(at: cluster.period.lowerBound))
+        attempts.add(cluster.end)
+        state.refused = attempts
+        let server = IPEndpoint(address, port: 5555)
+        cluster.paths.append(ConnectionPath(client: address, server: server, state: state, from: 2, to: 2))
+        #expect(state.failure != nil && cluster.findings().filter { $0.severity > .notice } == [])
+    }
+
     @Test func `the repairs of an agent are not taken for an old release`() throws {
         // Three servers of 3.6.8 just after a split, recorded on the host of node 1.
         #expect(try observed(situation("agent-repairs")).findings().filter { $0.severity > .notice } == [])

@@ -160,7 +160,8 @@ extension ObservedCluster {
     /// The paths that still fail. Where packets of the nodes flow all the same, the attempts had another purpose.
     fileprivate var failingPaths: [(path: ConnectionPath, failure: ConnectionFailure)] {
         paths.compactMap { path in
-            guard let failure = path.state.failure else { return nil }
+            // A probe from a node's own host is not a link, so no later packet would end its failure.
+            guard let failure = path.state.failure, path.from == nil || path.from != path.to else { return nil }
             switch failure.kind {
             case .oversized: return (path, failure)
             default:
