@@ -181,6 +181,20 @@ import Testing
         #expect(cluster.findings().map(\.summary) == ["Node 1 reaches no other node."])
     }
 
+    @Test func `a host that reaches no other shows no link as up, whatever its server says`() {
+        var cluster = cluster(asking: [1]) { _, _, report, _ in report.links = [2: "Up", 3: "Up"] }
+        #expect(ClusterPicture(cluster).links.first?.state == .up)
+        var repetitions = Attempts(at: time(2))
+        for second in 3...4 { repetitions.add(time(second)) }
+        for peer: Int32 in [2, 3] {
+            cluster.connections[NodePair(1, peer), default: ObservedConnections()].unacknowledged = repetitions
+            cluster.nodes[peer]?.lastSign = time(2)
+        }
+        let picture = ClusterPicture(cluster)
+        #expect(picture.findings.map(\.summary).contains("Node 1 reaches no other node."))
+        #expect(picture.links.map(\.state) == [.down, .down])
+    }
+
     @Test func `the rows of a list are named by the objects around them`() throws {
         let answer =
             #"{"PARTITIONS":[{"name":"p","SETS":[{"id":1,"Destinations":[{"URI":"sip:a","state":"Active","first_hit_counter":7}]}]}]}"#

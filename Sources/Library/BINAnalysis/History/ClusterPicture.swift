@@ -71,9 +71,11 @@ public struct ClusterPicture: Sendable {
         if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
         let stopped = Set(findings.filter { $0.rule == "node-down" }.compactMap(\.place.node))
         // A member knows at once which nodes it reaches.
-        let reached = snapshot.map {
+        var reached = snapshot.map {
             Set($0.nodes.filter { $0.nextHop != nil }.map(\.node)).union(cluster.live.servers.keys)
         }
+        // A server that is cut off calls its links up until their timeouts.
+        if cluster.live.isPassive, let isolated = cluster.isolatedNode { reached = [isolated] }
         let isLive = snapshot != nil || cluster.live.isPassive
         let guests = isLive ? Set(cluster.roles.filter { $0.value == .observer }.keys) : []
         let ids = cluster.ids.filter { !guests.contains($0) }
