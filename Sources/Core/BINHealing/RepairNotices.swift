@@ -6,13 +6,14 @@ import BINWire
 /// A server does not forward repairs. Without a notice, a copy from before the repairs stays wrong.
 package struct RepairNotices: Sendable {
     private let packets: RecordPackets
-    /// For each capability, the times in nanoseconds at which a notice is due: soon, or once the carried changes have paused.
-    private var soon: [String: Int64] = [:]
+    /// For each capability, the times in nanoseconds at which a notice is due: at the latest, or once the carried changes have paused.
+    private var latest: [String: Int64] = [:]
     private var afterPause: [String: Int64] = [:]
 
     /// The tag of the generic message.
     private static let tag = Array("ext-repaired".utf8)
-    private static let interval: Int64 = 500_000_000
+    /// The longest delays of a notice, in nanoseconds. Each notice causes a sync.
+    private static let delay: (usual: Int64, carried: Int64) = (500_000_000, 60_000_000_000)
     private static let capabilities: [Repair.Subject.Kind: String] = [
         .contact: CapabilityName.contacts, .dialog: CapabilityName.dialogs,
     ]
@@ -23,22 +24,25 @@ package struct RepairNotices: Sendable {
     package mutating func note(_ repairs: [Repair], at now: Instant) {
         for repair in repairs {
             guard let capability = Self.capabilities[repair.subject.kind] else { continue }
+            var delay = Self.delay.usual
             switch repair.reason {
             // Members get these changes from their origins.
-            case .conflict, .protected, .stuck: break
+            case .conflict, .protected, .stuck: continue
             // Members also get most carried changes. These continue while a link is broken, so the notice waits.
-            case .carried: afterPause[capability] = now.nanoseconds + Healer.recent * 1_000_000
-            case .missing, .outdated, .stale, .repeated, .restored:
-                soon[capability] = soon[capability] ?? now.nanoseconds + Self.interval
+            case .carried:
+                afterPause[capability] = now.nanoseconds + Healer.recent * 1_000_000
+                delay = Self.delay.carried
+            case .missing, .outdated, .stale, .repeated, .restored: break
             }
+            latest[capability] = min(latest[capability] ?? .max, now.nanoseconds + delay)
         }
     }
 
     /// Returns the notices that are due. The server forwards each one to its reader.
     package mutating func take(for readers: [Int32], at now: Instant) -> [[UInt8]] {
-        let due = soon.merging(afterPause, uniquingKeysWith: min).filter { $0.value <= now.nanoseconds }.keys.sorted()
+        let due = latest.merging(afterPause, uniquingKeysWith: min).filter { $0.value <= now.nanoseconds }.keys.sorted()
         return due.flatMap { capability in
-            (soon[capability], afterPause[capability]) = (nil, nil)
+            (latest[capability], afterPause[capability]) = (nil, nil)
             var (message, texts, routing) = (GenericMessage(), TextArena(), packets.routing)
             message.tag = texts.add(Self.tag)
             message.message = texts.add("\(routing.destination) \(capability)")

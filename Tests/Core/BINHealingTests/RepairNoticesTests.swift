@@ -39,6 +39,15 @@ import Testing
         #expect(answers == [[], ["7: 1 dialog-dlg-repl", "8: 1 dialog-dlg-repl"]])
     }
 
+    @Test mutating func `carried changes that never pause are told once a minute`() throws {
+        var times: [Int64] = []
+        for second: Int64 in 0...130 {
+            repair(.contact, .carried, at: second * 1000)
+            if try !told(at: second * 1000).isEmpty { times.append(second) }
+        }
+        #expect(times == [60, 121])
+    }
+
     @Test mutating func `repairs that change no copy are not told`() throws {
         repair(.contact, .conflict, at: 0)
         repair(.gateway, .missing, at: 0)
