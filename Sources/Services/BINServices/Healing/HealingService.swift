@@ -189,7 +189,7 @@ final class HealingService: Sendable {
     // MARK: Repairs
 
     private func write(_ place: Place, _ format: RecordPackets, _ own: OwnHost) async throws {
-        var notices = RepairNotices(format)
+        var (notices, isBulk) = (RepairNotices(format), false)
         while true {
             // A member that the server cannot reach reads the records again anyway.
             let readers = settings.readers.filter {
@@ -198,7 +198,7 @@ final class HealingService: Sendable {
             for notice in notices.take(for: readers, at: thread.clock.now) {
                 await own.logs.members.member(in: place.cluster)?.node.pass(notice, to: place.node)
             }
-            if state.act({ $0.size.waiting }) > Repair.batch, await !isSynced(place, own) {
+            if isBulk, await !isSynced(place, own) {
                 // The pause limits the packets that the server gets until the healer knows the state of its sync (CL-92).
                 try await Task.sleep(for: .milliseconds(25))
                 try await noteSyncs(place, own)
@@ -208,6 +208,7 @@ final class HealingService: Sendable {
                     ($0.repairs(limit: Repair.batch, at: $1), $0.awaitsDialogs || $0.expectsLatePackets)
                 }
                 ?? ([], false)
+            isBulk = repairs.count >= Repair.batch
             guard !repairs.isEmpty else {
                 try await Task.sleep(for: .milliseconds(isUrgent ? 20 : 100))
                 continue
