@@ -59,7 +59,7 @@ extension Cluster {
             cluster: options.cluster, node: id, url: try endpoint(address), release: options.release ?? .newest)
         member.nodes = try nodes(servers)
         (member.discoversNodes, member.admitsStrangers) = (true, false)
-        (member.permissions.removesNodes, member.permissions.genericMessages) = (true, true)
+        member.permissions.removesNodes = true
         member.sipAddress = options.sipAddress ?? ""
         var configuration = ClusterNode.Configuration(member: member)
         configuration.listen = try options.bindAddress.map(endpoint)

@@ -215,7 +215,6 @@ package final class LoopbackMembers: SourceObserver {
         var node = NodeConfiguration(node: id, url: end)
         node.addresses = ends.compactMap { IPAddress($0.host) }
         (member.nodes, member.sharesID, member.comesUp) = ([node], true, false)
-        member.permissions.genericMessages = true
         do {
             // The agent would otherwise speak in the name of a server.
             if let listed = server.clusters[cluster]?.peers[row.node]?.url,

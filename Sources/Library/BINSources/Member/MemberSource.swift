@@ -61,7 +61,7 @@ package final class MemberSource: ClusterSource {
             configuration.member.timing.syncTimeout = .seconds(5)
         } else {
             configuration.report(to: feed, keepsTimers: options.keepsTimers)
-            // Agents announce their repairs in generic messages (HE-33).
+            // Generic messages carry the notices of repairs (HE-33), and the messages of scripts.
             configuration.member.permissions.genericMessages = true
         }
         let release = configuration.member.release
