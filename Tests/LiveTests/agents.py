@@ -84,17 +84,15 @@ def start(cluster, node, settings=""):
 
 
 def free_second_cluster(cluster):
-    """A server can get a PONG before it has noted its PING. `settle` frees such links only in the first cluster."""
-    def stuck():
-        return [server for server in cluster.servers for item in server.ask("clusterer_list")["Clusters"]
-                if item["cluster_id"] == 2
-                and any(n["link_state"] != "Up" for n in item["Nodes"] if n["node_id"] in NODES)]
-
+    """`settle` frees stuck links only in the first cluster."""
     for _ in range(8):
-        if not (servers := stuck()):
+        stuck = [(server, peer["node_id"]) for server in cluster.servers
+                 for item in server.ask("clusterer_list")["Clusters"] if item["cluster_id"] == 2
+                 for peer in item["Nodes"] if peer["node_id"] in NODES and peer["link_state"] != "Up"]
+        if not stuck:
             return
-        for enabled in (0, 1):
-            servers[0].ask("clusterer_set_status", cluster_id=2, status=enabled)
+        for server, peer in stuck:
+            server.restart_links([peer], cluster=2)
         time.sleep(4)
 
 

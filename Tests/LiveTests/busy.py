@@ -261,10 +261,7 @@ def a_server_syncs_beside_a_joined_doctor(cluster):
         time.sleep(1)
         server.start()
         time.sleep(3)
-        if server.link(1) == "Probe":
-            # With or without a member, a server can get a PONG before it has noted its PING. This frees its link.
-            for status in (0, 1):
-                server.ask("clusterer_set_status", cluster_id=1, status=status)
+        server.free_links([1])
         wait("it syncs", lambda: server.users() == cluster.phones.users and server.calls() == cluster.phones.calls)
 
 

@@ -116,12 +116,8 @@ def restart(cluster, dice, server):
 def free_links(cluster):
     for _ in range(5):
         time.sleep(3)
-        stuck = [one for one in cluster.servers if one.link(3 - one.node) != "Up"]
-        if not stuck:
+        if not any(server.free_links((1, 2)) for server in cluster.servers):
             break
-        # A server can get a PONG before it has noted its PING. This frees its link.
-        for status in (0, 1):
-            stuck[0].ask("clusterer_set_status", cluster_id=1, status=status)
 
 
 def disturb(cluster, tool, faults):

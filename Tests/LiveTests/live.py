@@ -104,6 +104,18 @@ class Server:
         nodes = self.ask("clusterer_list")["Clusters"][0]["Nodes"]
         return next((other["link_state"] for other in nodes if other["node_id"] == node), None)
 
+    def restart_links(self, peers, cluster=1):
+        """A server can get a PONG before it has noted its PING (CL-90). This frees the link, but can block a sound one."""
+        for peer in peers:
+            for status in (0, 1):
+                self.ask("clusterer_set_status", cluster_id=cluster, node_id=peer, status=status)
+
+    def free_links(self, peers):
+        """Restarts those links to `peers` that are not up, and returns their peers."""
+        stuck = [peer for peer in peers if peer != self.node and self.link(peer) != "Up"]
+        self.restart_links(stuck)
+        return stuck
+
     def is_synced(self):
         capabilities = self.ask("clusterer_list_cap")["Clusters"][0]["Capabilities"]
         return any(capability["name"] == CAPABILITY and capability["state"] == "Ok" for capability in capabilities)

@@ -159,8 +159,8 @@ class Cluster(live.Cluster):
         for _ in range(4):
             with contextlib.suppress(AssertionError):
                 return wait("the servers are linked", lambda: not self.unlinked(), 10)
-            for server, status in itertools.product(self.unlinked(), (0, 1)):
-                server.ask("clusterer_set_status", cluster_id=1, status=status)
+            for server in self.servers:
+                server.free_links(server.peers)
 
     def unlinked(self):
         return [

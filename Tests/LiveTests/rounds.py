@@ -44,22 +44,21 @@ class Cluster(busy.Cluster):
 
     def settle(self):
         """Waits until the running servers are linked and synced."""
-        def stuck():
-            running = self.running()
-            # A server of 4.0 that has missed a quick restart tells the new run nothing, so that one finds no donor.
-            lacks_donor = not all(server.is_synced() for server in running)
-            return [one for one in running
-                    if lacks_donor or any(one.link(other.node) != "Up" for other in running if other != one)]
+        running = self.running()
+        nodes = [server.node for server in running]
+
+        def is_settled():
+            return all(one.is_synced() and all(one.link(n) == "Up" for n in nodes if n != one.node) for one in running)
 
         for _ in range(8):
             with contextlib.suppress(AssertionError):
                 # A seed becomes a donor after five to six seconds. Freeing links then can lose a sync request.
-                wait("linked", lambda: not stuck(), 10)
+                wait("linked", is_settled, 10)
                 break
-            # A server can get a PONG before it has noted its PING. This frees its link.
-            for server in stuck():
-                for status in (0, 1):
-                    server.ask("clusterer_set_status", cluster_id=1, status=status)
+            if not [peer for server in running for peer in server.free_links(nodes)]:
+                # A server of 4.0 that has missed a quick restart tells the new run nothing, so that one finds no donor.
+                for server in running:
+                    server.restart_links(node for node in nodes if node != server.node)
         wait("the servers are synced", lambda: all(server.is_synced() for server in self.running()), 60)
 
 
