@@ -12,7 +12,7 @@ extension ManagementClient {
         let home = environmentVariable("HOME").map { ["\($0)/.opensips-cli.cfg"] } ?? []
         let files = home + ["/etc/opensips-cli.cfg", "/etc/opensips/opensips-cli.cfg"]
         let found = await BlockingWork.run { _ in
-            files.lazy.compactMap { path in
+            files.compactMap { path in
                 (try? WholeFile(path).contents(upTo: 1 << 20)).map { (path: path, settings: CLISettings($0)) }
             }.first
         }

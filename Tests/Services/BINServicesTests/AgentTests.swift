@@ -146,6 +146,14 @@ import Testing
         #expect(!step.isActive && step.next?.contains(line) == true && step.cost?.contains("reload") == !isDynamic)
     }
 
+    @Test func `an obstacle that ends while it is read is reported once`() {
+        let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
+        let row = LoopbackRow(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))
+        var reasons = ["the agent has just joined"]
+        let step = steps.row(of: 1, [1: ClusterListing()], used: [1: row], beside: []) { _ in reasons.popLast() }
+        #expect(step.state == "the agent has just joined")
+    }
+
     @Test func `a mirror that is not current is a blind spot`() {
         var parts = AgentConsole.Parts()
         #expect(parts.blindSpots.isEmpty)

@@ -182,7 +182,7 @@ package final class LogFeed: Sendable {
         }
         guard isUsed else {
             // The reasons of the traffic recommend a member, which this agent has.
-            let plain = ClusterGap("the traffic of node \(own) shows no changes at present", node: own)
+            let plain = ClusterGap("the capture may miss changes of node \(own) at present", node: own)
             return traffic.map { if !rows.isEmpty, case .gap(_, let kinds) = $0 { .gap(plain, kinds) } else { $0 } }
                 + waits
         }
@@ -215,7 +215,7 @@ package final class LogFeed: Sendable {
         for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
         var addresses: [Int32: IPAddress] = [:]
         for (id, peer) in peers { addresses[id] = peer.url.flatMap { IPAddress($0.host) } }
-        addresses[own] = server.clusters.keys.lazy.compactMap(members.member(in:)).first.flatMap {
+        addresses[own] = server.clusters.keys.compactMap(members.member(in:)).first.flatMap {
             IPAddress($0.server.host)
         }
         for (node, packet) in changes {

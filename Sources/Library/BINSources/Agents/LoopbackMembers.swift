@@ -110,7 +110,8 @@ package final class LoopbackMembers: SourceObserver {
     /// Why the log lacks changes at present; nil if it is complete.
     var obstacle: String? {
         guard let server = state.act({ $0.server }) else { return "the server has not answered yet" }
-        return Set(Kind.allCases.compactMap(server.cluster(sharing:))).sorted().lazy.compactMap(obstacle(in:)).first
+        // A lazy `compactMap` would ask twice, and trap if the obstacle ends in between.
+        return Set(Kind.allCases.compactMap(server.cluster(sharing:))).sorted().compactMap(obstacle(in:)).first
     }
 
     func page(from next: Int64?) -> ChangePage { state.act { $0.log.page(from: next, at: uptime) } }

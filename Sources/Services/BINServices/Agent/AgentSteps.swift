@@ -73,7 +73,7 @@ struct AgentSteps: Sendable {
             return Step(name: "row", isActive: false, state: "switched off in the configuration file")
         }
         guard let (cluster, listing) = clusters.filter({ used[$0.key] == nil }).min(by: { $0.key < $1.key }) else {
-            let reason = clusters.keys.sorted().lazy.compactMap(obstacle).first
+            let reason = clusters.keys.sorted().compactMap(obstacle).first
             let rows = Set(used.values.map(\.description)).sorted().listed
             guard let reason else {
                 return Step(name: "row", isActive: true, state: "a member of its server as \(rows)")
