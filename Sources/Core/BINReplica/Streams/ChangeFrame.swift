@@ -4,7 +4,7 @@ import BINWire
 /// A change in the binary form in which agents send it to the library (PG-8). Unlike JSON, it keeps every field.
 package struct ChangeFrame: Sendable {
     package let change: ClusterChange
-    package let details: ChangeDetails
+    package internal(set) var details: ChangeDetails
     /// The bytes of the changed record.
     let record: [UInt8]
 

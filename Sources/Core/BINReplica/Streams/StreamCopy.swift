@@ -4,7 +4,7 @@ import BINWire
 /// Joins the streams of several connections, to any agents, into one. It does no I/O and reads no clock.
 ///
 /// It keeps the records that the program has got. If an agent cannot continue the stream, and sends its state instead, the
-/// program gets only the difference.
+/// program gets only the difference. A stale state can lack any record, so its removals wait until the stream is current.
 package struct StreamCopy: Sendable {
     /// The place from which to go on; nil to begin with the state.
     package private(set) var cursor: ChangeCursor?
@@ -26,6 +26,9 @@ package struct StreamCopy: Sendable {
 
     package var isStale: Bool { lastMark?.name == .stale }
 
+    /// The cursor for the program. If it restarts before the end of a comparison, it must get the state again.
+    private var safeCursor: ChangeCursor? { former == nil ? cursor : comparedSince }
+
     package mutating func connect() {
         if needsCopy { records = [:] } else if cursor == nil { beginComparing() }
     }
@@ -34,13 +37,15 @@ package struct StreamCopy: Sendable {
     package mutating func noteLoss(_ gap: ClusterGap, at now: ReplicaTime, into list: inout ChangeList) {
         guard !isStale else { return }
         var details = ChangeDetails(time: now, notBefore: cursor?.time)
-        (details.cursor, lastMark) = (cursor, .stale(gap))
+        (details.cursor, lastMark) = (safeCursor, .stale(gap))
         list.append(.stale(gap), details)
     }
 
     package mutating func take(_ frame: ChangeFrame, into list: inout ChangeList) {
         cursor = frame.details.cursor ?? cursor
         guard let record = frame.change.record else { return take(mark: frame.change, frame.details, into: &list) }
+        var frame = frame
+        if former != nil { frame.details.cursor = comparedSince }
         let key = Self.key(of: record)
         if frame.change.isEnd {
             let wasKnown = (records.removeValue(forKey: key) ?? former?.removeValue(forKey: key)) != nil
@@ -54,7 +59,7 @@ package struct StreamCopy: Sendable {
             if record.kind == .dialog { noteEnd(of: key, at: frame.details.time) }
             return list.append(frame.change, frame.details)
         }
-        if former != nil { return compare(record, key, frame, into: &list) }
+        if former != nil, records[key] == nil { return compare(record, key, frame, into: &list) }
         let isNew = records.updateValue(frame.record, forKey: key) == nil && !needsCopy
         if !frame.details.isSilent { list.append(isNew ? .added(record) : frame.change, frame.details) }
     }
@@ -86,16 +91,19 @@ package struct StreamCopy: Sendable {
             beginComparing()
         } else if details.endsState {
             needsCopy = false
+        }
+        if mark == .current || details.endsState && former?.isEmpty == true {
             endComparing(at: details.time, into: &list)
         }
+        if former != nil { details.cursor = comparedSince }
         guard mark != lastMark || details.isReset else { return }
         lastMark = mark
         list.append(mark, details)
     }
 
     private mutating func beginComparing() {
+        comparedSince = former == nil ? cursor : comparedSince ?? cursor
         former = exchange(&records, with: [:]).merging(former ?? [:]) { latest, _ in latest }
-        comparedSince = cursor
     }
 
     private mutating func endComparing(at time: ReplicaTime, into list: inout ChangeList) {
