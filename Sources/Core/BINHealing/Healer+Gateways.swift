@@ -9,6 +9,8 @@ extension Healer {
         var tookTagAt: Int64?
         /// The failures that the server saw while no other agent was in reach.
         var withheld: Set<RecordVersion.Key> = []
+        /// The uptimes at which the server saw its present failures.
+        var failedAt: [RecordVersion.Key: Int64] = [:]
         /// The gateways that worked in the latest sync.
         var working: Set<RecordVersion.Key> = []
         /// The uptime since which another agent is in reach.
@@ -54,13 +56,25 @@ extension Healer {
     mutating func withholds(_ version: RecordVersion) -> Bool {
         guard version.kind == .gateway else { return false }
         probing.withheld.remove(version.key)
+        probing.failedAt[version.key] = version.gatewayState == .failed ? uptime : nil
         guard version.gatewayState == .failed, probing.inReachSince == nil else { return false }
         return probing.withheld.insert(version.key).inserted
     }
 
+    /// Withholds the latest failures. A probe can fail before the agent notices that it reaches no other.
+    private mutating func withholdRecentFailures() {
+        for (key, time) in exchange(&probing.failedAt, with: [:])
+        where uptime - time < Self.recent && ledger[key].map({ isOwnObservation($0) && $0.state == .live }) == true {
+            probing.withheld.insert(key)
+            change(ids.id(of: key), to: .abandoned)
+        }
+    }
+
     /// Passes a withheld failure on once the server has probed again, or if calls have another way.
     mutating func releaseFailures() {
-        probing.inReachSince = peers.values.contains(where: isCurrent) ? probing.inReachSince ?? uptime : nil
+        let isInReach = peers.values.contains(where: isCurrent)
+        if !isInReach, probing.inReachSince != nil { withholdRecentFailures() }
+        probing.inReachSince = isInReach ? probing.inReachSince ?? uptime : nil
         guard let since = probing.inReachSince, !probing.withheld.isEmpty else { return }
         let isHarmless = probing.withheld.count == 1 && !probing.working.isSubset(of: probing.withheld)
         guard isHarmless || uptime - since > Self.probingRound else { return }

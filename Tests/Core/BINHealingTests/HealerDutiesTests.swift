@@ -64,13 +64,13 @@ import Testing
     }
 
     /// Returns two servers in a split, in which the first one has given its two gateways these flags.
-    private func split(flags: [Int32]) -> Pair {
+    private func split(flags: [Int32], after seconds: Double = 6) -> Pair {
         var pair = Pair()
         pair.gateways = Array(repeating: [gateway("a", flags: 0), gateway("b", flags: 0)], count: 2)
         pair.agents[0]?.note(tags: ["vip"])
         pair.agents[1]?.note(tags: [])
         pair.link(false)
-        pair.run(6)
+        pair.run(seconds)
         pair.gateways[0] = [gateway("a", flags: flags[0]), gateway("b", flags: flags[1])]
         for (packet, flag) in zip(pair.gateways[0], flags) where flag != 0 { pair.change(at: 0) { _ in [packet] } }
         pair.run(5)
@@ -85,8 +85,9 @@ import Testing
         #expect(Set(pair.repairs.map(\.action)) == [action] && pair.repairs.allSatisfy { $0.origin == 1 })
     }
 
-    @Test func `a host that was cut off takes the gateways from no other before it has probed again`() {
-        var pair = split(flags: [4, 4])
+    @Test(arguments: [0.2, 2, 6])
+    func `a host that was cut off takes the gateways from no other before it has probed again`(seconds: Double) {
+        var pair = split(flags: [4, 4], after: seconds)
         pair.link(true)
         pair.run(35)
         #expect(pair.repairs.isEmpty)
