@@ -181,18 +181,11 @@ import Testing
         #expect(cluster.findings().map(\.summary) == ["Node 1 reaches no other node."])
     }
 
-    @Test func `a host that reaches no other shows no link as up, whatever its server says`() {
-        var cluster = cluster(asking: [1]) { _, _, report, _ in report.links = [2: "Up", 3: "Up"] }
-        #expect(ClusterPicture(cluster).links.first?.state == .up)
-        var repetitions = Attempts(at: time(2))
-        for second in 3...4 { repetitions.add(time(second)) }
-        for peer: Int32 in [2, 3] {
-            cluster.connections[NodePair(1, peer), default: ObservedConnections()].unacknowledged = repetitions
-            cluster.nodes[peer]?.lastSign = time(2)
+    @Test func `a host that has just lost all links shows none as up`() {
+        let cluster = cluster(asking: [1]) { _, round, report, _ in
+            report.links = round < 2 ? [2: "Up", 3: "Up"] : [2: "Probe", 3: "Probe"]
         }
-        let picture = ClusterPicture(cluster)
-        #expect(picture.findings.map(\.summary).contains("Node 1 reaches no other node."))
-        #expect(picture.links.map(\.state) == [.down, .down])
+        #expect(ClusterPicture(cluster).links.map { "\($0.pair) \($0.state)" } == ["1 → 2 down", "1 → 3 down"])
     }
 
     @Test func `the rows of a list are named by the objects around them`() throws {

@@ -71,11 +71,9 @@ public struct ClusterPicture: Sendable {
         if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
         let stopped = Set(findings.filter { $0.rule == "node-down" }.compactMap(\.place.node))
         // A member knows at once which nodes it reaches.
-        var reached = snapshot.map {
+        let reached = snapshot.map {
             Set($0.nodes.filter { $0.nextHop != nil }.map(\.node)).union(cluster.live.servers.keys)
         }
-        // A server that is cut off calls its links up until their timeouts.
-        if cluster.live.isPassive, let isolated = cluster.isolatedNode { reached = [isolated] }
         let isLive = snapshot != nil || cluster.live.isPassive
         let guests = isLive ? Set(cluster.roles.filter { $0.value == .observer }.keys) : []
         let ids = cluster.ids.filter { !guests.contains($0) }
@@ -88,13 +86,15 @@ public struct ClusterPicture: Sendable {
         }
         // No PING is answered if packets get lost in one direction, so the links alone do not show it.
         let oneWay = Set(findings.filter { $0.rule == "one-way-link" }.compactMap(\.place.link))
-        let running = Set(nodes.filter(\.isRunning).map(\.id))
+        // A node counts as running for some seconds after the servers have lost their last link to it.
+        let unreached = cluster.live.isPassive ? Array(cluster.live.unreached.keys) : []
+        let linkable = Set(nodes.filter(\.isRunning).map(\.id)).subtracting(unreached)
         let unanswered = Set(cluster.unansweredLinks.map(\.pair))
         var pairs: Set<NodePair> = []
         if isLive {
             // Two nodes that are out of reach may well reach each other.
             for from in ids {
-                for to in ids where from < to && !running.isDisjoint(with: [from, to]) {
+                for to in ids where from < to && !linkable.isDisjoint(with: [from, to]) {
                     pairs.insert(NodePair(from, to))
                 }
             }
@@ -111,7 +111,7 @@ public struct ClusterPicture: Sendable {
                 oneWay.isDisjoint(with: directions)
                 ? directions.filter { !cluster.works($0, isLive: isLive, unanswered) }
                 : directions.filter(oneWay.contains).suffix(1)
-            let areRunning = running.isSuperset(of: [pair.from, pair.to])
+            let areRunning = linkable.isSuperset(of: [pair.from, pair.to])
             let trips = cluster.links.values.flatMap { [$0[pair]?.roundTrip, $0[pair.reversed]?.roundTrip] }
             links.append(
                 Link(
