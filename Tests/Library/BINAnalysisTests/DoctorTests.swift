@@ -264,6 +264,13 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(places(cluster) == ["clocks-differ": Finding.Place(node: 2)])
     }
 
+    @Test func `an update that a cut has delayed does not outweigh a punctual registration`() {
+        var node = ObservedCluster.Node(id: 2)
+        node.clockOffset = -24.5
+        node.clock.note(1_800_000_000, at: CaptureTime(nanosecondsSinceEpoch: 1_800_000_000_500_000_000))
+        #expect(node.likeliestClockOffset.map { abs($0) < 1 } == true)
+    }
+
     @Test func `a node that is cut off from all others is one finding`() {
         var cluster = cluster(1, 2, 3)
         for pair in [NodePair(1, 3), NodePair(3, 1), NodePair(2, 3), NodePair(3, 2)] {

@@ -132,7 +132,7 @@ extension ClusterObserver {
             let captured = capture.node(at: address)
             node.isIDCertain = captured?.isNumbered == true
             node.address = address
-            node.clockOffset = node.clockOffset ?? node.clock.offset
+            node.clockOffset = node.likeliestClockOffset
             node.port = listeningPorts[address]
             node.firstSign = signs[address]?.first
             node.lastSign = signs[address]?.last

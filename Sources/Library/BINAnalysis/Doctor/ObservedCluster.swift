@@ -53,6 +53,8 @@ public struct ObservedCluster: Sendable {
         /// The number of seconds by which the clock of the node is ahead of the observer's.
         public var clockOffset: Double?
         var clock = ClockSamples()
+        /// The offset that updates and records show together. Packets can be late, but not early.
+        var likeliestClockOffset: Double? { [clockOffset, clock.offset].compactMap(\.self).max() }
         /// The capabilities of which the node sent data.
         var sent: Set<String> = []
         /// The complete lists of capabilities that the node announced, by cluster id.
