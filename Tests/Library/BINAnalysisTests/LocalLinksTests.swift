@@ -1,9 +1,10 @@
-import BINAnalysis
 import BINCapture
 import BINMessages
 import BINWire
 import ManagementProtocol
 import Testing
+
+@testable import BINAnalysis
 
 @Suite struct LocalLinksTests {
     private func time(_ second: Int) -> CaptureTime {
@@ -54,6 +55,16 @@ import Testing
         #expect(try findings(senders: [1, 2]) == ["stalled-link [1, 3]"])
         #expect(try findings(senders: []) == [])
         #expect(try findings(senders: [1, 2]) { $0.noteGap(at: $1) } == [])
+    }
+
+    @Test func `a pause of the observer is not a silence of the peers`() {
+        var (links, report) = (LocalLinks(of: 1), ServerReport(at: time(0)))
+        report.links = [2: "Up"]
+        links.note(report)
+        for second in [0, 16] { links.notePacket(of: 1, at: time(second)) }
+        #expect(links.stalls(at: time(16)).isEmpty)
+        for second in 17...32 { links.notePacket(of: 1, at: time(second)) }
+        #expect(links.stalls(at: time(32)).map(\.text) == ["no packet for 16 s"])
     }
 
     @Test func `a peer that refuses connections is down, although the server calls it up`() throws {

@@ -16,6 +16,8 @@ package struct LocalLinks: Sendable {
 
     /// The silence that counts as a stall, in seconds. By default, an idle server sends a PING every four.
     package static let silenceLimit = 15.0
+    /// The silence of the server itself that shows a gap in the capture, in seconds.
+    private static let blindLimit = 10.0
     /// The time for which TCP may be blocked, in seconds.
     private static let blockLimit = 3.0
 
@@ -28,7 +30,11 @@ package struct LocalLinks: Sendable {
     }
 
     mutating func notePacket(of sender: Int32, at time: CaptureTime) {
-        if sender == node { lastOwnPacket = time }
+        if sender == node {
+            // The kernel's count of lost frames is read later than the frames that follow them.
+            if lastOwnPacket.map({ time.seconds(since: $0) > Self.blindLimit }) == true { noteGap(at: time) }
+            lastOwnPacket = time
+        }
         if let since = silentSince[sender] { silentSince[sender] = max(since, time) }
     }
 
