@@ -2,6 +2,7 @@ import BINMessages
 import BINTransport
 import BINWire
 import ClusterProtocol
+import NIOCore
 
 // The connections of a node that has a `LinkObserver`: their breaks, and their renewal after a cut.
 
@@ -16,7 +17,8 @@ extension ClusterNode {
         senderConnections[node] = known.filter { $0 !== connection }.suffix(15) + [connection]
         guard !known.contains(where: { $0 === connection }) else { return }
         explainClose(by: node)
-        noteBreak(.other, of: node)
+        let isOutgoing = connection.remoteAddress.port == member.url(of: node)?.port
+        noteBreak(isOutgoing ? .outgoing : .other, of: node)
     }
 
     /// Enlarges the receive buffers of the connections from a node for a sync, or resets them.

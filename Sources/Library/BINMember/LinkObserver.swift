@@ -20,7 +20,7 @@ package protocol LinkObserver: Sendable {
 
 /// The way in which the exchange with a node was interrupted.
 package enum LinkBreak: Sendable {
-    /// The connection to the node has closed, or its link has come up. Its own packets use another connection.
+    /// The connection to the node has closed or is new, or its link has come up. Its own packets use another connection.
     case outgoing
     /// The node has ended the link itself, after all its data.
     case leave
