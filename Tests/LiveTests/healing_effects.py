@@ -112,11 +112,20 @@ class Phones(phones.Phones):
         super().send(lines, server)
 
 
+def without_early_sweeps(events):
+    """A new AoR and its contact come in two packets. If the server's timer runs in between, it deletes the AoR once."""
+    by_aor = collections.defaultdict(str)
+    for event in events:
+        by_aor[event.split()[1]] += event + "\n"
+    sweep = r"(E_UL_AOR_INSERT .*\n)E_UL_AOR_DELETE .*\n(?=\1E_UL_CONTACT_INSERT )"
+    return [event for text in by_aor.values() for event in re.sub(sweep, "", text).splitlines()]
+
+
 def effects(cluster):
     """Counts the events, SQL writes, rows and SIP requests of all servers."""
     found = collections.Counter(cluster.phones.requests)
     for server in cluster.servers:
-        lines = re.findall(r"effect (.*)", Path(server.log.name).read_text(errors="replace"))
+        lines = without_early_sweeps(re.findall(r"effect (.*)", Path(server.log.name).read_text(errors="replace")))
         lines += re.findall(r"ERROR:db_sqlite.*", Path(server.log.name).read_text(errors="replace"))
         with contextlib.closing(sqlite3.connect(f"{server.directory}.db")) as store:
             lines += [text for text, in store.execute("SELECT text FROM writes")]

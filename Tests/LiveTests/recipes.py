@@ -404,7 +404,8 @@ def values_of_scripts_are_quick_and_stay_text(cluster):
     wait("the long ones are counted", lambda: metric(1, 'bin_state_writes_refused_total{reason="too_long"}') == 3, 3)
     for number in range(9990):
         outside.write(1, f"many{number}", number)
-        if number % 500 == 0:
+        # Each key costs two or three commands, and a busy machine manages fewer than 100 per second.
+        if number % 100 == 0:
             wait("the keys arrive", lambda number=number: outside.read(2, f"state/many{number}"))
     wait("all have arrived", lambda: outside.read(2, "state/many9989") == "9989")
     for _ in range(4):
