@@ -198,8 +198,8 @@ public final class ClusterDoctor: Sendable {
         // A server that does not answer fails again in its list, and the others are compared without it.
         let counts = try? await nodes.concurrentMap { [source] in try? await source.longList(of: kind, on: [$0]) }
         guard counts?.contains(where: { $0 != nil }) == true else { return nil }
-        return "listing more than \(ManagementClient.casualListLimit) delays SIP"
-            + (kind == .contact ? "; diff does it" : "")
+        return "listing more than \(ManagementClient.casualListLimit) records delays SIP"
+            + (kind == .contact ? "; the command 'diff' lists them all the same" : "")
     }
 }
 
