@@ -7,7 +7,7 @@ package enum SIPSyntax {
     /// The parameters of push notifications, which need a value.
     private static let pushParameters = ["pn-prid", "pn-param", "pn-purr"]
 
-    package static func isURI(_ text: String) -> Bool { isURI(Array(text.utf8)[...]) }
+    package static func isURI(_ text: String) -> Bool { isURI(text.wireBytes[...]) }
 
     private static func isURI(_ bytes: Bytes) -> Bool {
         guard bytes.allSatisfy({ $0 > 0x20 }), let (scheme, rest) = bytes.cut(at: ":") else { return false }
@@ -82,7 +82,7 @@ package enum SIPSyntax {
 
     /// Returns whether a text has hops such as `"name" <URI>;key=value`, with commas between them.
     package static func isPath(_ text: String) -> Bool {
-        var rest = Array(text.utf8)[...]
+        var rest = text.wireBytes[...]
         guard rest.allSatisfy({ $0 >= 0x20 || $0 == UInt8(ascii: "\t") }) else { return false }
         repeat {
             rest.skipSpaces()
