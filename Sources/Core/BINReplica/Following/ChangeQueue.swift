@@ -13,6 +13,8 @@ package struct ChangeQueue: Sendable {
     let isDetailed: Bool
     /// The time until which the reader waits in silence for the first state; nil after it has got something.
     var quietUntil: Duration?
+    /// The results of checks, and the changes before each. They precede `changes`.
+    private var earlier: [Batch] = []
     private var changes: [ClusterChange] = []
     private var details: [ChangeDetails] = []
     private var bytes = 0
@@ -46,9 +48,22 @@ package struct ChangeQueue: Sendable {
                     time: clock.now, notBefore: staleSince, node: node, previous: previous, isReplaced: isReplaced))
             bytes += previous?.size ?? 300
         }
-        guard bytes > limit else { return }
+        if bytes > limit { overflow(at: copy replica, clock) }
+    }
+
+    /// Notes that a read has replaced the records.
+    ///
+    /// A current reader with details must get each later change as it came. A difference would hide a short call.
+    mutating func replace(_ old: Replica, by new: Replica, _ clock: ChangeClock) {
+        guard isDetailed, lastMark == .current, !isBehind else { return fallBehind(at: old) }
+        // Each difference keeps two snapshots.
+        guard earlier.count < 2 * kinds.count else { return overflow(at: old, clock) }
+        earlier += [takeChanges(), difference(from: old, to: new, clock)].compactMap(\.self)
+    }
+
+    private mutating func overflow(at replica: Replica, _ clock: ChangeClock) {
         mark(ClusterGap("the changes were not read in time"), clock)
-        fallBehind(at: copy replica)
+        fallBehind(at: replica)
     }
 
     /// Tells the reader whether its copy is current, unless it knows.
@@ -66,18 +81,26 @@ package struct ChangeQueue: Sendable {
     }
 
     /// Stops queueing until the reader has taken all queued changes.
-    mutating func fallBehind(at replica: Replica) { snapshot = snapshot ?? replica }
+    private mutating func fallBehind(at replica: Replica) { snapshot = snapshot ?? replica }
 
     /// Returns the next batch; nil if the reader has everything.
     mutating func take(towards replica: borrowing Replica, gap: ClusterGap?, _ clock: ChangeClock) -> Batch? {
         quietUntil = nil
-        if !changes.isEmpty {
-            bytes = 0
-            return .changes(exchange(&changes, with: []), details: exchange(&details, with: []))
-        }
+        if !earlier.isEmpty { return earlier.removeFirst() }
+        bytes = 0
+        if let batch = takeChanges() { return batch }
         guard let old = snapshot.take() else { return nil }
-        let common = isDetailed ? ChangeDetails(time: clock.now, notBefore: staleSince, wasFound: true) : nil
+        let batch = difference(from: old, to: copy replica, clock)
         mark(gap, clock)
-        return .difference(ReplicaDifference(from: old, to: copy replica, of: kinds, details: common))
+        return batch
+    }
+
+    private mutating func takeChanges() -> Batch? {
+        changes.isEmpty ? nil : .changes(exchange(&changes, with: []), details: exchange(&details, with: []))
+    }
+
+    private func difference(from old: Replica, to new: Replica, _ clock: ChangeClock) -> Batch {
+        let common = isDetailed ? ChangeDetails(time: clock.now, notBefore: staleSince, wasFound: true) : nil
+        return .difference(ReplicaDifference(from: old, to: new, of: kinds, details: common))
     }
 }

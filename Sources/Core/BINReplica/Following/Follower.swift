@@ -298,8 +298,11 @@ package struct Follower: Sendable {
     }
 
     private mutating func adopt(_ kind: Kind, of other: Replica) {
-        for (reader, queue) in queues where queue.kinds.contains(kind) { queues[reader]?.fallBehind(at: replica) }
+        let old = replica
         replica.adopt(kind, of: other)
+        for (reader, queue) in queues where queue.kinds.contains(kind) {
+            queues[reader]?.replace(old, by: replica, clock)
+        }
     }
 
     /// Calls the copy current without a read, because the source knows that no server has a better one.
