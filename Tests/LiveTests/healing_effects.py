@@ -154,6 +154,9 @@ def play(cluster, heal, pause, auto_sync):
         sip.request(node, "REGISTER", name, f"Expires: {expires}", call_id=f"{name}-{boots}")
         wait("the servers have the same contacts", lambda: len({str(s.contacts()) for s in cluster.servers}) == 1)
 
+    def is_everywhere(call):
+        return all(call in server.calls() for server in cluster.servers)
+
     def act(number):
         for step in range(3):
             for name, changes in stories.items():
@@ -161,7 +164,7 @@ def play(cluster, heal, pause, auto_sync):
                 if pause < 1:
                     for change in changes[1:] * (step == 0):
                         register(f"quick-{name}{number}", **change)
-            calls.append(sip.call(dice.choice((1, 2))))
+            calls.append(sip.call(dice.choice((1, 2)), may_confirm=is_everywhere))
             node, _, name, route = dice.choice(calls)
             time.sleep(0.2)
             sequence = sip.request(node, "INVITE", name, route)["CSeq"].split()[0]

@@ -32,6 +32,12 @@ def wait(description, condition, seconds=20):
         time.sleep(0.1)
 
 
+def has_processes(group):
+    """Zombies do not count: they have no files, and the first process of a container may never collect them."""
+    states = subprocess.run(["ps", "-o", "state=", "-s", str(group)], capture_output=True, text=True).stdout
+    return bool(set(states.split()) - {"Z"})
+
+
 class Server:
     """An OpenSIPS server that shares its registrations with one other server."""
 
@@ -89,6 +95,8 @@ class Server:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()
+            # Children that are still ending keep the ports.
+            wait(f"the processes of server {self.node} end", lambda: not has_processes(self.process.pid))
             self.process = None
 
     def ask(self, method, **parameters):

@@ -6,7 +6,7 @@ import socket
 import threading
 import time
 
-from live import address
+from live import address, wait
 
 HOST = address(100)
 
@@ -77,13 +77,14 @@ class Phones:
         self.request(node, "REGISTER", name, "Expires: 3600")
         self.users.add(name)
 
-    def call(self, node, ending=""):
-        """Sets up a call, and returns the arguments of its BYE."""
+    def call(self, node, ending="", may_confirm=lambda name: True):
+        """Sets up a call, and returns the arguments of its BYE. The ACK waits for `may_confirm`."""
         name = f"call{next(self.numbers)}{ending}"
         answer = self.request(node, "INVITE", name)
         route = f"Route: {answer['Record-Route']}"
         # Servers can apply two packets about one dialog in the wrong order if they follow each other closely.
         time.sleep(0.004)
+        wait(f"{name} may be confirmed", lambda: may_confirm(name))
         self.request(node, "ACK", name, route, number=answer["CSeq"].split()[0])
         self.calls.add(name)
         return node, "BYE", name, route
