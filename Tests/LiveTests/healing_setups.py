@@ -185,7 +185,7 @@ def check_healing(cluster, weight=1, warnings=()):
 
 
 def check_refusal(cluster, cause, nodes=NODES, more=lambda: None):
-    """Splits once. The agents of `nodes` must name `cause`, and write nothing. `more` makes further changes."""
+    """Splits once. The agents of `nodes` must name `cause`, and write no record. `more` makes further changes."""
     def expect_cause():
         expect(f"the agents say '{cause}'", lambda: [
             (node, text) for node in nodes if not re.search(cause, text := obstacle(node) or "no obstacle")], lasting=2)
@@ -211,7 +211,9 @@ def check_refusal(cluster, cause, nodes=NODES, more=lambda: None):
         phones = {record[0] for record in former} & {key[0] for key in cluster.phones.contacts}
         lost = (former & truth) - own | phones - {record[0] for record in own}
         faults += [f"server {server.node} has lost {lost}"] * bool(lost)
-    assert not faults and not written(nodes), f"{faults}; written: {written(nodes)}"
+    # Freeing a link changes no record (HE-29).
+    writes = [repair for repair in written(nodes) if repair[4] != "stuck"]
+    assert not faults and not writes, f"{faults}; written: {writes}"
     assert not any(user.startswith("new-cut2") for user in cluster.servers[0].users()), "the cut leaks"
 
 
