@@ -101,7 +101,7 @@ final class OtherHosts: Sendable {
         }
         if own.isBusy {
             picture.blindSpots.append(
-                "the links and tags of node \(own.node), because its management interface is busy with a list")
+                "the links and tags of node \(own.node), because \(OwnHost.busyReason)")
         }
         if uptime < .seconds(LocalLinks.silenceLimit + 5) {
             picture.blindSpots.append("silent nodes, because the agent has just started")

@@ -63,6 +63,8 @@ final class OwnHost: SourceObserver {
     /// Whether a list has blocked the management interface for so long that the server's latest answer is outdated.
     var isBusy: Bool { report.listing != nil && latest.act { $0.map { .now - $0.time > .seconds(15) } ?? false } }
 
+    static let busyReason = "its management interface has given no answer for 15 s, as during a long list"
+
     /// Whether changes arrive faster than this agent can process them.
     var isBehind: Bool { console.doctor.copies.isBehind || healing?.thread.isBehind == true }
 
@@ -176,7 +178,7 @@ final class OwnHost: SourceObserver {
     @Sendable func answer(_ request: AgentMessage.Content) async -> AgentMessage.Content {
         do {
             switch request {
-            case .askReport where isBusy: return .refusal("its management interface is busy with a list")
+            case .askReport where isBusy: return .refusal(Self.busyReason)
             case .askReport: return .report(report)
             case .askReading:
                 if logs.isUsed { console.requestCheck() }

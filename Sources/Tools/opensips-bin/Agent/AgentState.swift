@@ -32,7 +32,8 @@ struct AgentState: Sendable {
             }
             guard answer.status != .unauthorized else {
                 throw CommandFailure(
-                    "the agent at http://\(call.server) needs its token: name the file with --token-file")
+                    "the agent at http://\(call.server) needs its token: "
+                        + "name its file as 'token-file' below 'agent' in the configuration file")
             }
             guard answer.status == .ok, let object = try? JSONParser.parse(answer.body),
                 name != "nodes" || object["view"]?["others"] != nil
