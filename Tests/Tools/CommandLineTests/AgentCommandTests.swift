@@ -53,9 +53,8 @@ import Testing
         try #require(rename(host.server.fifo, host.server.fifo + ".away") == 0)
         let agent = try host.start()
         #expect(await happens { await host.get("/healthz").text.contains("no server found") })
-        #expect(
-            await host.get("/metrics").text.contains(
-                #"bin_doctor_findings{rule="silent-server",severity="critical"} 1"#))
+        let metric = #"bin_doctor_findings{rule="silent-server",severity="critical"} 1"#
+        #expect(await happens { await host.get("/metrics").text.contains(metric) })
         let waiting = try await host.run("status")
         #expect(waiting.status == 3 && waiting.output.contains("silent-server"), "\(waiting)")
         let diff = try await host.run("diff")
