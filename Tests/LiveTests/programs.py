@@ -28,7 +28,7 @@ import members
 import publishing
 from agents import NODES, get, wait_for_health
 from live import Tool, address, wait
-from publishing import is_reachable, lifetimes
+from publishing import is_reachable
 
 ROOT = Path(__file__).parents[2]
 AGENTS = ",".join(address(node) for node in NODES)
@@ -76,7 +76,7 @@ def without_member(text):
 
 
 def keep_users_reachable(cluster, settings):
-    lifetime, users = 30, [f"web{number}" for number in range(5)]
+    lifetime, users = 16, [f"web{number}" for number in range(5)]
 
     def holds(seconds, servers):
         end = time.monotonic() + seconds
@@ -106,9 +106,6 @@ def keep_users_reachable(cluster, settings):
         server.start(seed=False)
         cluster.settle()
         wait_for_return()
-    # Server 1 gets no renewal without its agent, whose restart takes over ten seconds on a busy machine.
-    first = cluster.servers[0]
-    wait("they are renewed", lambda: all(max(lifetimes(first, user)) > lifetime * 0.7 for user in users), 40)
     started[0].stop(signal.SIGKILL)
     holds(3, cluster.servers)
     cluster.agent(1)

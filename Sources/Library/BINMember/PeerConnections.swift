@@ -67,6 +67,15 @@ package final class PeerConnections: Sendable {
         return (try? client.offer(packets.span.bytes)) != nil
     }
 
+    /// Like ``offer(_:to:run:)``, for a packet whose answer returns on the same connection.
+    /// - Returns: a function that tells whether the request or its answer is lost.
+    package func offer(request: [UInt8], to url: BINEndpoint, run: (TCPClient) -> Void) -> @Sendable () -> Bool {
+        guard let used = client(to: url, run) else { return { true } }
+        let before = failures(of: url)
+        guard (try? used.offer(request.span.bytes)) != nil else { return { true } }
+        return { self.failures(of: url) != before || self.client(to: url) !== used }
+    }
+
     private func client(to url: BINEndpoint, _ run: (TCPClient) -> Void) -> TCPClient? {
         state.withLock { state in
             if state.isClosed { return nil }

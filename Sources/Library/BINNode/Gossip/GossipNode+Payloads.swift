@@ -7,9 +7,10 @@ package import BINWire
 // Messages of other protocols, which use the connections and the keys of the gossip (AG-3). A node without keys sends none.
 
 extension GossipNode {
-    package func send(payload: [UInt8], to node: Int32, at url: BINEndpoint) {
-        guard let packet = sealed(payload, for: node) else { return }
-        connections.offer(packet, to: url) { client in tasks.start { try? await client.run() } }
+    /// Sends a request, and returns a function that tells whether it or its answer is lost.
+    package func send(payload: [UInt8], to node: Int32, at url: BINEndpoint) -> @Sendable () -> Bool {
+        guard let packet = sealed(payload, for: node) else { return { true } }
+        return connections.offer(request: packet, to: url) { client in tasks.start { try? await client.run() } }
     }
 
     package func send(payload: [UInt8], answering connection: PacketConnection) async {

@@ -81,14 +81,21 @@ final class AgentLink: Sendable {
         }
     }
 
-    /// Returns the answer of an agent. Throws an error if it refuses, or stays silent.
+    /// Returns the answer of an agent. Throws an error if it refuses, stays silent, or cannot be reached.
+    ///
+    /// The end of the connection ends the wait, because the writes of programs queue behind a request.
     func ask(_ peer: Peer, _ content: Content, within timeout: Duration) async throws -> Content {
         let message = AgentMessage(content, number: .random(in: 1 ... .max), node: peer.node)
         let (answers, continuation) = AsyncStream.makeStream(of: Content.self, bufferingPolicy: .bufferingOldest(1))
         waiting.act { $0[message.number] = (peer.node, continuation) }
         defer { waiting.act { $0[message.number] = nil } }
-        await gossip.send(payload: try message.encoded(), to: peer.node, at: peer.url)
-        let answer: Content? = try await within(timeout) { await answers.first { _ in true } } ?? nil
+        let isLost = await gossip.send(payload: try message.encoded(), to: peer.node, at: peer.url)
+        let giveUp: @Sendable () async throws -> Content? = {
+            let end = ContinuousClock.now + timeout
+            repeat { try await Task.sleep(for: .milliseconds(100)) } while !isLost() && .now < end
+            return nil
+        }
+        let answer = try await race([{ @Sendable in await answers.first { _ in true } }, giveUp])
         switch answer {
         case nil:
             if content == .askReport { gossip.disconnect(from: peer.url) }

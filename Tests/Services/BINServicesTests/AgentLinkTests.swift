@@ -1,0 +1,56 @@
+#if Sodium
+    import AgentProtocol
+    import BINGossip
+    import BINNode
+    import BINWire
+    import TestSupport
+    import Testing
+
+    @testable import BINServices
+
+    /// The requests of these tests would wait for much longer than the time limit.
+    @Suite(.timeLimit(.minutes(2))) struct AgentLinkTests {
+        private let port = TestPort.next()
+
+        private func peer(_ node: Int32) -> AgentLink.Peer {
+            .init(node: node, url: BINEndpoint(host: "127.0.0.\(node)", port: port))
+        }
+
+        private func link(_ node: Int32) throws -> AgentLink {
+            var configuration = GossipNode.Configuration(member: .init(cluster: 1, node: node, url: peer(node).url))
+            configuration.keys = try GossipKeys(parsing: String(repeating: "07", count: 32))
+            return try AgentLink(configuration)
+        }
+
+        private func failure(of asker: AgentLink) async -> String? {
+            do { _ = try await asker.ask(peer(2), .askReading, within: .seconds(3600)) } catch { return "\(error)" }
+            return nil
+        }
+
+        @Test func `a request to an agent that does not listen fails before its timeout`() async throws {
+            let asker = try link(1)
+            async let _ = asker.gossip.run()
+            #expect(await failure(of: asker) == "its agent does not answer at \(peer(2).url)")
+        }
+
+        @Test(arguments: [false, true])
+        func `a request fails when its connection ends`(byAsker: Bool) async throws {
+            let (asker, other) = (try link(1), try link(2))
+            let (requests, request) = AsyncStream.makeStream(of: Void.self)
+            let listening = Task { try await other.gossip.run() }
+            defer { listening.cancel() }
+            async let _ = asker.gossip.run()
+            async let _ = other.serve { content in
+                guard content == .askReading else { return .report(HostReport()) }
+                request.yield()
+                try? await Task.sleep(for: .seconds(3600))
+                return .refusal("late")
+            }
+            #expect(await happens { (try? await asker.ask(peer(2), .askReport, within: .seconds(60))) != nil })
+            async let reason = failure(of: asker)
+            await requests.first { _ in true }
+            if byAsker { asker.gossip.disconnect(from: peer(2).url) } else { listening.cancel() }
+            #expect(await reason == "its agent does not answer at \(peer(2).url)")
+        }
+    }
+#endif
