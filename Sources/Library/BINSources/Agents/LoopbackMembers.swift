@@ -99,7 +99,11 @@ package final class LoopbackMembers: SourceObserver {
         if let failure = seat.failure { return failure }
         guard let row = choice.row(in: listing) else { return "\(name) no longer lists \(seat.row)" }
         guard row == seat.row else { return "the row \(seat.row) has changed; restart the agent" }
-        guard seat.member != nil else { return "the BIN address of \(name) is unknown until it has a link" }
+        guard seat.member != nil else {
+            return listing.hasLink(besides: row)
+                ? "the agent has not found the BIN address of \(name) yet"
+                : "the BIN address of \(name) is unknown until it has a link"
+        }
         guard let gap = seat.gap, uptime - gap.time < .milliseconds(500) else { return nil }
         guard let own = listing.peers[seat.row.node] else { return "\(name) does not list \(seat.row)" }
         if own.link == "Up" { return gap.reason }
