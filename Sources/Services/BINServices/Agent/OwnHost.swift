@@ -60,10 +60,14 @@ final class OwnHost: SourceObserver {
 
     var server: Server? { latest.act { $0?.server } }
 
-    /// Whether a list has blocked the management interface for so long that the server's latest answer is outdated.
-    var isBusy: Bool { report.listing != nil && latest.act { $0.map { .now - $0.time > .seconds(15) } ?? false } }
+    private static let busySeconds = 15
 
-    static let busyReason = "its management interface has given no answer for 15 s, as during a long list"
+    /// Whether a list has blocked the management interface for so long that the server's latest answer is outdated.
+    var isBusy: Bool {
+        report.listing != nil && latest.act { $0.map { .now - $0.time > .seconds(Self.busySeconds) } ?? false }
+    }
+
+    static let busyReason = "its management interface has given no answer for \(busySeconds) s, as during a long list"
 
     /// Whether changes arrive faster than this agent can process them.
     var isBehind: Bool { console.doctor.copies.isBehind || healing?.thread.isBehind == true }
