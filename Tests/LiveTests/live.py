@@ -32,10 +32,18 @@ def wait(description, condition, seconds=20):
         time.sleep(0.1)
 
 
-def has_processes(group):
-    """Zombies do not count: they have no files, and the first process of a container may never collect them."""
-    states = subprocess.run(["ps", "-o", "state=", "-s", str(group)], capture_output=True, text=True).stdout
-    return bool(set(states.split()) - {"Z"})
+def kill_session(leader):
+    """Kills a process that leads a session, and waits until its children have given up their ports."""
+    def have_ended():
+        # Zombies have no files, and the first process of a container may never collect them.
+        states = subprocess.run(["ps", "-o", "state=", "-s", str(leader.pid)], capture_output=True, text=True).stdout
+        return set(states.split()) <= {"Z"}
+
+    # Children can outlive a server that has ended by itself.
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(leader.pid, signal.SIGKILL)
+    leader.wait()
+    wait(f"the children of process {leader.pid} end", have_ended)
 
 
 class Server:
@@ -91,12 +99,7 @@ class Server:
 
     def kill(self):
         if self.process:
-            # Children can outlive a server that has ended by itself.
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
-            # Children that are still ending keep the ports.
-            wait(f"the processes of server {self.node} end", lambda: not has_processes(self.process.pid))
+            kill_session(self.process)
             self.process = None
 
     def ask(self, method, **parameters):

@@ -4,9 +4,7 @@ import collections
 import contextlib
 import itertools
 import json
-import os
 import select
-import signal
 import socket
 import sqlite3
 import subprocess
@@ -15,7 +13,7 @@ import time
 import urllib.request
 from pathlib import Path
 
-from live import wait
+from live import kill_session, wait
 
 NET = "10.79.0."
 OUTSIDE, SHARED = NET + "100", NET + "50"
@@ -178,9 +176,7 @@ class Host:
 
     def stop(self):
         if self.server:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(self.server.pid, signal.SIGKILL)
-            self.server.wait()
+            kill_session(self.server)
 
 
 def holds(condition, seconds=3):
