@@ -311,6 +311,20 @@ def a_member_learns_that_it_misses_published_phones(cluster):
         assert not member.status("contact").current or member.contacts("bob") and member.contacts("carol")
 
 
+def agents_see_a_phone_that_returns(cluster):
+    def holders():
+        return [[contact["nodes"] for contact in get(node, "/v1/contacts/bob")["contacts"]] for node in NODES]
+
+    bob = opensips_bin.Contact("bob", "sip:b@192.0.2.1", 600)
+    cluster.begin(settings=PUBLISH)
+    with opensips_bin.connect(address(1)) as first, opensips_bin.connect(address(2)) as second:
+        for program in (first, first, second):
+            program.publish(bob)
+            wait("all agents see it", lambda: holders() == [[list(NODES)]] * 3, 5)
+            first.remove(bob)
+            wait("no agent sees it", lambda: holders() == [[]] * 3, 5)
+
+
 def the_guide_uses_curl(cluster):
     cluster.begin(settings=PUBLISH)
     commands = re.findall(r"(?m)^    (curl (?:.*\\\n)*.*)", (ROOT / "Guides/api-for-programs.md").read_text())
@@ -460,6 +474,7 @@ if __name__ == "__main__":
             publishing_is_closed_unless_permitted,
             generated_contacts_harm_no_server,
             a_member_learns_that_it_misses_published_phones,
+            agents_see_a_phone_that_returns,
             the_guide_uses_curl,
             programs_get_signals_and_the_status,
             programs_outlast_dead_servers,

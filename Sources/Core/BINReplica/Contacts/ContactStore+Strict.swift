@@ -46,7 +46,9 @@ extension ContactStore {
         let isLive = marks(place).contains(.live)
         let deletedCSeq = integer(place, ContactField.deletedCSeq)
         if marks(place).contains(.deleted) {
-            guard record.cseq > deletedCSeq else { return ignore(place, of: aor, .deletedBefore, &changes) }
+            if record.cseq <= deletedCSeq, !followsDeletion(at: place, record, message) {
+                return ignore(place, of: aor, .deletedBefore, &changes)
+            }
             numbers.marks.insert(.deleted)
         }
         if isLive {
@@ -63,6 +65,15 @@ extension ContactStore {
         } catch {
             ignore(place, of: aor, error, &changes)
         }
+    }
+
+    /// Returns whether a change was made after the deletion of its contact, as when a program publishes it again.
+    private func followsDeletion(
+        at place: UInt32, _ record: borrowing ContactRecord, _ message: borrowing ContactMessage
+    ) -> Bool {
+        guard restoresContacts, message.isChange else { return false }
+        if marks(place).contains(.live) || integer(place, ContactField.sender) == message.sender { return true }
+        return record.lastModified > UInt64(arena.load32(place, ContactField.due)) &- limits.deletionMemory
     }
 
     /// Compares the contact in a packet with the stored one. The result is positive if the packet is newer.

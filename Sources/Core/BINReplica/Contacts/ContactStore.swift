@@ -17,6 +17,8 @@ public struct ContactStore: Sendable {
     var uris = RecordIndex()
     var calls = RecordIndex()
     let hasContactIndexes: Bool
+    /// See ``ReplicaConfiguration/restoresContacts``.
+    var restoresContacts = false
     /// Nil without ``ReplicaConfiguration/keepsHashes``.
     var keptHashes: RecordHashes?
     var keptPositions: RecordHashes?

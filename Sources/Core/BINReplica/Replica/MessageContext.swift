@@ -9,13 +9,16 @@ struct MessageContext<Layout>: ~Escapable {
     let sender: Int32
     /// The time of arrival in seconds since 1970.
     let now: UInt64
+    /// Whether a record comes as a change, and not in a sync or a list.
+    let isChange: Bool
 
     @_lifetime(copy packet)
-    init(_ packet: RawSpan, _ layout: Layout, sender: Int32, now: UInt64) {
+    init(_ packet: RawSpan, _ layout: Layout, sender: Int32, now: UInt64, isChange: Bool = false) {
         self.packet = packet
         self.layout = layout
         self.sender = sender
         self.now = now
+        self.isChange = isChange
     }
 
     @_lifetime(copy self)

@@ -19,7 +19,7 @@ extension Replica {
                 try contactInsert.decode(bytes, range: packet.body, in: layout)
             }
             ContactMessage.clearAbsent(&contactInsert.record, isUpdate: false, layout)
-            let message = ContactMessage(bytes, layout, sender: sender, now: seconds)
+            let message = ContactMessage(bytes, layout, sender: sender, now: seconds, isChange: true)
             try contacts.apply(contactInsert.record, isUpdate: false, message, &changes)
         case .contactUpdate:
             let layout = try layout(ContactUpdate.self, packet.version, layouts.contact, own: own.contact)
@@ -27,7 +27,7 @@ extension Replica {
                 try contactUpdate.decode(bytes, range: packet.body, in: layout)
             }
             ContactMessage.clearAbsent(&contactUpdate.record, isUpdate: true, layout)
-            let message = ContactMessage(bytes, layout, sender: sender, now: seconds)
+            let message = ContactMessage(bytes, layout, sender: sender, now: seconds, isChange: true)
             try contacts.apply(contactUpdate.record, isUpdate: true, message, &changes)
         case .contactDelete:
             let (delete, layout) = try read(ContactDelete.self, packet, layouts.contact, own: own.contact)

@@ -9,6 +9,9 @@ public struct ReplicaConfiguration: Sendable {
     public var refusesOtherVersions = true
     /// Whether the order of packets makes no difference to the stored contacts (``ContactRules/strict``).
     public var hasStrictContacts = false
+    /// Whether a change that follows a deletion restores a strict contact without a higher CSeq, as on servers. The changes
+    /// of each sender must then come in order.
+    package var restoresContacts = false
     /// The source of contact ids; nil to follow the rule of the release.
     public var contactIDs: ContactRules.ContactIDs?
     /// How the node finds the contact of a packet (parameter `matching_mode`).
@@ -82,6 +85,7 @@ public struct Replica: Sendable {
             contactRules, limits: configuration.contactLimits, domains: configuration.domains,
             sockets: configuration.hasStrictContacts ? .all : configuration.sockets,
             hasContactIndexes: configuration.hasContactIndexes, seed: configuration.seed)
+        contacts.restoresContacts = configuration.restoresContacts
         if configuration.keepsHashes {
             (contacts.keptHashes, contacts.keptPositions) = (RecordHashes(), RecordHashes())
         }

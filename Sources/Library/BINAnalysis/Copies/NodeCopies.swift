@@ -111,7 +111,7 @@ package struct NodeCopies: CollectingSink, Sendable {
 
     private func empty(_ release: Release) -> Replica {
         var rules = ReplicaConfiguration.exact(release)
-        rules.keepsHashes = isWatched
+        (rules.keepsHashes, rules.restoresContacts) = (isWatched, true)
         return Replica(rules)
     }
 
