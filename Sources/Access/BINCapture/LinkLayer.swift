@@ -1,5 +1,14 @@
 import BINWire
 
+extension LinkType {
+    /// Returns whether Linux has marked a frame as addressed to another host. Only frames of the interface `any` tell that.
+    package func isForOtherHost(_ frame: RawSpan) -> Bool {
+        let otherHost: UInt8 = 3
+        guard self == .linuxCooked || self == .linuxCooked2, frame.byteCount >= 16 else { return false }
+        return frame.uint8(uncheckedAt: self == .linuxCooked ? 1 : 10) == otherHost
+    }
+}
+
 /// Finds the IP packet in a captured frame.
 enum LinkLayer {
     enum Content {

@@ -7,6 +7,15 @@ import Testing
     static let ipv6 = Sample.udp(Sample.packet2_1(), from: Sample.alice6, to: Sample.bob6)
     static let addresses = [UInt8](repeating: 0x11, count: 12)
 
+    @Test(arguments: UInt8(0)...4)
+    func `cooked frames tell whether they are for another host`(type: UInt8) {
+        let first = [0, type, 0, 1, 0, 6] + Self.addresses.prefix(8) + [0x08, 0] + Self.ipv4
+        let second = [0x08, 0, 0, 0, 0, 0, 0, 3, 0, 1, type, 6] + Self.addresses.prefix(8) + Self.ipv4
+        let answers = [(LinkType.linuxCooked, first), (.linuxCooked2, second), (.ethernet, first), (.linuxCooked, [0])]
+            .map { $0.isForOtherHost($1.span.bytes) }
+        #expect(answers == [type == 3, type == 3, false, false])
+    }
+
     @Test(
         arguments: [
             ("Ethernet", 1, addresses + [0x08, 0x00] + ipv4),
