@@ -61,6 +61,21 @@ import Testing
         #expect(try await cluster.status().servers.map { "\($0.id) \($0.state)" } == ["1 up", "2 up"])
     }
 
+    @Test func `a program stays with an agent that answers with an error`() async throws {
+        let (failing, refusing) = (try await TestListener(port: 0), try await TestListener(port: 0))
+        let attempts = SharedValue(0)
+        async let _: Void = failing.run { _ in
+            attempts.act { $0 += 1 }
+            return .text(.serviceUnavailable, "later")
+        }
+        async let _: Void = refusing.run { _ in .text(.badRequest, "no") }
+        let client = try AgentClient("\(failing.port),\(refusing.port)", token: nil, patient)
+        for _ in 0..<3 {
+            #expect(await failure { _ = try await client.ask(AgentRequest(.PUT, "/")) }?.kind == .refused)
+        }
+        #expect(attempts.act { $0 } == 1)
+    }
+
     @Test func `programs publish through an agent, and their counts add up`() async throws {
         try await TestCluster.run(servers: 2) { servers in
             try await servers.withAgent { agent in

@@ -100,14 +100,15 @@ final class AgentClient: Sendable {
         while true {
             var failures: [ClusterError] = []
             for agent in order {
-                do {
-                    let answer = try await ask(request, of: agent)
-                    if !failures.isEmpty { state.act { $0.preferred = agent } }
-                    return answer
-                } catch {
-                    guard error.concernsOneAgent else { throw error }
+                let result: Result<Answer, ClusterError>
+                do { result = .success(try await ask(request, of: agent)) } catch { result = .failure(error) }
+                if case .failure(let error) = result, error.concernsOneAgent {
                     failures.append(error)
+                    continue
                 }
+                // An error is an answer, too. A write is not confirmed for as long as the former agent is silent.
+                if !failures.isEmpty { state.act { $0.preferred = agent } }
+                return try result.get()
             }
             guard .now < end else {
                 throw ClusterError(
