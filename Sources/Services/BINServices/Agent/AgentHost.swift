@@ -99,8 +99,10 @@ final class AgentHost: ProgramHost {
             throw ClusterError(.refused, "node \(own.node) shares no \(kind?.rawValue ?? "")s")
         }
         guard members.member(in: cluster) != nil, let source = members.source(in: cluster) else {
-            let reason = "this needs the row of the agents, but \(members.obstacle(in: cluster) ?? "it has no member")"
-            throw ClusterError(members.rows[cluster] == nil ? .refused : .unavailable, reason)
+            let obstacle = members.obstacle(in: cluster) ?? "it has no member"
+            throw members.rows[cluster] == nil
+                ? ClusterError(.refused, "this needs the row of the agents, but \(obstacle)")
+                : ClusterError(.unavailable, obstacle)
         }
         follower.act { $0.releases.named[own.node] = server?.release }
         return source
