@@ -11,9 +11,11 @@ import contextlib
 import json
 import os
 import random
+import re
 import signal
 import sys
 import time
+from pathlib import Path
 
 import busy
 import library
@@ -55,11 +57,21 @@ class Cluster(busy.Cluster):
                 # A seed becomes a donor after five to six seconds. Freeing links then can lose a sync request.
                 wait("linked", is_settled, 10)
                 break
+            self.repeat_misrouted_syncs()
             if not [peer for server in running for peer in server.free_links(nodes)]:
                 # A server of 4.0 that has missed a quick restart tells the new run nothing, so that one finds no donor.
                 for server in running:
                     server.restart_links(node for node in nodes if node != server.node)
         wait("the servers are synced", lambda: all(server.is_synced() for server in self.running()), 60)
+
+    def repeat_misrouted_syncs(self):
+        """A donor can send a sync through a server that has no link yet (CL-83). The requester never asks again (CL-50)."""
+        logs = "".join(Path(server.log.name).read_text(errors="replace") for server in self.servers)
+        for server in self.running():
+            if not server.is_synced() and re.search(rf"extra_packets: Failed to route .* id \[{server.node}\]$", logs, re.M):
+                for command in ("ul_cluster_sync", "dlg_cluster_sync"):
+                    with contextlib.suppress(KeyError):
+                        server.ask(command)
 
 
 class Copy:
