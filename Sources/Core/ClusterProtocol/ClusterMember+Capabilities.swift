@@ -12,7 +12,7 @@ extension ClusterMember {
         var nodes = ownOnly
         for node in table.nodes where reportsLinks && node.id != table[index].id && !node.capabilities.isEmpty {
             // A server would sync from a node that is called synced, also if it has come back empty (CL-89).
-            guard node.hasCurrentCapabilities else { continue }
+            guard node.hasCurrentCapabilities, !node.mayHaveRestarted else { continue }
             nodes.append(record(of: node.id, node.capabilities.map { ($0.name, $0.isSynced) }, &texts))
         }
         guard !nodes.isEmpty || requiresReply, table[index].dialect.layout != .a else { return }

@@ -89,6 +89,7 @@ extension ClusterMember {
 
     private mutating func linkWentDown(_ index: Int) {
         routesAreStale = true
+        table[index].mayHaveRestarted = dialect.layout != nil
         tagsUnconfirmed(at: table[index].id)
         guard dialect.layout != nil else { return }
         announceLink(index, isUp: false)

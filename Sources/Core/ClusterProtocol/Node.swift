@@ -52,7 +52,7 @@ struct Node: Hashable, Sendable {
     var secondPongDueAt = Int64.max
     /// Whether the node was sent an LS_UPDATE since the local member started.
     var hasLinkNumber = false
-    /// Whether a connection has closed since the node last showed that it has not restarted.
+    /// Whether a connection has closed, or the link was lost, since the node last showed that it has not restarted.
     var mayHaveRestarted = false
     /// Whether the last attempt to connect to the node succeeded.
     var acceptsConnections = false
@@ -145,7 +145,7 @@ struct Node: Hashable, Sendable {
     /// Forgets the capabilities of the node, because it may have restarted without data.
     mutating func forgetCapabilities() {
         capabilities = []
-        announcesItself = false
+        (announcesItself, mayHaveRestarted) = (false, false)
     }
 }
 

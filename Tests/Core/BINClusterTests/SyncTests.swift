@@ -92,6 +92,32 @@ import Testing
         #expect(steps(simulation, 2) == [.waiting])
     }
 
+    @Test(arguments: [false, true])
+    func `a node whose link has just failed is not called synced before others`(hasFailed: Bool) throws {
+        let release = try #require(Release("3.6"))
+        let layout = try #require(ClustererLayout.allCases.first { $0.releases.contains(release) })
+        var simulation = Simulation(seed: 5)
+        try simulation.add(donor(2, release, [9]))
+        try simulation.add(donor(9, release, [1, 2]))
+        simulation.run(for: .seconds(3))
+        var named: Set<Int32> = []
+        simulation.onSend = { from, to, bytes in
+            guard (from, to) == (9, 1), let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),
+                header.type == CapabilityUpdate.identity(in: layout)?.type,
+                let update = try? CapabilityUpdate(decoding: OpenedPacket(bytes.span.bytes, header), in: layout)
+            else { return }
+            named.formUnion(update.nodes.map(\.node))
+        }
+        if hasFailed {
+            simulation.kill(2)
+            simulation.act(9) { $0.sendFailed(to: 2, at: $1) }
+        }
+        try simulation.add(requester(1, release, [9]))
+        simulation.run(for: .milliseconds(1500))
+        #expect(simulation.members[9]?.link(1) == .up && simulation.members[9]?.link(2) != .down)
+        #expect(named.contains(9) && named.contains(2) != hasFailed)
+    }
+
     @Test func `the answer of a node that has restarted since the request completes no sync`() throws {
         let release = try #require(Release("4.0"))
         var simulation = Simulation(seed: 5)
