@@ -365,6 +365,8 @@ def restarted_servers_get_all_served_contacts(cluster):
         time.sleep(2)
         count = len(tool.events("current"))
         cluster.restart(seed=False)
+        # The member serves only the first server. The other one needs its link, which can be stuck (CL-90).
+        library.free_links(cluster)
         wait("both servers have all contacts", lambda: all(s.contacts() == expected for s in cluster.servers), 40)
     cluster.kill()
 
