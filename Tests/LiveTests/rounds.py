@@ -65,10 +65,11 @@ class Cluster(busy.Cluster):
         wait("the servers are synced", lambda: all(server.is_synced() for server in self.running()), 60)
 
     def repeat_misrouted_syncs(self):
-        """A donor can send a sync through a server that has no link yet (CL-83). The requester never asks again (CL-50)."""
+        """A donor can send a sync through a server that has no link yet (CL-83). Nobody asks again (CL-50)."""
         logs = "".join(Path(server.log.name).read_text(errors="replace") for server in self.servers)
         for server in self.running():
-            if not server.is_synced() and re.search(rf"extra_packets: Failed to route .* id \[{server.node}\]$", logs, re.M):
+            was_lost = re.search(rf"(?m)extra_packets: Failed to route .* id \[{server.node}\]$", logs)
+            if was_lost and not server.is_synced():
                 for command in ("ul_cluster_sync", "dlg_cluster_sync"):
                     with contextlib.suppress(KeyError):
                         server.ask(command)
