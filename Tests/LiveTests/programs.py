@@ -313,7 +313,7 @@ def a_member_learns_that_it_misses_published_phones(cluster):
 
 def agents_see_a_phone_that_returns(cluster):
     def holders():
-        return [[contact["nodes"] for contact in get(node, "/v1/contacts/bob")["contacts"]] for node in NODES]
+        return [[contact["nodes"] for contact in get(node, "/v1/contacts?q=bob")["contacts"]] for node in NODES]
 
     bob = opensips_bin.Contact("bob", "sip:b@192.0.2.1", 600)
     cluster.begin(settings=PUBLISH)
