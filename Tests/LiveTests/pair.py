@@ -246,13 +246,15 @@ class Traffic:
 
     def phones(self, one, other):
         user = f"User{next(self.numbers)}"
-        # A phone that reboots has a new Call-ID.
-        for _ in range(2):
-            self.request(one.ip, "REGISTER", user, "Expires: 3600")
 
         def count(host):
             return json.dumps(host.ask("ul_dump")).count(f"sip:{user}@{OUTSIDE}")
 
+        self.request(one.ip, "REGISTER", user, "Expires: 3600")
+        # The workers of 4.0 could apply two close changes in the wrong order, and the servers would really differ.
+        holds(lambda: count(other), 1)
+        # A phone that reboots has a new Call-ID.
+        self.request(one.ip, "REGISTER", user, "Expires: 3600")
         return holds(lambda: self.tells(other, "find", user) == "yes" and count(one) == count(other))
 
     def call(self, host):
