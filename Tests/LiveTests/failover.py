@@ -34,7 +34,7 @@ class Server(live.Server):
 
     def start(self, seed=None):
         super().start(seed)
-        # The management interface can answer before the workers exist. This process is the last to start.
+        # The management interface can answer before the workers exist. "TCP main" starts last.
         wait("all processes run", lambda: any("TCP main" in p["Type"] for p in self.ask("ps")["Processes"]))
         listed = self.ask("ps")["Processes"]
         kinds = {"SIP": "SIP receiver udp", "TCP": "TCP receiver", "MI": "HTTPD"}

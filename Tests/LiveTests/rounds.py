@@ -65,7 +65,7 @@ class Cluster(busy.Cluster):
         wait("the servers are synced", lambda: all(server.is_synced() for server in self.running()), 60)
 
     def repeat_misrouted_syncs(self):
-        """A donor can send a sync through a server that has no link yet (CL-83). Nobody asks again (CL-50)."""
+        """A donor can send a sync through a server that has no link yet (CL-83). Servers ask once (CL-50)."""
         logs = "".join(Path(server.log.name).read_text(errors="replace") for server in self.servers)
         for server in self.running():
             was_lost = re.search(rf"(?m)extra_packets: Failed to route .* id \[{server.node}\]$", logs)

@@ -8,7 +8,7 @@
 
     @testable import BINServices
 
-    /// The requests of these tests would wait for much longer than the time limit.
+    /// A request that waits for its timeout exceeds the time limit, and so fails its test.
     @Suite(.timeLimit(.minutes(2))) struct AgentLinkTests {
         private let port = TestPort.next()
 

@@ -207,7 +207,7 @@ package struct LocalTraffic: Sendable {
                 // After lost frames, an assembler would wait for the missing bytes, which no one sends again.
                 var assembler = PacketAssembler()
                 try frames(filter, { work.isCancelled }) { bytes, frame in
-                    // A switch floods the frames for a host whose port is down. Their later answers never come here.
+                    // A switch floods frames for a host whose port is down. Their answers never reach this capture.
                     guard !frame.linkType.isForOtherHost(bytes) else { return }
                     assembler.receive(
                         frame: bytes, linkType: frame.linkType, originalLength: frame.originalLength, at: frame.time,

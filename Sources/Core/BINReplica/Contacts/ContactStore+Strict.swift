@@ -3,7 +3,8 @@ import BINWire
 
 // In strict mode (``ContactRules/isStrict``), packets have the same result in any order, even if they are repeated. For
 // each contact, the store keeps the newest record and the highest CSeq of a deletion. A tombstone holds only that CSeq,
-// because only a packet with a higher one can restore the contact.
+// because only a packet with a higher one can restore the contact. ``ReplicaConfiguration/restoresContacts`` makes an
+// exception for later changes.
 
 extension ContactStore {
     /// Searches an AoR for the contact with exactly this URI and Call-ID, or for its tombstone.

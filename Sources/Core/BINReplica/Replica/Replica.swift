@@ -9,8 +9,8 @@ public struct ReplicaConfiguration: Sendable {
     public var refusesOtherVersions = true
     /// Whether the order of packets makes no difference to the stored contacts (``ContactRules/strict``).
     public var hasStrictContacts = false
-    /// Whether a change that follows a deletion restores a strict contact without a higher CSeq, as on servers. The changes
-    /// of each sender must then come in order.
+    /// Whether a later change restores a deleted contact in strict mode, even without a higher CSeq. Servers do that, too.
+    /// If true, the changes of each sender must arrive in order.
     package var restoresContacts = false
     /// The source of contact ids; nil to follow the rule of the release.
     public var contactIDs: ContactRules.ContactIDs?

@@ -106,7 +106,7 @@ final class AgentClient: Sendable {
                     failures.append(error)
                     continue
                 }
-                // An error is an answer, too. A write is not confirmed for as long as the former agent is silent.
+                // Also stays with an agent that returns an error, because all writes fail while another one is silent.
                 if !failures.isEmpty { state.act { $0.preferred = agent } }
                 return try result.get()
             }

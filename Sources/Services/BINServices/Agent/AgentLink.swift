@@ -83,7 +83,7 @@ final class AgentLink: Sendable {
 
     /// Returns the answer of an agent. Throws an error if it refuses, stays silent, or cannot be reached.
     ///
-    /// The end of the connection ends the wait, because the writes of programs queue behind a request.
+    /// Fails soon after the connection breaks. Waiting for the timeout would delay the next writes of programs.
     func ask(_ peer: Peer, _ content: Content, within timeout: Duration) async throws -> Content {
         let message = AgentMessage(content, number: .random(in: 1 ... .max), node: peer.node)
         let (answers, continuation) = AsyncStream.makeStream(of: Content.self, bufferingPolicy: .bufferingOldest(1))
