@@ -39,11 +39,22 @@ struct LoopbackCluster {
 
     /// Sends packets as member `source` to member `target`.
     func send(_ what: [String], from source: Int, to target: Int) async throws {
-        let tool = try RunningTool(
-            ["send"] + what + [
-                "--to", "tcp:\(address(target))", "--as-member", "bin:\(address(source))", "--id", "\(source)",
-                "--to-node", "\(target)", "--release", "4.0",
-            ])
-        #expect(try await tool.end() == 0, "\(tool.errors)")
+        _ = try await output(sending(what, from: source, to: target))
+    }
+
+    /// Repeats counters until SIGTERM, as a server does. The words must need no quotes.
+    ///
+    /// A shell runs the loop, because on a busy machine a task of the test can wait longer than a counter lasts.
+    func keepSending(_ counters: [[String]], from source: Int, to target: Int) throws -> RunningTool {
+        let commands = counters.map { "\"$0\" " + sending($0, from: source, to: target).joined(separator: " ") }
+        let loop = "trap 'exit 0' TERM; while \(commands.joined(separator: " && ")); do :; done; exit 1"
+        return try RunningTool(["-c", loop, Tool.path], tool: "/bin/sh")
+    }
+
+    private func sending(_ what: [String], from source: Int, to target: Int) -> [String] {
+        ["send"] + what + [
+            "--to", "tcp:\(address(target))", "--as-member", "bin:\(address(source))", "--id", "\(source)",
+            "--to-node", "\(target)", "--release", "4.0",
+        ]
     }
 }

@@ -29,51 +29,26 @@
                     $0.contains("\"waiting\":0,") && $0.contains("\"profiles\":\(profiles),\"pipes\":\(pipes),")
                 }
             }
-            // Profiles expire after ten seconds, and commands can take that long on a busy machine. So they are sent again,
-            // right before each reading.
-            func reading<Value>(
-                after counters: [String]..., read: () async throws -> Value, until isExpected: (Value) -> Bool
-            ) async throws -> Value {
-                var value = try await read()
-                for _ in 0..<5 where !isExpected(value) {
-                    for counter in counters { try await cluster.send(counter, from: 2, to: 3) }
-                    value = try await read()
-                }
-                return value
-            }
-            let isWritten = try await reading(after: pipe, profile) {
-                await happens(within: .seconds(3)) { says(1, 1) }
-            } until: {
-                $0
-            }
-            #expect(isWritten, "\(mirror.output) \(mirror.errors)")
+            let sender = try cluster.keepSending([pipe, profile], from: 2, to: 3)
+            #expect(await happens { says(1, 1) }, "\(mirror.output) \(mirror.errors) \(sender.errors)")
             let profiles: [NSDictionary] = [
                 ["profile": "trunk", "value": "a", "dialogs": 0, "count": 17, "nodes": ["2": 17]]
             ]
-            #expect(
-                try await reading(after: profile) {
-                    try await Self.objects("profiles", file)
-                } until: {
-                    $0 == profiles
-                } == profiles)
+            #expect(await happens { (try? await Self.objects("profiles", file)) == profiles })
             let pipes: [NSDictionary] = [
                 [
                     "pipe": "gw", "algorithm": "TAILDROP", "limit": 100, "flags": ["bin"], "count": 7,
                     "nodes": ["2": 7],
                 ]
             ]
-            #expect(
-                try await reading(after: pipe) {
-                    try await Self.objects("pipes", file)
-                } until: {
-                    $0 == pipes
-                } == pipes)
-            let table = try await reading(after: profile) {
-                try await cluster.output(["profiles", "--store", file]).output
-            } until: {
-                $0.contains("dialogs") && $0.contains("2: 17")
+            #expect(await happens { (try? await Self.objects("pipes", file)) == pipes })
+            var table = ""
+            let hasTable = await happens {
+                table = (try? await cluster.output(["profiles", "--store", file]).output) ?? ""
+                return !table.isEmpty
             }
-            #expect(table.contains("dialogs") && table.contains("2: 17"), "\(table)")
+            #expect(hasTable && table.contains("dialogs") && table.contains("2: 17"), "\(table)")
+            #expect(try await sender.interrupt(SIGTERM) == 0, "\(sender.errors)")
             // The counters of a node expire ten seconds after its last packet.
             #expect(await happens { says(0, 1) }, "\(mirror.output)")
             #expect(await happens { (try? await Self.objects("profiles", file))?.isEmpty == true })
