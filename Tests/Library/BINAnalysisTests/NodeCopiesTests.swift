@@ -9,6 +9,7 @@ import Testing
     private struct Scene {
         var copies = NodeCopies(release: .newest)
         var contact = Contact(AddressOfRecord("alice"), uri: "sip:alice@192.0.2.1", expires: 9000)
+        let other = Contact(AddressOfRecord("bob"), uri: "sip:bob@192.0.2.1", expires: 9000)
         let now: UInt64 = 5000
 
         var expiries: [UInt64] {
@@ -18,7 +19,7 @@ import Testing
 
         init() throws {
             contact.lastModified = now
-            try sync()
+            try take(sync(of: [other]))
         }
 
         mutating func send(_ action: ContactPublisher.Action, from node: Int32) throws {
@@ -28,27 +29,20 @@ import Testing
             try take(packets)
         }
 
-        /// Sends a sync of node 1 with the contact, in a packet that has been on its way during `meanwhile`.
-        mutating func sync(meanwhile: ((inout Scene) throws -> Void)? = nil) throws {
+        /// Returns the packets of a sync from node 1: one with these contacts, and the end.
+        func sync(of contacts: [Contact]) throws -> [[UInt8]] {
             var contents = try ChunkContents(for: .newest)
+            var packer = try SyncPacker(
+                CapabilityName.contacts, dataVersion: contents.contactVersion ?? 0, for: .newest, routing: routing(1))
             var packets: [[UInt8]] = []
-            let other = Contact(AddressOfRecord("bob"), uri: "sip:bob@192.0.2.1", expires: 9000)
-            for record in meanwhile == nil ? [other] : [other, contact] {
-                var packer = try SyncPacker(
-                    CapabilityName.contacts, dataVersion: contents.contactVersion ?? 0, for: .newest,
-                    routing: routing(1))
-                packets = Array(packets.dropLast())
-                try packer.add(try contents.content(of: record)) { packets.append($0.array) }
-                try packer.end { packets.append($0.array) }
-            }
-            try take([packets[0]])
-            try meanwhile?(&self)
-            try take(Array(packets[1...]))
+            for contact in contacts { try packer.add(try contents.content(of: contact)) { packets.append($0.array) } }
+            try packer.end { packets.append($0.array) }
+            return packets
         }
 
         private func routing(_ node: Int32) -> Routing { Routing(cluster: 1, source: node, destination: 9) }
 
-        private mutating func take(_ packets: [[UInt8]]) throws {
+        mutating func take(_ packets: [[UInt8]]) throws {
             for packet in packets {
                 let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
                 copies.take(packet.span.bytes, header, from: .unspecified, at: time)
@@ -84,7 +78,11 @@ import Testing
     @Test(arguments: [false, true])
     func `a sync does not bring back what was removed while it ran`(isRemoved: Bool) throws {
         var scene = try Scene()
-        try scene.sync { if isRemoved { try $0.send(.delete, from: 1) } }
+        let firstPacket = try scene.sync(of: [scene.other]).dropLast()
+        let rest = try scene.sync(of: [scene.contact])
+        try scene.take(Array(firstPacket))
+        if isRemoved { try scene.send(.delete, from: 1) }
+        try scene.take(rest)
         #expect(scene.expiries == (isRemoved ? [] : [9000]))
     }
 }
