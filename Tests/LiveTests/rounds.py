@@ -15,7 +15,6 @@ import re
 import signal
 import sys
 import time
-from pathlib import Path
 
 import busy
 import library
@@ -40,6 +39,7 @@ class Cluster(busy.Cluster):
     def __init__(self, checkout, directory):
         super().__init__(checkout, directory)
         self.servers = [Server(checkout, directory, node) for node in NODES]
+        self.log_positions = collections.Counter()
 
     def running(self):
         return [server for server in self.servers if server.process]
@@ -63,10 +63,22 @@ class Cluster(busy.Cluster):
                 for server in running:
                     server.restart_links(node for node in nodes if node != server.node)
         wait("the servers are synced", lambda: all(server.is_synced() for server in self.running()), 60)
+        # A sync that was misrouted before this point must not excuse the loss of a later one.
+        self.read_logs()
+
+    def read_logs(self):
+        """Returns what the servers have logged since the last call."""
+        text = b""
+        for server in self.servers:
+            with open(server.log.name, "rb") as log:
+                log.seek(self.log_positions[server.node])
+                text += log.read()
+                self.log_positions[server.node] = log.tell()
+        return text.decode(errors="replace")
 
     def repeat_misrouted_syncs(self):
         """A donor can send a sync through a server that has no link yet (CL-83). Servers ask once (CL-50)."""
-        logs = "".join(Path(server.log.name).read_text(errors="replace") for server in self.servers)
+        logs = self.read_logs()
         for server in self.running():
             was_lost = re.search(rf"(?m)extra_packets: Failed to route .* id \[{server.node}\]$", logs)
             if was_lost and not server.is_synced():
