@@ -91,11 +91,11 @@ final class AgentLink: Sendable {
         defer { waiting.act { $0[message.number] = nil } }
         let isLost = await gossip.send(payload: try message.encoded(), to: peer.node, at: peer.url)
         let giveUp: @Sendable () async throws -> Content? = {
-            let end = ContinuousClock.now + timeout
-            repeat { try await Task.sleep(for: .milliseconds(100)) } while !isLost() && .now < end
+            repeat { try await Task.sleep(for: .milliseconds(100)) } while !isLost()
             return nil
         }
-        let answer = try await race([{ @Sendable in await answers.first { _ in true } }, giveUp])
+        let arrival: @Sendable () async throws -> Content? = { await answers.first { _ in true } }
+        let answer = try await within(timeout) { try await race([arrival, giveUp]) }.flatMap(\.self)
         switch answer {
         case nil:
             if content == .askReport { gossip.disconnect(from: peer.url) }
