@@ -50,6 +50,20 @@ extension ClusterSource {
         return nil
     }
 
+    /// Like ``longList(of:on:)``, but first waits up to ten seconds while a server fills.
+    ///
+    /// A list also gets the records that arrive while it runs, so one that begins during a sync can become long.
+    func settledLongList(of kind: ClusterRecord.Kind, on node: SourceNode) async throws -> Int? {
+        // A shorter list ends before a sync has added much.
+        let doubtful = 1000...ManagementClient.casualListLimit
+        var (before, count) = (0, try await listLength(of: kind, on: node) ?? 0)
+        for _ in 0..<20 where doubtful.contains(count) && count - before >= 100 {
+            try await Task.sleep(for: .milliseconds(500))
+            (before, count) = (count, try await listLength(of: kind, on: node) ?? 0)
+        }
+        return count > doubtful.upperBound ? count : nil
+    }
+
     /// Compares the records of nodes, and reads those that differ once more.
     /// - Parameter first: the first reading, if the caller has one.
     package func survey(

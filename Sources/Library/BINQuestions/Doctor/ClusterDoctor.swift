@@ -196,10 +196,14 @@ public final class ClusterDoctor: Sendable {
 
     private func obstacle(toListing kind: ClusterRecord.Kind, on nodes: [SourceNode]) async -> String? {
         // A server that does not answer fails again in its list, and the others are compared without it.
-        let counts = try? await nodes.concurrentMap { [source] in try? await source.longList(of: kind, on: [$0]) }
+        let counts = try? await nodes.concurrentMap { [source] in
+            try? await source.settledLongList(of: kind, on: $0)
+        }
         guard counts?.contains(where: { $0 != nil }) == true else { return nil }
-        return "listing more than \(ManagementClient.casualListLimit) records delays SIP"
-            + (kind == .contact ? "; the command 'diff' lists them all the same" : "")
+        let reason = "listing more than \(ManagementClient.casualListLimit) records delays SIP"
+        // Beside an agent, 'diff' asks that agent.
+        if sparesServers { return reason + "; an agent with a working row needs no list, see 'agent check'" }
+        return reason + (kind == .contact ? "; the command 'diff' lists them all the same" : "")
     }
 }
 
