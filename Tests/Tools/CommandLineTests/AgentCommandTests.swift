@@ -98,6 +98,15 @@ import Testing
         #expect(result.status == 2 && (result.errors.contains(word) || result.errors.contains("Sodium")), "\(result)")
     }
 
+    @Test(arguments: ["on", "False"])
+    func `a switch is not taken for the file of a mirror`(word: String) async throws {
+        let host = try Host()
+        defer { host.server.stop() }
+        let agent = try host.start("mirror: \(word)\n")
+        #expect(try await agent.end() == 2)
+        #expect(agent.errors.contains("takes a file or a Redis URL"), "\(agent.errors)")
+    }
+
     #if Sodium
         @Test func `agents with one key find each other and search all servers, and one with another key is unknown`()
             async throws
