@@ -1,6 +1,7 @@
 #if Redis
     import BINMessages
     import BINReplica
+    import TestSupport
     import Testing
 
     @testable import BINStore
@@ -8,53 +9,65 @@
     /// Two mirrors of one Redis store, while the records are divided between them.
     @Suite(.serialized, .enabled(if: RedisServers.areInstalled, "redis-server is not installed"))
     struct RedisHandoverTests {
-        private static let replica = ExactCopy(release: .newest).replica
-
-        /// Returns a change for each of twenty phones.
-        private func changes(cseq: Int32, removes: Bool = false) -> [RecordChange] {
-            (0..<20).map { (number: UInt64) in
+        private func replica(phones: Int, cseq: Int32) -> Replica {
+            var copy = ExactCopy(release: .newest)
+            for number in 0..<phones {
                 var phone = Contact(AddressOfRecord("user\(number)"), uri: "sip:192.0.2.1", expires: 4_000_000_000)
                 phone.cseq = cseq
-                return removes ? .contactRemoved(serial: number, phone) : .contact(serial: number, phone)
+                copy.insert(.contact(phone))
+            }
+            return copy.replica
+        }
+
+        private func changes(of replica: Replica) -> [RecordChange] {
+            replica.contacts.registered(at: 0).compactMap { handle in
+                replica.contacts.copy(of: handle).map { .contact(serial: handle.serial, $0) }
             }
         }
 
-        private func mirror(_ name: String, of servers: RedisServers) async throws -> RedisStore {
+        private func mirror(_ name: String, of replica: Replica, in servers: RedisServers) async throws -> RedisStore {
             let store = try RedisStore(#require(RedisLocation(url: "redis://\(servers.addresses[0])")), name: name)
             try await store.claim(cluster: 1)
             try await store.beginResync()
-            _ = try await store.maintain { Self.replica }
+            try await store.write(changes(of: replica))
+            _ = try await store.maintain { replica }
+            _ = try await store.endResync(of: .contacts, replica)
             return store
         }
 
-        @Test(arguments: [false, true])
-        func `a late write of the former owner does not stay in the store`(removes: Bool) async throws {
+        @Test(arguments: [20, 5])
+        func `a late write of the former owner does not stay in the store`(remaining: Int) async throws {
             let servers = try await RedisServers(1, cluster: false)
-            let former = try await mirror("1-9", of: servers)
-            let later = changes(cseq: 2, removes: removes)
-            try await mirror("1-10", of: servers).write(later)
-            try await former.repair(changes(cseq: 1))
-            _ = try await former.maintain { Self.replica }
-            try await former.write(later)
-            #expect(try await former.contacts(at: 0).map(\.cseq) == (removes ? [] : Array(repeating: 2, count: 20)))
+            let (earlier, present) = (replica(phones: 20, cseq: 1), replica(phones: remaining, cseq: 2))
+            let former = try await mirror("1-9", of: earlier, in: servers)
+            let next = try await mirror("1-10", of: present, in: servers)
+            try await former.repair(changes(of: earlier))
+            let isSettled = await happens {
+                for store in [former, next] { try? await store.repair(store.maintain { present }) }
+                return await [former.problem, next.problem] == [nil, nil]
+            }
+            #expect(isSettled)
+            #expect(try await next.contacts(at: 0).map(\.cseq) == Array(repeating: 2, count: remaining))
         }
 
-        @Test func `the former owner overwrites nothing newer, and then keeps to its share`() async throws {
+        @Test func `the store has a problem until the other mirror has registered again`() async throws {
             let servers = try await RedisServers(1, cluster: false)
-            let former = try await mirror("1-9", of: servers)
-            try await former.write(changes(cseq: 2))
-            // This registration does not end, however slowly the test runs.
-            _ = try RedisServers.ask(servers.addresses[0], "ZADD mirrors 99999999999 1-10")
-            _ = try await former.maintain { Self.replica }
-            try await former.repair(changes(cseq: 1))
-            try await former.write(changes(cseq: 1))
-            for _ in 0..<RedisStore.handoverRounds { _ = try await former.maintain { Self.replica } }
-            try await former.write(changes(cseq: 3))
-            let stored = try await former.contacts(at: 0)
-            #expect(Set(stored.map(\.cseq)) == [2, 3])
-            for phone in stored {
-                #expect((phone.cseq == 3) == (RedisStore.owner(of: phone.aor.name, among: ["1-10", "1-9"]) == "1-9"))
+            let present = replica(phones: 20, cseq: 1)
+            let store = try await mirror("1-9", of: present, in: servers)
+            #expect(await store.problem == nil)
+            let address = servers.addresses[0]
+            // The pause before the next call can outlast a registration on a busy machine.
+            let hasProblem = await happens {
+                let now = try? RedisServers.ask(address, "TIME").array?.first?.string
+                _ = try? RedisServers.ask(address, "ZADD mirrors \(now ?? "") 1-10")
+                _ = try? await store.maintain { present }
+                return await store.problem != nil
             }
+            #expect(hasProblem)
+            _ = try RedisServers.ask(address, "ZADD mirrors 99999999999 1-10")
+            let share = try await store.maintain { present }
+            #expect(await store.problem == nil)
+            #expect((1..<20).contains(share.count))
         }
     }
 #endif

@@ -4,7 +4,9 @@
     import BINFormats
 
     extension RedisStore: MirrorStore {
-        package var problem: String? { cluster.evictions.problem }
+        package var problem: String? {
+            cluster.evictions.problem ?? (joined == nil ? nil : "the mirrors are dividing the records anew")
+        }
         package var warnings: [String] { [cluster.evictions.warning].compactMap(\.self) }
 
         package func adapt(to servers: [ReleaseSet], dialogBuckets: UInt32?) {}

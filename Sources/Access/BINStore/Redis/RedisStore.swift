@@ -22,9 +22,6 @@
         /// The length of the sort key at the beginning of each value. It is fixed, so that sort keys compare as texts.
         static let sortKeyLength = 35
 
-        /// The number of calls of `maintain` without a new division after which a follower writes only its own share.
-        static let handoverRounds = 3
-
         private static let latestKey = String(repeating: "9", count: sortKeyLength)
 
         private enum Script: Int {
@@ -51,10 +48,8 @@
         private var mirrors: [String] = []
         /// The mirrors among which the records were last divided. If ``mirrors`` differs, they are divided again.
         private var settled: [String] = []
-        /// The mirrors that were part of all recent divisions. Its share among them has all that this mirror lately owned.
-        private var lasting: [String] = []
-        /// The number of calls of `maintain` since the last one that had to write records again.
-        private var quietRounds = 0
+        /// The time in Redis at which a follower saw a mirror join; nil once all others have registered after that.
+        private(set) var joined: Int64?
         /// Set while the store has another version, or belongs to another cluster.
         var conflict: StoreFailure?
         /// The kinds of records whose first sync has ended.
@@ -68,7 +63,6 @@
             cluster = RedisCluster(location, scripts: [PackageResources.put_lua, PackageResources.delete_lua])
             mirrors = [name]
             settled = [name]
-            lasting = [name]
             _ = try cluster.primaries()
             if let conflict = try cluster.versionConflict(marks: false) { throw conflict }
         }
@@ -103,11 +97,11 @@
                     let before = callIDs[serial].flatMap { $0 == contact.callID ? nil : $0 }
                     // A follower reports a new Call-ID as another contact.
                     if claimed == nil { written.append((serial, contact.callID)) }
-                    guard let manner = adapted(manner, to: contact.aor.name) else { continue }
+                    guard isOwn(contact.aor.name) else { continue }
                     commands.append(put(contact, insteadOf: before, manner))
                 case .contactRemoved(let serial, let contact):
                     written.append((serial, nil))
-                    guard let manner = adapted(manner, to: contact.aor.name) else { continue }
+                    guard isOwn(contact.aor.name) else { continue }
                     let sortKey = RedisStore.deletionKey(RedisStore.sortKey(contact))
                     // The contact may have got another Call-ID since it was written.
                     for callID in Set([contact.callID, callIDs[serial] ?? contact.callID]) {
@@ -119,10 +113,10 @@
                                 retention: callID == contact.callID ? 3600 : 0))
                     }
                 case .dialog(_, let dialog):
-                    guard let manner = adapted(manner, to: dialog.callID) else { continue }
+                    guard isOwn(dialog.callID) else { continue }
                     commands.append(put(dialog, manner))
                 case .dialogRemoved(_, let callID, let id):
-                    guard let manner = adapted(manner, to: callID) else { continue }
+                    guard isOwn(callID) else { continue }
                     commands.append(delete("dialogs", callID, "\(id)", RedisStore.latestKey, manner))
                 case .profile(let record):
                     guard isOwn(record.profile) else { continue }
@@ -248,16 +242,6 @@
         /// Returns whether this mirror writes the records of an address of record, Call-ID, profile or pipe.
         private func isOwn(_ name: String) -> Bool { RedisStore.owner(of: name, among: mirrors) == self.name }
 
-        /// Returns how this mirror writes a change of an address of record or Call-ID; nil if it leaves that to another one.
-        ///
-        /// A write of the former owner can arrive after a newer one of the next owner, for example when both reconnect. So a
-        /// follower goes on with the changes of its former share until its queue is written, and lets the sort keys decide.
-        private func adapted(_ manner: Manner, to name: String) -> Manner? {
-            if isOwn(name) { return manner }
-            let wasOwn = lasting != mirrors && RedisStore.owner(of: name, among: lasting) == self.name
-            return wasOwn && claimed != nil && !manner.sweeps ? Manner() : nil
-        }
-
         /// Chooses the mirror for a name by rendezvous hashing: if a mirror stops, only its own records move.
         static func owner(of name: String, among mirrors: [String]) -> String? {
             guard mirrors.count > 1 else { return mirrors.first }
@@ -282,17 +266,25 @@
             let answers = try cluster.run([
                 RedisCommand("ZADD", key, "\(now)", name),
                 RedisCommand("ZREMRANGEBYSCORE", key, "-inf", "\(now &- Int64(RedisStore.leaseSeconds))"),
-                RedisCommand("ZRANGE", key, "0", "-1"),
+                RedisCommand("ZRANGE", key, "0", "-1", "WITHSCORES"),
             ])
             // A user without the right to this key works alone.
             if case .error(let text)? = answers.first, !text.hasPrefix("NOPERM") {
                 throw StoreFailure("Redis: \(text)")
             }
-            let names = Set((answers.last?.array?.compactMap(\.string) ?? []) + [name]).sorted()
+            let others = (answers.last?.fields ?? [:]).filter { $0.key != name }
+            let names = (others.keys + [name]).sorted()
             // ZADD added this mirror as new: others have taken over its records, or all data were deleted.
-            if registered != nil, answers.first?.integer == 1 { cluster.doubtAll() }
+            let hasReturned = registered != nil && answers.first?.integer == 1
+            if hasReturned { cluster.doubtAll() }
+            if claimed != nil, others.keys.contains(where: { hasReturned || !mirrors.contains($0) }) { joined = now }
+            // Until a mirror registers again, it writes by the former division, and may replace newer records.
+            if let joined, others.values.allSatisfy({ Double($0) ?? .infinity > Double(joined) }) {
+                self.joined = nil
+                cluster.doubtAll()
+            }
             if names != mirrors { divided = .now }
-            (registered, mirrors, lasting) = (start, names, lasting.filter(names.contains))
+            (registered, mirrors) = (start, names)
         }
 
         public func maintain(_ replica: @Sendable () -> Replica) async throws(StoreFailure) -> [RecordChange] {
@@ -302,8 +294,6 @@
             if isFirst { settled = mirrors }
             let (before, doubtful) = (settled, cluster.doubtful)
             let isDue = mirrors != before || !doubtful.isEmpty
-            quietRounds = isDue ? 0 : quietRounds + 1
-            if quietRounds >= RedisStore.handoverRounds { lasting = mirrors }
             let counters = ownCounters(replica, isDue: isDue)
             guard isDue else { return counters }
             let copy = replica()
