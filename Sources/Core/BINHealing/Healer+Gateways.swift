@@ -7,7 +7,7 @@ extension Healer {
         var tags: Set<String>?
         /// The uptime at which the server last took a tag.
         var tookTagAt: Int64?
-        /// The failures that the server saw while no other agent was in reach.
+        /// The failures that the server saw while no other agent was in reach, or just before or after that.
         var withheld: Set<RecordVersion.Key> = []
         /// The uptimes at which the server saw its present failures.
         var failedAt: [RecordVersion.Key: Int64] = [:]
@@ -57,7 +57,9 @@ extension Healer {
         guard version.kind == .gateway else { return false }
         probing.withheld.remove(version.key)
         probing.failedAt[version.key] = version.gatewayState == .failed ? uptime : nil
-        guard version.gatewayState == .failed, probing.inReachSince == nil else { return false }
+        // A probe from the time without a network can time out just after its return.
+        let wasAlone = probing.inReachSince.map { uptime - $0 < Self.recent } ?? true
+        guard version.gatewayState == .failed, wasAlone else { return false }
         return probing.withheld.insert(version.key).inserted
     }
 

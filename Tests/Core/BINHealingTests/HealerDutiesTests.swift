@@ -95,6 +95,19 @@ import Testing
         #expect(Set(pair.repairs.map(\.subject)).count == 2 && pair.repairs.allSatisfy { $0.action == .probe })
     }
 
+    @Test(arguments: [(2.0, false), (8, true)])
+    func `probes that time out just after a cut are not passed on at once`(seconds: Double, arePassed: Bool) {
+        var pair = split(flags: [0, 0])
+        pair.agentsAreLinked = true
+        pair.run(seconds)
+        pair.gateways[0] = [gateway("a", flags: 4), gateway("b", flags: 4)]
+        for packet in pair.gateways[0] { pair.change(at: 0) { _ in [packet] } }
+        pair.run(20)
+        #expect(Set(pair.repairs.map(\.subject)).count == (arePassed ? 2 : 0))
+        pair.run(25)
+        #expect(Set(pair.repairs.map(\.subject)).count == 2)
+    }
+
     @Test func `gateways follow the server that has taken the tag`() {
         var pair = split(flags: [4, 4])
         pair.agents[1]?.note(tags: ["vip"])
