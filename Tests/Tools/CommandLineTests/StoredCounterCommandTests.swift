@@ -31,23 +31,29 @@
             }
             let sender = try cluster.keepSending([pipe, profile], from: 2, to: 3)
             #expect(await happens { says(1, 1) }, "\(mirror.output) \(mirror.errors) \(sender.errors)")
+            // A counter can still expire between two packets on a busy machine, so a reading is repeated up to five times.
+            func reading<Value>(_ read: () async throws -> Value, until isExpected: (Value) -> Bool) async throws
+                -> Value
+            {
+                var value = try await read()
+                for _ in 0..<5 where !isExpected(value) { value = try await read() }
+                return value
+            }
             let profiles: [NSDictionary] = [
                 ["profile": "trunk", "value": "a", "dialogs": 0, "count": 17, "nodes": ["2": 17]]
             ]
-            #expect(await happens { (try? await Self.objects("profiles", file)) == profiles })
+            #expect(
+                try await reading({ try await Self.objects("profiles", file) }, until: { $0 == profiles }) == profiles)
             let pipes: [NSDictionary] = [
                 [
                     "pipe": "gw", "algorithm": "TAILDROP", "limit": 100, "flags": ["bin"], "count": 7,
                     "nodes": ["2": 7],
                 ]
             ]
-            #expect(await happens { (try? await Self.objects("pipes", file)) == pipes })
-            var table = ""
-            let hasTable = await happens {
-                table = (try? await cluster.output(["profiles", "--store", file]).output) ?? ""
-                return !table.isEmpty
-            }
-            #expect(hasTable && table.contains("dialogs") && table.contains("2: 17"), "\(table)")
+            #expect(try await reading({ try await Self.objects("pipes", file) }, until: { $0 == pipes }) == pipes)
+            let table = try await reading(
+                { try await cluster.output(["profiles", "--store", file]).output }, until: { !$0.isEmpty })
+            #expect(table.contains("dialogs") && table.contains("2: 17"), "\(table)")
             #expect(try await sender.interrupt(SIGTERM) == 0, "\(sender.errors)")
             // The counters of a node expire ten seconds after its last packet.
             #expect(await happens { says(0, 1) }, "\(mirror.output)")
