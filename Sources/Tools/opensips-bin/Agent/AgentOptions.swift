@@ -113,7 +113,7 @@ struct AgentOptions: ParsableArguments {
         } else if service.settings.heal.mode != .off {
             throw ValidationError("agents heal only with a key: name its file with --key-file")
         }
-        // Beside 'heal: on', this slip would become the name of a new file.
+        // Users may write 'mirror: on' as they write 'heal: on'. The word must not become the name of a new file.
         if let word = service.settings.mirror, ["on", "off", "true", "false", "yes", "no"].contains(word.lowercased()) {
             throw ValidationError("'mirror' takes a file or a Redis URL, not '\(word)'; leave it out for no mirror")
         }
