@@ -1,6 +1,7 @@
 import BINMember
 public import BINMessages
 public import BINReplica
+import BINTransport
 import BINWire
 import ClusterProtocol
 
@@ -13,19 +14,18 @@ public struct TestCluster: Sendable {
     let agents = SharedValue(TestAgents())
     let members: [TestServer]
     private let release: Release
-    private let network = "127.\(Int.random(in: 64...254)).\(Int.random(in: 0...255))"
+    /// The first three numbers of its addresses. It holds them as long as server 1 listens.
+    package let network: String
     private let counts = SharedValue<[[String]: OwnCount]>([:])
     private let lastNumber = SharedValue<Int32>(0)
     private static let routing = Routing(cluster: 1, source: 1, destination: 1)
 
-    private init(count: Int, release: Release) throws {
+    private init(count: Int, release: Release, network: String) throws {
         guard (1...8).contains(count) else { throw ClusterError(.invalidSetting, "a test cluster has 1 to 8 servers") }
-        let nodes = (1...Int32(count)).map { [network] in
-            NodeConfiguration(node: $0, url: Self.url(of: $0, in: network))
-        }
+        let nodes = (1...Int32(count)).map { NodeConfiguration(node: $0, url: Self.url(of: $0, in: network)) }
         servers = nodes.map { "\($0.node)=\($0.url)" }.joined(separator: ",")
         members = try nodes.map { try TestServer($0, among: nodes, release: release) }
-        self.release = release
+        (self.release, self.network) = (release, network)
     }
 
     private static func url(of node: Int32, in network: String) -> BINEndpoint {
@@ -37,21 +37,40 @@ public struct TestCluster: Sendable {
         servers count: Int = 1, release: Release = .newest,
         _ body: nonisolated(nonsending) (TestCluster) async throws -> Result
     ) async throws -> Result {
-        let cluster = try TestCluster(count: count, release: release)
-        async let _: Void = cluster.serve()
-        for member in cluster.members {
-            guard await member.node.waitUntilListening() else {
-                throw ClusterError(
-                    .unavailable, "cannot listen on \(cluster.address(of: member.id))", nodes: [member.id])
-            }
-        }
-        return try await body(cluster)
+        let networks = (1...8).map { _ in "127.\(Int.random(in: 64...254)).\(Int.random(in: 0...255))" }
+        return try await run(servers: count, release: release, inFirstFreeOf: networks, body)
     }
 
-    private func serve() async {
-        await withDiscardingTaskGroup { group in
+    package nonisolated(nonsending) static func run<Result>(
+        servers count: Int, release: Release, inFirstFreeOf networks: [String],
+        _ body: nonisolated(nonsending) (TestCluster) async throws -> Result
+    ) async throws -> Result {
+        var failure = ClusterError(.unavailable, "a test cluster needs addresses")
+        for network in networks {
+            let cluster = try TestCluster(count: count, release: release, network: network)
+            async let serving: Void = cluster.serve()
+            guard let id = await cluster.firstFailedServer() else { return try await body(cluster) }
+            do { try await serving } catch {
+                let text = "cannot listen on \(cluster.address(of: id)): \(SocketFailure(error))"
+                failure = ClusterError(.unavailable, text, nodes: [id])
+            }
+            try Task.checkCancellation()
+        }
+        throw failure
+    }
+
+    /// Waits until all servers listen, or returns the one that cannot.
+    private func firstFailedServer() async -> Int32? {
+        for member in members where await !member.node.waitUntilListening() { return member.id }
+        return nil
+    }
+
+    private func serve() async throws {
+        try await withThrowingDiscardingTaskGroup { group in
             for member in members {
-                group.addTask { try? await member.node.run() }
+                group.addTask { try await member.node.run() }
+                // If the addresses belong to another cluster, the further servers would join that one.
+                guard await member.node.waitUntilListening() else { return }
                 group.addTask { await member.replica.run() }
             }
             while (try? await Task.sleep(for: .milliseconds(200))) != nil { await sendCounts(from: members[0].node) }
