@@ -41,27 +41,22 @@ extension ClusterSource {
     }
 
     /// Returns the number of records that one of the nodes would have to list, if that keeps it busy for many seconds.
-    package func longList(of kind: ClusterRecord.Kind, on nodes: [SourceNode]) async throws -> Int? {
-        for node in nodes {
-            if let count = try await listLength(of: kind, on: node), count > ManagementClient.casualListLimit {
-                return count
-            }
-        }
-        return nil
-    }
-
-    /// Like ``longList(of:on:)``, but first waits up to ten seconds while a server fills.
-    ///
-    /// A list also gets the records that arrive while it runs, so one that begins during a sync can become long.
-    func settledLongList(of kind: ClusterRecord.Kind, on node: SourceNode) async throws -> Int? {
+    /// - Parameter settles: whether to wait up to ten seconds while a server fills. A list also gets the records that arrive
+    ///   while it runs, so one that begins during a sync can become long.
+    package func longList(of kind: ClusterRecord.Kind, on nodes: [SourceNode], settles: Bool = false) async throws
+        -> Int?
+    {
         // A shorter list ends before a sync has added much.
         let doubtful = 1000...ManagementClient.casualListLimit
-        var (before, count) = (0, try await listLength(of: kind, on: node) ?? 0)
-        for _ in 0..<20 where doubtful.contains(count) && count - before >= 100 {
-            try await Task.sleep(for: .milliseconds(500))
-            (before, count) = (count, try await listLength(of: kind, on: node) ?? 0)
+        for node in nodes {
+            var (before, count) = (0, try await listLength(of: kind, on: node) ?? 0)
+            for _ in 0..<20 where settles && doubtful.contains(count) && count - before >= 100 {
+                try await Task.sleep(for: .milliseconds(500))
+                (before, count) = (count, try await listLength(of: kind, on: node) ?? 0)
+            }
+            if count > doubtful.upperBound { return count }
         }
-        return count > doubtful.upperBound ? count : nil
+        return nil
     }
 
     /// Compares the records of nodes, and reads those that differ once more.

@@ -197,7 +197,7 @@ public final class ClusterDoctor: Sendable {
     private func obstacle(toListing kind: ClusterRecord.Kind, on nodes: [SourceNode]) async -> String? {
         // A server that does not answer fails again in its list, and the others are compared without it.
         let counts = try? await nodes.concurrentMap { [source] in
-            try? await source.settledLongList(of: kind, on: $0)
+            try? await source.longList(of: kind, on: [$0], settles: true)
         }
         guard counts?.contains(where: { $0 != nil }) == true else { return nil }
         let reason = "listing more than \(ManagementClient.casualListLimit) records delays SIP"
