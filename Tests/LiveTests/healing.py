@@ -43,6 +43,29 @@ ssize_t send(int socket, const void *bytes, size_t count, int flags) {
     return sent;
 }
 """
+# Loses the first PING of each attempt to link to the agent, and lets the answer to the second one come early (CL-94).
+SLOW_RETRY = r"""
+#define _GNU_SOURCE
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+static time_t *latest;
+__attribute__((constructor)) static void share(void) {
+    latest = mmap(0, sizeof *latest, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+}
+ssize_t send(int socket, const void *bytes, size_t count, int flags) {
+    struct sockaddr_in peer;
+    socklen_t size = sizeof peer;
+    int is_meant = count == 46 && memmem(bytes, count, "internal" "\0\0\0\0" "\1\0\0\0" "\3\0\0\0" "\1\0\0\0", 24)
+        && !getpeername(socket, (struct sockaddr *)&peer, &size) && ntohs(peer.sin_port) == 5613;
+    if (is_meant && time(0) - *latest > 5) return *latest = time(0), count;
+    ssize_t sent = sendto(socket, bytes, count, flags, 0, 0);
+    if (is_meant) usleep(50000);
+    return sent;
+}
+"""
 # Loses the CAP_UPDATE with number 0 of node 3 (CL-23).
 LOSSY_SEND = r"""
 #define _GNU_SOURCE
@@ -343,6 +366,26 @@ def a_stuck_link_is_freed(cluster):
     assert cluster.release >= "4", "no link has stuck"
 
 
+def an_agent_regains_a_link_that_its_server_drops_in_silence(cluster):
+    def is_linked():
+        return restarted.link(members.ROW) == "Up" and not any(map(healing_problem, NODES))
+
+    cluster.begin(settings="heal: on")
+    restarted, others = cluster.servers[2], cluster.servers[:2]
+    restart_with(cluster, restarted, SLOW_RETRY)
+    wait("the server is synced", restarted.is_synced, 60)
+    for number in range(2):
+        time.sleep(7)
+        wait("the agent has a link", is_linked, 40)
+        with library.filtered(CUT):
+            restarted.restart_links([members.ROW])
+            # The link has come up and has gone again, so the server tells no one of this phone.
+            time.sleep(2)
+            restarted.register(user := f"unheard{number}")
+            wait("all servers have the phone", lambda user=user: all(user in other.users() for other in others), 40)
+    wait("the agent has a link", is_linked, 40)
+
+
 def a_closed_connection_of_the_agent_is_no_gap(cluster):
     def is_carried(user):
         return user in cluster.servers[0].users() and not any(map(healing_problem, NODES))
@@ -442,5 +485,6 @@ if __name__ == "__main__":
             a_member_reads_a_repaired_server_again, a_newer_log_is_kept, counts_hold_inside_a_cut,
             a_missed_takeover_is_told_again, gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
             a_server_whose_first_update_is_lost_finds_a_donor,
-            a_stuck_link_is_freed, a_closed_connection_of_the_agent_is_no_gap, a_sync_from_two_donors_ends,
+            a_stuck_link_is_freed, an_agent_regains_a_link_that_its_server_drops_in_silence,
+            a_closed_connection_of_the_agent_is_no_gap, a_sync_from_two_donors_ends,
             repair_serves_a_cluster_without_agents]))

@@ -89,9 +89,9 @@ extension ClusterMember {
 
     private mutating func linkWentDown(_ index: Int) {
         routesAreStale = true
-        table[index].mayHaveRestarted = dialect.layout != nil
         tagsUnconfirmed(at: table[index].id)
         guard dialect.layout != nil else { return }
+        table[index].mayHaveRestarted = true
         announceLink(index, isUp: false)
     }
 
@@ -264,12 +264,24 @@ extension ClusterMember {
         if !table[index].linksBack, table[index].isNeighbour { send(pong(for: index, withNodes: true), to: index) }
     }
 
+    /// Takes the state that a server lists for its link to this member. It can drop a new link without a packet (CL-94).
+    ///
+    /// Request each list after the former one has arrived: the first denial may be older than the link, but not the second.
+    package mutating func noteListing(of id: Int32, linksBack: Bool, at now: Instant) {
+        self.now = now
+        guard let index = table.index(of: id) else { return }
+        let denies = !linksBack && configuration.comesUp && table[index].isNeighbour
+        guard exchange(&table[index].deniesLinkBack, with: denies), denies else { return }
+        noteLinkBack(index, isUp: false)
+        send(pong(for: index, withNodes: true), to: index)
+    }
+
     /// Records whether the link from a node to this node is up.
     mutating func noteLinkBack(_ index: Int, isUp: Bool) {
         guard table[index].linksBack != isUp else { return }
         table[index].linksBack = isUp
         if isUp {
-            (table[index].ignoresMember, table[index].hasLeft) = (false, false)
+            (table[index].ignoresMember, table[index].hasLeft, table[index].deniesLinkBack) = (false, false, false)
             actions.append(.event(.linkedBack(table[index].id)))
         } else {
             table[index].oneWaySince = now.nanoseconds

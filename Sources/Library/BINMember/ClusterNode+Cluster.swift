@@ -176,6 +176,10 @@ extension ClusterNode {
 
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
 
+    package func noteListing(of node: Int32, linksBack: Bool) {
+        act { $0.noteListing(of: node, linksBack: linksBack, at: $1) }
+    }
+
     /// Sends a neighbour a packet of another node as it is.
     package func pass(_ packet: [UInt8], to node: Int32) { act { member, _ in member.pass(packet, to: node) } }
 

@@ -132,6 +132,37 @@ import Testing
         #expect(pongs == expected)
     }
 
+    @Test(arguments: [
+        ([false, false], true, 1), ([false, false, false], true, 2), ([false], true, 0),
+        ([false, true, false], true, 0),
+        ([false, false], false, 0),
+    ])
+    mutating func `two lists in a row that deny a link end it, and get a PONG`(
+        lists: [Bool], comesUp: Bool, expected: Int
+    ) throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) { ($0.sharesID, $0.comesUp) = (true, comesUp) }
+        var pongs = 0
+        simulation.onSend = { from, _, bytes in
+            if from == 9, (try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3))?.type == 1 { pongs += 1 }
+        }
+        for isUp in lists { simulation.act(9) { $0.noteListing(of: 1, linksBack: isUp, at: $1) } }
+        #expect(pongs == expected)
+        #expect(simulation.members[9]?.isLinkedBack(1) == (comesUp && expected == 0))
+        simulation.run(for: .seconds(10))
+        #expect(simulation.members[9]?.isLinkedBack(1) == comesUp, "a link that works shows again")
+    }
+
+    @Test mutating func `a denial from before a link came up does not count against it`() throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) { $0.sharesID = true }
+        simulation.act(9) { $0.noteListing(of: 1, linksBack: false, at: $1) }
+        simulation.act(1) { $0.sendFailed(to: 9, at: $1) }
+        simulation.run(for: .seconds(1))
+        simulation.act(9) { $0.noteListing(of: 1, linksBack: false, at: $1) }
+        #expect(simulation.members[9]?.isLinkedBack(1) == true)
+    }
+
     @Test mutating func `all servers notice a member that leaves in its first second`() throws {
         for id: Int32 in [1, 2] { try add(holder(id)) }
         try simulation.add(Simulation.configuration(9, knows: [1, 2]))

@@ -187,6 +187,9 @@ package final class LoopbackMembers: SourceObserver {
                     } else if listing.hasLink(besides: seat.row) {
                         await source.node.setComesUp(true)
                     }
+                    if let id = server.id {
+                        await source.node.noteListing(of: id, linksBack: listing.peers[seat.row.node]?.link == "Up")
+                    }
                 }
             }
         }
