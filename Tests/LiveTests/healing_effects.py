@@ -318,16 +318,24 @@ def failed(*numbers):
     return [number not in numbers for number in GATEWAYS] * 3
 
 
+# For a gateway that returns. If an old probe times out while a new one is answered, a server can send these changes in the wrong order.
+REFUSING = (101, 1, 503)
+
+
 @contextlib.contextmanager
 def gateways(cluster, heal="on", edit=lambda text: text):
-    """Starts servers that probe, and agents. Yields a set of pairs of gateway and node; these probes get no answer."""
+    """Starts servers that probe, and agents. Yields a set of pairs of gateway and node; these probes get no answer.
+
+    If the set has REFUSING, gateway 101 refuses the probes of node 1 instead.
+    """
     def answer(gateway, number):
         with gateway:
             while not ended.is_set():
                 with contextlib.suppress(TimeoutError):
                     data, source = gateway.recvfrom(65535)
-                    if (number, int(source[0].split(".")[3])) not in silent:
-                        gateway.sendto(b"SIP/2.0 200 OK\r\n" + data.split(b"\r\n", 1)[1], source)
+                    if (pair := (number, int(source[0].split(".")[3]))) not in silent:
+                        status = b"503 Service Unavailable" if (*pair, 503) in silent else b"200 OK"
+                        gateway.sendto(b"SIP/2.0 %b\r\n" % status + data.split(b"\r\n", 1)[1], source)
 
     def configure(text, node):
         modules = {"dispatcher": dict(ds_ping_interval=1, ds_probing_mode=1, cluster_probing_mode="by-shtag"),
@@ -385,9 +393,9 @@ def move_tag(cluster, node, owners):
 
 def follow_probes(cluster, silent):
     with library.filtered(CUT):
-        silent.add((101, 1))
+        silent.add(REFUSING)
         expect(cluster, failed(101), "a gateway fails")
-        silent.symmetric_difference_update({(101, 1), (102, 1)})
+        silent.symmetric_difference_update({REFUSING, (102, 1)})
         expect(cluster, failed(102), "it returns, and another one fails")
 
 
@@ -420,10 +428,10 @@ def probes_follow_the_tag_inside_a_cut(cluster):
 
 def probes_reach_a_server_after_the_agents_were_apart(cluster):
     with gateways(cluster) as silent:
-        silent.add((101, 1))
+        silent.add(REFUSING)
         expect(cluster, failed(101), "a gateway fails")
         with library.filtered(APART):
-            silent.symmetric_difference_update({(101, 1), (102, 1)})
+            silent.symmetric_difference_update({REFUSING, (102, 1)})
             expect(cluster, failed(102), "it returns, and another one fails", (1, 3))
             holds(5, "server 2 is cut off", lambda: states(cluster.servers[1]) == failed(101))
         expect(cluster, failed(102), "the agents meet")
