@@ -106,6 +106,7 @@ package final class LoopbackMembers: SourceObserver {
         }
         guard let gap = seat.gap, uptime - gap.time < .milliseconds(500) else { return nil }
         guard let own = listing.peers[seat.row.node] else { return "\(name) does not list \(seat.row)" }
+        guard own.isEnabled else { return "\(name) has disabled \(seat.row); clusterer_set_status enables it" }
         if own.link == "Up" { return gap.reason }
         return listing.hasLink(besides: seat.row)
             ? "\(name) has no link to \(seat.row)" : "the agent joins only after \(name) has a link to another server"

@@ -32,7 +32,7 @@ struct AgentSteps: Sendable {
 
     private static let restart = "sudo systemctl restart opensips-bin"
 
-    private static let mend = "If the state of the first inactive step lasts, mend its cause, and restart the agent."
+    private static let mend = "Mend the cause of the first inactive step. If its state still lasts, restart the agent."
 
     static func server(_ node: Int32?, problem: String?) -> Step {
         guard let problem else { return Step(name: "server", isActive: true, state: "node \(node ?? 0) answers") }
