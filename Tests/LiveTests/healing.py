@@ -83,6 +83,11 @@ def healing_problem(node):
     return state["obstacle"] or state["doubt"]
 
 
+def is_healing(node):
+    with contextlib.suppress(OSError):
+        return not healing_problem(node)
+
+
 def are_equal(cluster):
     first, *others = cluster.servers
     return all((server.users(), server.calls()) == (first.users(), first.calls()) for server in others)
@@ -134,6 +139,39 @@ def all_hosts_restart_and_lose_nothing(cluster):
     wait("all records are back",
          lambda: all((server.users(), server.calls()) == before for server in cluster.servers), 30)
     wait_for_health(cluster)
+
+
+def phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
+    def leave_and_restart(user, seconds):
+        restarted.register(user, expires=0)
+        time.sleep(seconds)
+        assert not holders(user), "the servers have not passed the removal on"
+        restarted.kill()
+        restarted.start(seed=False)
+        wait("the server is synced", restarted.is_synced, 60)
+
+    def check(user):
+        wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
+        time.sleep(6)
+        assert not holders(user), (user, holders(user))
+
+    def holders(user):
+        return [server.node for server in cluster.servers if user in server.users()]
+
+    started, restarted = cluster.begin(settings="heal: on"), cluster.servers[2]
+    for user in ("soon", "later", "unheard"):
+        restarted.register(user)
+    time.sleep(8)
+    for user, seconds in (("soon", 1), ("later", 5)):
+        started[2].stop()
+        leave_and_restart(user, seconds)
+        started[2] = cluster.agent(3)
+        wait("the agent answers", lambda: is_healing(3), 60)
+        check(user)
+    restarted.ask("clusterer_set_status", cluster_id=1, node_id=members.ROW, status=0)
+    wait("the agent names the disabled row", lambda: "has disabled" in (healing_problem(3) or ""))
+    leave_and_restart("unheard", 4)
+    check("unheard")
 
 
 def a_log_is_saved_again_after_a_full_disk(cluster):
@@ -415,17 +453,13 @@ def a_sync_from_two_donors_ends(cluster):
             connection.sendall(b"P4CK" + struct.pack("<i", len(body) + 8) + body)
             time.sleep(0.1)
 
-    def is_healing():
-        with contextlib.suppress(OSError):
-            return not healing_problem(3)
-
     cluster.start_servers(lambda text, _: text)
     cluster.settings = "heal: on"
     for node in (1, 2):
         cluster.agent(node)
     with unittest.mock.patch.object(live.Tool, "path", cluster.capturing_tool):
         cluster.agent(3)
-    wait("the agents heal", is_healing, 60)
+    wait("the agents heal", lambda: is_healing(3), 60)
     *donors, asker = cluster.servers
     # Real donors overlap only by chance, so this test answers for them.
     for donor in donors:
@@ -481,6 +515,7 @@ if __name__ == "__main__":
         sys.exit(live.main(members.Cluster, [
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
             all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
+            phones_that_leave_without_a_log_before_a_restart_stay_away,
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
             a_member_reads_a_repaired_server_again, a_newer_log_is_kept, counts_hold_inside_a_cut,
             a_missed_takeover_is_told_again, gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,

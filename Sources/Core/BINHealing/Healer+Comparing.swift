@@ -136,7 +136,8 @@ extension Healer {
     /// - Parameter start: the uptime at which the sync began; nil if it had no dialogs.
     private mutating func conclude(with differences: [Difference], ofWholeSyncAt start: Int64?) {
         let isLearning = !hasLearned
-        (gap, missesOthers, memory.isRestoring, memory.hasReadServer) = (nil, false, false, true)
+        (gap, memory.isRestoring, memory.hasReadServer) = (nil, false, true)
+        closeGapsOfPeers()
         if let start { syncs.comparedAt = start }
         // The other agents may have to learn from their own syncs first.
         syncs.end(

@@ -45,7 +45,8 @@ extension Healer {
         if peers[request.reader] != nil { adjustClock(to: request.now) }
         var page = LedgerPage(release: packets.release)
         (page.run, page.now, page.gaps, page.announcement) = (run, clock, gaps, announcement.number)
-        (page.isListening, page.hasLearned) = (isListening, hasLearned)
+        // The reader's next page will show a gap, and the reader must not write before this agent has learned from that.
+        (page.isListening, page.hasLearned) = (isListening, hasLearned && peers[request.reader]?.wasUnheard != true)
         (page.hasRestarted, page.isStopped) = (restartedAt != nil, isStopped)
         page.listenedFor = isListening ? uptime - listeningSince : 0
         page.link = peers[request.reader]?.link ?? ServerLink(.none)
@@ -93,13 +94,7 @@ extension Healer {
         if page.run != former?.run, page.hasMore { peer.readUntil = nil }
         let delay = page.hasMore ? "this agent is still reading its log" : "its agent answers late"
         peer.failure = page.isListening ? delay : "its agent gets no changes from it"
-        if page.isListening {
-            let hasGap = former.map { !$0.isListening || ($0.run, $0.gaps) != (page.run, page.gaps) }
-            if hasGap ?? true, peer.wasUnheard || !page.hasRestarted {
-                noteGapOfPeer(until: uptime - page.listenedFor)
-            }
-            peer.wasUnheard = false
-        }
+        noteGaps(of: &peer, after: former, asked: asked)
         peers[node] = peer
         adjustClock(to: page.now)
         if let former, former.link != page.link { noteDisturbance() }

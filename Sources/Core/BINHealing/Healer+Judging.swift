@@ -117,7 +117,7 @@ extension Healer {
             if changes.contains(where: { !$0.isFound && $0.latestTime >= since }) { return false }
         }
         // The server that made a record had it for certain, so its agent decides.
-        if entry.origin != settings.node, peers[entry.origin].map(isCurrent) == true { return false }
+        if entry.origin != settings.node, peers[entry.origin].map(canExplainAbsences) == true { return false }
         guard !entry.isFound else {
             ledger.remove(ids.id(of: key))
             return true

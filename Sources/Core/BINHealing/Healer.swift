@@ -29,28 +29,6 @@ package struct Healer: Sendable {
         package init(node: Int32) { self.node = node }
     }
 
-    /// The link to another node, and the state of its log.
-    struct Peer: Sendable {
-        var link = ServerLink(.none)
-        /// Its latest page, without the entries.
-        var page: LedgerPage?
-        /// The uptime up to which its log has been read.
-        var readUntil: Int64?
-        var failure = "its agent has not answered yet"
-        /// The uptime since which its changes may reach the server, but not the log.
-        var unheardSince: Int64?
-        /// Whether that has lasted, and no page has told since what its agent has missed.
-        var wasUnheard = false
-        /// The uptimes of the latest break of its link, or of several in quick succession.
-        var latestBreak: ClosedRange<Int64>?
-
-        mutating func noteBreak(at uptime: Int64) {
-            // The state of a link shows a few seconds late.
-            let start = latestBreak.flatMap { uptime - $0.upperBound < 30_000 ? $0.lowerBound : nil } ?? uptime - recent
-            latestBreak = min(start, uptime)...uptime
-        }
-    }
-
     package let packets: RecordPackets
     let settings: Settings
     let run: Int32
@@ -115,10 +93,10 @@ package struct Healer: Sendable {
     private(set) var restartedAt: Int64?
     /// The start of the own server's changes that the log may lack.
     var gap: (time: Int64, unixSeconds: Int64)?
-    /// Whether the log of a peer may lack changes.
-    var missesOthers = false
+    /// Whether the log of a peer has had a gap since the latest comparison.
+    var hasGapOfPeer = false
     /// The uptime at which the latest gap in such a log ended.
-    private(set) var gapsOfPeersEnd: Int64 = 0
+    var gapsOfPeersEnd: Int64 = 0
     private(set) var announcement = Announcement()
     private(set) var isFull = false
 
@@ -266,19 +244,7 @@ package struct Healer: Sendable {
         if mayGetSync || gap != nil { possibleSyncAt = clock }
         if serverSyncs.values.contains(where: { $0 != .complete }) { syncingAt = uptime }
         for id in peers.keys.filter({ links[$0] == nil }) { peers[id] = nil }
-        for (id, link) in links {
-            var peer = peers[id] ?? Peer()
-            if exchange(&peer.link, with: link) != link { noteDisturbance() }
-            if hasBrokenLink(peer) { peer.noteBreak(at: uptime) }
-            if link.delivers, !isCurrent(peer) {
-                let since = peer.unheardSince ?? uptime
-                peer.unheardSince = since
-                if uptime - since > 8000 { peer.wasUnheard = true }
-            } else if peer.unheardSince.take() != nil, !isCurrent(peer), peer.wasUnheard {
-                noteGapOfPeer(until: uptime)
-            }
-            peers[id] = peer
-        }
+        for (id, link) in links { note(link, to: id) }
         updateHeardLogs()
         if exchange(&hasSynced, with: false) { queueDialogsAtRisk() }
         repeatIfDue()
@@ -322,12 +288,6 @@ package struct Healer: Sendable {
         // The state of a link shows a few seconds late.
         memory.disturbedSince = memory.disturbedSince ?? max(clock - 4000, 0)
         syncs.noteDoubt()
-    }
-
-    mutating func noteGapOfPeer(until end: Int64) {
-        (missesOthers, gapsOfPeersEnd) = (true, max(gapsOfPeersEnd, end))
-        syncs.discardReading()
-        syncs.request()
     }
 
     /// Forgets old removals and expired records, and all records if the logs have been incomplete for too long (HE-18).

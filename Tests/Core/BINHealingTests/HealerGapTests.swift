@@ -50,6 +50,39 @@ import Testing
         #expect(isRestored && pair.phones == [[], []] && pair.servers.allSatisfy(\.dialogs.isEmpty))
     }
 
+    /// The server of a phone that has left comes back with the records of the other one, at once or after its agent.
+    @Test(arguments: [0.4, 2, 5, 12], [0.4, 1, 10])
+    func `a phone that leaves between the ends of an agent and its server does not return`(lead: Double, pause: Double)
+    {
+        var pair = Pair()
+        for (index, user) in ["alice", "bob"].enumerated() { pair.register(Pair.contact(user), at: index) }
+        pair.register(Pair.contact("stays"), at: 1)
+        pair.run(8)
+        let isRestored = pair.restartAgent(1) { pair in
+            for user in ["alice", "bob"] { pair.remove(user, at: 1) }
+            pair.run(lead)
+            pair.restartServer(1, after: pause)
+        }
+        pair.run(15)
+        #expect(isRestored && pair.phones == [["stays c 1"], ["stays c 1"]])
+    }
+
+    @Test(arguments: [3.0, 12], [0.4, 10])
+    func `a phone that leaves a server whose agent hears nothing does not return`(lead: Double, pause: Double) {
+        var pair = Pair()
+        for (index, user) in ["alice", "bob"].enumerated() { pair.register(Pair.contact(user), at: index) }
+        pair.register(Pair.contact("stays"), at: 1)
+        pair.run(8)
+        pair.deaf = [1]
+        for user in ["alice", "bob"] { pair.remove(user, at: 1) }
+        pair.run(lead)
+        pair.restartServer(1, after: pause)
+        pair.run(1)
+        pair.deaf = []
+        pair.run(15)
+        #expect(pair.phones == [["stays c 1"], ["stays c 1"]])
+    }
+
     @Test func `a change that waits for a suspended agent gets the time of its server`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)

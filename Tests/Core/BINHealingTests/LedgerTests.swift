@@ -145,7 +145,7 @@ import Testing
             for node in nodes { try read(node) }
         }
         for _ in 0..<5 { try step(reading: [2, 3]) }
-        agent.missesOthers = false
+        agent.closeGapsOfPeers()
         while agent.heard.nodes.contains(3) { try step(reading: [2]) }
         agent.queueAll()
         let early = agent.repairs(limit: 10, at: pair.now)

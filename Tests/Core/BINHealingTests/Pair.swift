@@ -15,6 +15,8 @@ struct Pair {
     var servers = [ModelServer(1), ModelServer(2)]
     var agents: [Healer?] = []
     var starts = ["a", "a"]
+    /// The agents that run, but get no packets from their servers.
+    var deaf: Set<Int> = []
     var serversAreLinked = true
     var agentsAreLinked = true
     /// The number of times that the connections of the servers have delivered late packets.
@@ -57,7 +59,7 @@ struct Pair {
 
     mutating func change(at index: Int, _ body: (inout ModelServer) -> [[UInt8]]) {
         for packet in body(&servers[index]) {
-            agents[index]?.log(packet, at: now)
+            if !deaf.contains(index) { agents[index]?.log(packet, at: now) }
             if serversAreLinked { servers[1 - index].apply(packet) }
         }
     }
@@ -83,7 +85,7 @@ struct Pair {
                 let other = Int32(2 - index)
                 var link = ServerLink(serversAreLinked ? .direct : .none)
                 link.drains = drains
-                agent.tick(links: [other: link], serverStart: starts[index], at: now)
+                agent.tick(links: [other: link], serverStart: deaf.contains(index) ? nil : starts[index], at: now)
                 if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
@@ -100,6 +102,16 @@ struct Pair {
                 agents[index] = agent
             }
         }
+    }
+
+    /// Ends a server, and starts it again with a sync from the other one.
+    mutating func restartServer(_ index: Int, after seconds: Double) {
+        let former = deaf
+        (serversAreLinked, deaf) = (false, former.union([index]))
+        run(seconds)
+        (servers[index], starts[index]) = (ModelServer(Int32(index + 1)), starts[index] + "a")
+        for packet in servers[1 - index].sync { servers[index].apply(packet) }
+        (serversAreLinked, deaf) = (true, former)
     }
 
     /// Ends an agent, and starts it again with its log.
