@@ -259,6 +259,9 @@ def a_disabled_capability_is_named(cluster):
 def phones_with_two_registrars_cost_no_sync(cluster):
     phones, member = cluster.begin(), cluster.watch(*NAMED)
     expect(member, set())
+    # A busy server can read the UNKNOWN_ID of the first contact late, and then renews the link within a second (GU-7).
+    time.sleep(3)
+    expect(member, set())
     before, seen = syncs(cluster), len(marks(member))
     for number in range(30):
         for node in (1, 2):
