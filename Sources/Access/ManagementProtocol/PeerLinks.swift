@@ -34,7 +34,18 @@ package struct PeerLinks: Sendable {
     /// For each peer, a number that grows whenever packets to or from it may have been lost.
     package private(set) var breaks: [Int32: Int32] = [:]
 
+    /// The number of times that the sockets were read.
+    private var readings = 0
+    /// For each direct link, that number when it was first noted, and at the latest note.
+    private var spans: [Int32: ClosedRange<Int>] = [:]
+
     package init() {}
+
+    /// Call this after each reading of the sockets.
+    package mutating func noteReading() { readings += 1 }
+
+    /// Returns whether the sockets of a direct link were read after it came up. The next reading may have begun earlier.
+    package func knowsSockets(of peer: Int32) -> Bool { spans[peer].map { $0.count > 2 } ?? false }
 
     /// The peers whose changes reach the server.
     package var reachable: Set<Int32> { Set(links.keys) }
@@ -54,6 +65,8 @@ package struct PeerLinks: Sendable {
         breaks = breaks.filter { id, _ in peers.contains { $0.0 == id } }
         for id in changed { breaks[id, default: 0] &+= 1 }
         links = current
+        let direct = current.filter(\.value.isDirect).keys
+        spans = Dictionary(uniqueKeysWithValues: direct.map { ($0, (spans[$0]?.lowerBound ?? readings)...readings) })
         return changed
     }
 

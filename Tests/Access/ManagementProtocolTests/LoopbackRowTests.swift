@@ -36,6 +36,17 @@ import Testing
         #expect(changes(peer(link: "Down", isReachable: false)) == [2] && links.reachable.isEmpty)
     }
 
+    @Test func `only sockets that were read after a link came up tell that it has no connection`() {
+        var links = PeerLinks()
+        func isKnown(_ peer: ClusterListing.Peer, afterReadings count: Int) -> Bool {
+            for _ in 0..<count { links.noteReading() }
+            _ = links.note([(2, peer)], [:])
+            return links.knowsSockets(of: 2)
+        }
+        #expect([5, 0, 1, 1, 0].map { isKnown(peer(), afterReadings: $0) } == [false, false, false, true, true])
+        #expect(!isKnown(peer(link: "Probe"), afterReadings: 3) && !isKnown(peer(), afterReadings: 3))
+    }
+
     @Test func `late packets count as delivered once a part of them has gone`() {
         func sockets(_ ports: Set<UInt16>, _ bytes: Int) -> PeerSockets {
             var sockets = PeerSockets()

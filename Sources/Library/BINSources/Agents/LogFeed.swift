@@ -85,7 +85,8 @@ package final class LogFeed: Sendable {
             var path: ServerLink.Path = peer.isReachable && peer.isEnabled ? .indirect : .none
             if let (isDirect, sockets) = links.link(to: id), isDirect, all != nil {
                 // A busy server keeps calling a link up while each of its connections fails (CL-85).
-                path = sockets.ports.isEmpty ? .none : sockets.blockedBytes > 0 ? .stalled : .direct
+                let unconnected: ServerLink.Path = links.knowsSockets(of: id) ? .none : path
+                path = sockets.ports.isEmpty ? unconnected : sockets.blockedBytes > 0 ? .stalled : .direct
             }
             found[id] = ServerLink(path, breaks: links.breaks[id] ?? 0)
             found[id]?.holdsPackets = all?[id]?.latePorts.isEmpty == false
@@ -107,6 +108,7 @@ package final class LogFeed: Sendable {
             where (sockets?[id] ?? PeerSockets()).hasDelivered(since: former) {
                 state.drains[id, default: 0] &+= 1
             }
+            state.links.noteReading()
             state.cost = min(cost, state.cost * 1.05)
             return state.cost
         }
