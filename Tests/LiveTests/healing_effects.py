@@ -318,7 +318,8 @@ def failed(*numbers):
     return [number not in numbers for number in GATEWAYS] * 3
 
 
-# For a gateway that returns. If an old probe times out while a new one is answered, a server can send these changes in the wrong order.
+# For a gateway that returns. If an old probe times out while a new one is answered,
+# a server can send these changes in the wrong order.
 REFUSING = (101, 1, 503)
 
 
