@@ -36,7 +36,7 @@ package struct PeerLinks: Sendable {
 
     /// The number of times that the sockets were read.
     private var readings = 0
-    /// For each direct link, that number when it was first noted, and at the latest note.
+    /// For each direct link, the values of `readings` from its first note to its latest one.
     private var spans: [Int32: ClosedRange<Int>] = [:]
 
     package init() {}
@@ -44,7 +44,9 @@ package struct PeerLinks: Sendable {
     /// Call this after each reading of the sockets.
     package mutating func noteReading() { readings += 1 }
 
-    /// Returns whether the sockets of a direct link were read after it came up. The next reading may have begun earlier.
+    /// Returns whether the sockets of a direct link were read after it came up.
+    ///
+    /// That takes two readings, because the first one may have begun before the link came up.
     package func knowsSockets(of peer: Int32) -> Bool { spans[peer].map { $0.count > 2 } ?? false }
 
     /// The peers whose changes reach the server.

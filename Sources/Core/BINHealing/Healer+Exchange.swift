@@ -45,7 +45,7 @@ extension Healer {
         if peers[request.reader] != nil { adjustClock(to: request.now) }
         var page = LedgerPage(release: packets.release)
         (page.run, page.now, page.gaps, page.announcement) = (run, clock, gaps, announcement.number)
-        // The reader's next page will show a gap, and the reader must not write before this agent has learned from that.
+        // The reader's log has a gap. The reader must not write until this agent has read its own server.
         (page.isListening, page.hasLearned) = (isListening, hasLearned && peers[request.reader]?.wasUnheard != true)
         (page.hasRestarted, page.isStopped) = (restartedAt != nil, isStopped)
         page.listenedFor = isListening ? uptime - listeningSince : 0

@@ -13,9 +13,9 @@ extension Healer {
         var unheardSince: Int64?
         /// Whether that has lasted, and no page has told since what its agent has missed.
         var wasUnheard = false
-        /// The uptime at which its link closed without a stall, until a page shows that its agent has outlived that.
+        /// The uptime at which its link closed without a stall; nil once a later page has arrived.
         var closedAt: Int64?
-        /// Whether no page has followed that. Its agent may have ended first, or may only be cut off.
+        /// Whether its agent fell silent when the link closed. The agent may have ended first, or may only be cut off.
         var mayEndEarly = false
         /// The uptimes of the latest break of its link, or of several in quick succession.
         var latestBreak: ClosedRange<Int64>?
@@ -26,7 +26,9 @@ extension Healer {
             latestBreak = min(start, uptime)...uptime
         }
 
-        /// Returns how long it may be unheard before that counts as a gap. A cut silences a log some seconds before it shows.
+        /// Returns the milliseconds for which its changes may arrive without a log before that counts as a gap.
+        ///
+        /// During a cut, the link looks intact for some seconds after the log has fallen silent.
         func grace(since start: Int64) -> Int64 {
             let wasLinked = latestBreak.map { $0.upperBound < start - 1000 } ?? true
             return page?.isListening == false && wasLinked ? 2000 : 8000
@@ -94,7 +96,7 @@ extension Healer {
     /// Returns whether the agent of a peer can tell which records its server has removed since the latest comparison here.
     func canExplainAbsences(_ peer: Peer) -> Bool {
         guard isCurrent(peer), let page = peer.page, let readUntil = peer.readUntil else { return false }
-        // A restart has removed all of them.
+        // A restarted server has lost all records, so the lack of one shows no removal.
         let since = syncs.comparedAt > 0 ? syncs.comparedAt : gap.map { $0.time - offset } ?? listeningSince
         return !page.hasRestarted || readUntil - page.listenedFor < since
     }

@@ -264,7 +264,7 @@ extension ClusterMember {
         if !table[index].linksBack, table[index].isNeighbour { send(pong(for: index, withNodes: true), to: index) }
     }
 
-    /// Takes the state that a server lists for its link to this member. It can drop a new link without a packet (CL-94).
+    /// Takes the state that a server lists for its link to this member. A server can drop a new link in silence (CL-94).
     ///
     /// Request each list after the former one has arrived: the first denial may be older than the link, but not the second.
     package mutating func noteListing(of id: Int32, linksBack: Bool, at now: Instant) {

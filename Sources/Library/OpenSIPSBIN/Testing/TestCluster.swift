@@ -14,7 +14,7 @@ public struct TestCluster: Sendable {
     let agents = SharedValue(TestAgents())
     let members: [TestServer]
     private let release: Release
-    /// The first three numbers of its addresses. It holds them as long as server 1 listens.
+    /// The first three numbers of its IP addresses. No other cluster can use them while server 1 listens.
     package let network: String
     private let counts = SharedValue<[[String]: OwnCount]>([:])
     private let lastNumber = SharedValue<Int32>(0)
