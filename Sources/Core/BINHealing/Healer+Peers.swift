@@ -46,7 +46,7 @@ extension Healer {
         }
         if !isCurrent(peer), peer.closedAt.take() != nil, peer.page?.isListening == true {
             peer.mayEndEarly = true
-            readServer(afterGapUntil: uptime)
+            requestReading(afterGapUntil: uptime)
         }
         if link.delivers, !isCurrent(peer) {
             let since = peer.unheardSince ?? uptime
@@ -84,10 +84,10 @@ extension Healer {
 
     private mutating func noteGapOfPeer(until end: Int64) {
         hasGapOfPeer = true
-        readServer(afterGapUntil: end)
+        requestReading(afterGapUntil: end)
     }
 
-    private mutating func readServer(afterGapUntil end: Int64) {
+    private mutating func requestReading(afterGapUntil end: Int64) {
         gapsOfPeersEnd = max(gapsOfPeersEnd, end)
         syncs.discardReading()
         syncs.request()
