@@ -81,16 +81,25 @@ extension ClusterMember {
         announce(announcement)
     }
 
+    /// Asks a neighbour for its capabilities. A member with a shared id numbers each request 0, because any can be lost (GU-8).
+    mutating func requestCapabilities(from index: Int) {
+        let beginsAnew = configuration.sharesID && configuration.comesUp
+        if beginsAnew { capabilitySequence = -1 }
+        sendCapabilities(to: index, requiresReply: true)
+        // The server does not forward update 0, so other guests need a second update.
+        if beginsAnew { announceAll() }
+    }
+
     /// Asks a neighbour for its capabilities until they are current. A server ignores a request whose number seems old:
     /// after a restart of this member (CL-23), or if a later update arrives first through another node.
     mutating func askAgainForCapabilitiesIfDue(_ index: Int) {
         let node = table[index]
         guard node.requestDueAt <= now.nanoseconds else { return }
         table[index].requestDueAt = .max
-        guard !node.hasCurrentCapabilities, !node.knowsThisRun || !node.capabilities.isEmpty else { return }
-        sendCapabilities(to: index, requiresReply: true)
+        guard !node.hasCurrentCapabilities, !node.knowsThisRun || node.hasShownCapabilities else { return }
+        requestCapabilities(from: index)
         let pause = max(node.requestPause.multiplied(by: 2), 100_000_000)
-        guard pause < Self.longestRequestPause || !node.capabilities.isEmpty else { return }
+        guard pause < Self.longestRequestPause || node.hasShownCapabilities else { return }
         table[index].askAgain(after: min(pause, Self.longestRequestPause), at: now)
     }
 

@@ -75,12 +75,10 @@ extension ClusterMember {
         guard dialect.layout != nil else { return }
         guard configuration.comesUp else { return sendCapabilities(to: index, requiresReply: false) }
         // The server has stored the numbers of the other members with this id, and accepts only 0 for certain (CL-22).
-        if configuration.sharesID { (topologySequence, capabilitySequence) = (-1, -1) }
+        if configuration.sharesID { topologySequence = -1 }
         announceLink(index, isUp: true)
         sendTopology(to: index, knows: listed)
-        sendCapabilities(to: index, requiresReply: true)
-        // The server does not forward update 0, so other guests need a second update.
-        if configuration.sharesID { announceAll() }
+        requestCapabilities(from: index)
         let pause = configuration.timing.restartDelay.wholeNanoseconds
         table[index].askAgain(after: pause, at: now)
         // Needed for nodes that were already reachable through others: `nodeCameUp(_:)` is not called for them.

@@ -34,6 +34,8 @@ struct Node: Hashable, Sendable {
     var capabilityRule = SequenceRule()
     /// The capabilities that the node announced, sorted by name.
     var capabilities: [AnnouncedCapability] = []
+    /// Whether the node has had capabilities. Unlike them, this outlasts a loss of the link.
+    private(set) var hasShownCapabilities = false
     /// Whether the node itself announced its capabilities. If another node did, they may be outdated.
     var announcesItself = false
     /// Whether the link from the node to the local member is up. Only then can the node send packets of its modules.
@@ -125,6 +127,7 @@ struct Node: Hashable, Sendable {
         guard capabilities.count < Int(ClustererLimits.capabilities) else { return nil }
         let place = capabilities.firstIndex { name < $0.name } ?? capabilities.count
         capabilities.insert(AnnouncedCapability(name: name, isSynced: isSynced), at: place)
+        hasShownCapabilities = true
         return true
     }
 

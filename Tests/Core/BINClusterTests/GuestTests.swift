@@ -29,6 +29,15 @@ import Testing
         simulation.members[1]?.snapshot.nodes.first { $0.node == node }
     }
 
+    /// Returns the type and the number of an update of node 9. Each begins with the cluster, the source and the number.
+    private static func update(_ packet: [UInt8]) -> (type: Int32, sequence: Int32)? {
+        let bytes = packet.span.bytes
+        guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3),
+            let opened = try? OpenedPacket(bytes, header), opened.node == 9
+        else { return nil }
+        return (header.type, packet[opened.body].dropFirst(8).prefix(4).reversed().reduce(0) { $0 << 8 | Int32($1) })
+    }
+
     @Test(arguments: [(true, true, true), (false, true, false), (true, false, false)])
     mutating func `only a member that forwards and wants routes gets them`(relays: Bool, attracts: Bool, isUsed: Bool)
         throws
@@ -191,19 +200,39 @@ import Testing
         #expect(view(of: 9)?.link == .down)
     }
 
+    @Test(arguments: [true, false])
+    mutating func `a member gets the capabilities of a busy server after a lost request`(sharesID: Bool) throws {
+        // A busy server sends no PING that would show that it still runs (CL-85).
+        try add(holder(1)) { $0.timing.pingInterval = .seconds(3600) }
+        try add(Simulation.configuration(9, knows: [1])) {
+            $0.becomeHarmless()
+            ($0.sharesID, $0.discoversNodes) = (sharesID, false)
+        }
+        // The first two updates are lost. Other members with a shared id have left a high number at the server (CL-22).
+        var (sent, stored, drops) = (0, Int32(sharesID ? 50 : 0), false)
+        simulation.onSend = { _, _, packet in
+            drops = false
+            guard let update = Self.update(packet), update.type == 9 else { return }
+            sent += 1
+            drops = sent <= 2 || update.sequence > 0 && update.sequence <= stored
+            if !drops { stored = update.sequence }
+        }
+        simulation.connects = { _, _ in !drops }
+        simulation.act(9) {
+            $0.sendFailed(to: 1, at: $1)
+            $0.setComesUp(true, at: $1)
+        }
+        simulation.run(for: .seconds(5))
+        #expect(simulation.members[9]?.workIndex(contacts).count == 2)
+    }
+
     @Test mutating func `a server passes on the capabilities of a member with a shared id, but no 0 and no link`()
         throws
     {
         for id: Int32 in [1, 2] { try add(holder(id)) }
         var passed: [(type: Int32, sequence: Int32)] = []
         simulation.onSend = { from, to, packet in
-            // Each flooded update begins with the cluster, the source and the number.
-            let bytes = packet.span.bytes
-            guard (from, to) == (1, 2), let header = try? PacketHeader(datagram: bytes, framing: .v2_3),
-                let opened = try? OpenedPacket(bytes, header), opened.node == 9
-            else { return }
-            let number = packet[opened.body].dropFirst(8).prefix(4).reversed().reduce(0) { $0 << 8 | Int32($1) }
-            passed.append((header.type, number))
+            if (from, to) == (1, 2), let update = Self.update(packet) { passed.append(update) }
         }
         try add(Simulation.configuration(9, knows: [1])) {
             $0.becomeHarmless()
