@@ -225,12 +225,14 @@ def a_mirror_needs_not_join(cluster):
 
 
 def listing(server):
-    """Returns ul_dump and dlg_list_ctx, without the times that pass."""
+    """Returns ul_dump and dlg_list_ctx, without the times that pass, and without the order of values and profiles."""
     contacts = {record["AOR"]: [{**contact, "Expires": None} for contact in record["Contacts"]]
                 for domain in server.ask("ul_dump")["Domains"] for record in domain["AORs"]}
     calls = {}
     for call in server.ask("dlg_list_ctx")["Dialogs"]:
-        context = {**call["context"], "values": sorted(map(json.dumps, call["context"].get("values", [])))}
+        context = {**call["context"]}
+        for name in ("values", "profiles"):
+            context[name] = sorted(map(json.dumps, context.get(name, [])))
         calls[call["callid"]] = {**call, "timeout": None, "dateout": None, "context": context}
     return {**contacts, **calls}
 
