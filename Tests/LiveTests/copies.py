@@ -27,6 +27,19 @@ from live import CAPABILITY, MEMBER, address, url, wait
 
 SERVERS = ["--from", f"1={url(1)}", "--from", f"2={url(2)}"]
 NAMES = f"flags: [NAT]\ndialog-flags: [BILLED]\nsockets: ['udp:{address(1)}:5060 tag sip']\n"
+# Loses the CAP_UPDATEs that node 2 sends to node 1, as if later ones had overtaken them (GU-12).
+LOSSY_SEND = r"""
+#define _GNU_SOURCE
+#include <netinet/in.h>
+#include <string.h>
+ssize_t send(int socket, const void *bytes, size_t count, int flags) {
+    struct sockaddr_in peer;
+    socklen_t size = sizeof peer;
+    int is_meant = memmem(bytes, count, "internal" "\11\0\0\0" "\1\0\0\0" "\2\0\0\0", 20)
+        && !getpeername(socket, (struct sockaddr *)&peer, &size) && (ntohl(peer.sin_addr.s_addr) & 255) == 1;
+    return is_meant ? count : sendto(socket, bytes, count, flags, 0, 0);
+}
+"""
 
 
 class Server(busy.Server):
@@ -338,6 +351,21 @@ def a_relay_revives_no_phone(cluster):
     assert all(server.contacts() == expected for server in cluster.servers)
 
 
+def a_restarted_server_finds_its_donor_beside_a_mirror(cluster):
+    phones = prepare(cluster)
+    phones.register(1, cluster.user())
+    phones.call(1)
+    cluster.mirror(f"sqlite:{cluster.file()}")
+    wait_for_health()
+    try:
+        for _ in range(3):
+            library.restart_with(cluster, cluster.servers[1], LOSSY_SEND)
+            library.free_links(cluster)
+            cluster.wait_for_equal_servers()
+    finally:
+        cluster.kill()
+
+
 def the_console_reads_again_after_a_cut(cluster):
     def get(path):
         with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:8009/v1/{path}") as answer:
@@ -376,7 +404,8 @@ def restarted_servers_get_all_served_contacts(cluster):
 SCENARIOS = [
     a_mirror_needs_not_join, a_server_starts_from_the_file_as_from_its_own, a_file_restores_phones_and_calls,
     a_file_restores_servers_without_a_seed, redis_restores_phones_and_calls, a_relay_revives_no_phone,
-    the_console_reads_again_after_a_cut, restarted_servers_get_all_served_contacts,
+    a_restarted_server_finds_its_donor_beside_a_mirror, the_console_reads_again_after_a_cut,
+    restarted_servers_get_all_served_contacts,
     stores_equal_the_servers_after_random_faults,
 ]
 

@@ -366,15 +366,6 @@ def a_large_server_completes_its_sync(cluster):
     wait("it has all phones", lambda: restarted.contact_count() >= count, 30)
 
 
-def restart_with(cluster, server, source):
-    """Restarts a server whose C library has the functions of `source`."""
-    preload = Path(cluster.directory, f"{cluster.user()}.so")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", preload, "-xc", "-"], input=source, text=True, check=True)
-    server.kill()
-    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(preload)):
-        server.start(seed=False)
-
-
 def a_server_whose_first_update_is_lost_finds_a_donor(cluster):
     def without_counts(text):
         return re.sub(r'.*"(profile|pipe)_replication_cluster".*', "", text.replace("/b", ""))
@@ -383,7 +374,7 @@ def a_server_whose_first_update_is_lost_finds_a_donor(cluster):
     cluster.begin(edit=without_counts, settings="heal: on")
     restarted = cluster.servers[2]
     for _ in range(8):
-        restart_with(cluster, restarted, LOSSY_SEND)
+        library.restart_with(cluster, restarted, LOSSY_SEND)
         wait("the server is synced", restarted.is_synced, 60)
         if any(repair["kind"] == "sync" and repair["reason"] == "outdated" for repair in repairs(3)):
             return
@@ -397,7 +388,7 @@ def a_stuck_link_is_freed(cluster):
     cluster.begin(settings="heal: on")
     restarted = cluster.servers[2]
     for _ in range(5):
-        restart_with(cluster, restarted, SLOW_SEND)
+        library.restart_with(cluster, restarted, SLOW_SEND)
         time.sleep(4)
         wait("the links come up", lambda: links() == ["Up", "Up"], 40)
         wait("the server is synced", restarted.is_synced, 30)
@@ -413,7 +404,7 @@ def an_agent_regains_a_link_that_its_server_drops_in_silence(cluster):
 
     cluster.begin(settings="heal: on")
     restarted, others = cluster.servers[2], cluster.servers[:2]
-    restart_with(cluster, restarted, SLOW_RETRY)
+    library.restart_with(cluster, restarted, SLOW_RETRY)
     wait("the server is synced", restarted.is_synced, 60)
     for number in range(2):
         time.sleep(7)

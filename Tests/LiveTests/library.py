@@ -15,6 +15,7 @@ import subprocess
 import sys
 import threading
 import time
+import unittest.mock
 import urllib.request
 from pathlib import Path
 
@@ -111,6 +112,15 @@ def restart(cluster, dice, server):
     server.start(seed=False)
     free_links(cluster)
     cluster.wait_for_equal_servers()
+
+
+def restart_with(cluster, server, source):
+    """Restarts a server whose C library has the functions of `source`."""
+    preload = Path(cluster.directory, f"{cluster.user()}.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", preload, "-xc", "-"], input=source, text=True, check=True)
+    server.kill()
+    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(preload)):
+        server.start(seed=False)
 
 
 def free_links(cluster):

@@ -7,6 +7,8 @@ extension ClusterMember {
     private static let announcementInterval: Int64 = 10_000_000_000
     /// The longest pause between requests for capabilities, in nanoseconds. A node that has shown none is then left alone.
     private static let longestRequestPause: Int64 = 10_000_000_000
+    /// The time in which a restarted server normally finds a donor by itself, in nanoseconds.
+    static let donorDelay: Int64 = 1_000_000_000
 
     /// Whether this node tells others its links.
     var reportsLinks: Bool { configuration.relays && configuration.attractsRoutes && configuration.comesUp }
@@ -101,6 +103,18 @@ extension ClusterMember {
         let pause = max(node.requestPause.multiplied(by: 2), 100_000_000)
         guard pause < Self.longestRequestPause || node.hasShownCapabilities else { return }
         table[index].askAgain(after: min(pause, Self.longestRequestPause), at: now)
+    }
+
+    /// Asks a donor for its capabilities while a server is not synced. This member floods the answer to that server (GU-12).
+    mutating func showDonorIfDue(to index: Int) {
+        let node = table[index]
+        guard node.donorDueAt <= now.nanoseconds else { return }
+        table[index].donorDueAt = .max
+        guard !node.capabilities.contains(where: { GuestMark.isMark($0.name) }) else { return }
+        let lacking = node.capabilities.filter { !$0.isSynced }
+        let donor = table.nodes.firstIndex { other in other.isNeighbour && lacking.contains { other.hasSynced($0.name) }
+        }
+        if let donor { sendCapabilities(to: donor, requiresReply: true) }
     }
 
     /// Returns when to tell a node that this member has restarted (CL-84).

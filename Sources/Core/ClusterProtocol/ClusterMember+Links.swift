@@ -280,6 +280,9 @@ extension ClusterMember {
         table[index].linksBack = isUp
         if isUp {
             (table[index].ignoresMember, table[index].hasLeft, table[index].deniesLinkBack) = (false, false, false)
+            if configuration.comesUp, !reportsLinks {
+                table[index].donorDueAt = now.nanoseconds.adding(Self.donorDelay)
+            }
             actions.append(.event(.linkedBack(table[index].id)))
         } else {
             table[index].oneWaySince = now.nanoseconds

@@ -117,7 +117,7 @@ public struct ClusterMember: MemberStateMachine {
         var next = Swift.min(tags.repeatAt, announcementDueAt)
         for index in table.indices where table[index].isEnabled {
             next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt, restartNoticeDueAt(index))
-            next = Swift.min(next, table[index].secondPongDueAt, table[index].requestDueAt)
+            next = Swift.min(next, table[index].secondPongDueAt, table[index].requestDueAt, table[index].donorDueAt)
             next = Swift.min(next, table[index].life.probeDueAt, table[index].life.silentAt)
         }
         for capability in capabilities {
@@ -138,6 +138,7 @@ public struct ClusterMember: MemberStateMachine {
             sendRestartNoticeIfDue(to: index)
             repeatPongIfDue(to: index)
             askAgainForCapabilitiesIfDue(index)
+            showDonorIfDue(to: index)
             tickDoubt(index)
         }
         for index in capabilities.indices { tickSync(index) }

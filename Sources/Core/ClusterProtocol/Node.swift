@@ -52,6 +52,8 @@ struct Node: Hashable, Sendable {
     var resetUntil = Int64.min
     /// When to repeat a PONG that should bring the link of the node up, in nanoseconds.
     var secondPongDueAt = Int64.max
+    /// When to check whether the node needs a donor, in nanoseconds.
+    var donorDueAt = Int64.max
     /// Whether the latest list of the node has denied its link to the local member, and no packet has shown it since.
     var deniesLinkBack = false
     /// Whether the node was sent an LS_UPDATE since the local member started.

@@ -209,21 +209,39 @@ import Testing
             ($0.sharesID, $0.discoversNodes) = (sharesID, false)
         }
         // The first two updates are lost. Other members with a shared id have left a high number at the server (CL-22).
-        var (sent, stored, drops) = (0, Int32(sharesID ? 50 : 0), false)
-        simulation.onSend = { _, _, packet in
-            drops = false
-            guard let update = Self.update(packet), update.type == 9 else { return }
+        var (sent, stored) = (0, Int32(sharesID ? 50 : 0))
+        simulation.loses = { _, _, packet in
+            guard let update = Self.update(packet), update.type == 9 else { return false }
             sent += 1
-            drops = sent <= 2 || update.sequence > 0 && update.sequence <= stored
-            if !drops { stored = update.sequence }
+            guard sent > 2, update.sequence == 0 || update.sequence > stored else { return true }
+            stored = update.sequence
+            return false
         }
-        simulation.connects = { _, _ in !drops }
         simulation.act(9) {
             $0.sendFailed(to: 1, at: $1)
             $0.setComesUp(true, at: $1)
         }
         simulation.run(for: .seconds(5))
         #expect(simulation.members[9]?.workIndex(contacts).count == 2)
+    }
+
+    @Test(arguments: [true, false])
+    mutating func `a server that has missed the capabilities of a donor gets them through a guest`(isSynced: Bool)
+        throws
+    {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1, 2])) { $0.becomeHarmless() }
+        var requests = 0
+        simulation.loses = { from, to, packet in
+            guard (try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3))?.type == 9 else { return false }
+            if (from, to) == (9, 1), Self.update(packet) != nil { requests += 1 }
+            return from != 9 && to != 9
+        }
+        try add(holder(2, isSynced: isSynced))
+        simulation.run(for: .seconds(10))
+        let knowsDonor = simulation.events[2]?.contains(.capabilityChanged(node: 1, contacts, isSynced: true))
+        #expect(knowsDonor == !isSynced)
+        #expect((isSynced ? 0...0 : 1...2).contains(requests))
     }
 
     @Test mutating func `a server passes on the capabilities of a member with a shared id, but no 0 and no link`()

@@ -35,6 +35,8 @@ struct Simulation {
     var appliesSync = true
     /// Called for each packet that is sent.
     var onSend: ((_ from: Int32, _ to: Int32, _ bytes: [UInt8]) -> Void)?
+    /// Whether a single packet is lost, although the nodes can connect.
+    var loses: (_ from: Int32, _ to: Int32, _ bytes: [UInt8]) -> Bool = { _, _, _ in false }
     private var random: SeededRandom
     private var flights: [Flight] = []
     private var order: UInt64 = 0
@@ -113,6 +115,7 @@ struct Simulation {
         packets += 1
         sentBytes[from, default: 0] += bytes.count
         onSend?(from, to, bytes)
+        guard !loses(from, to, bytes) else { return }
         guard connects(from, to), let current = members[to]?.configuration.url, url ?? current == current else {
             if failuresShow { act(from) { $0.sendFailed(to: to, packets: [bytes], at: $1) } }
             return
