@@ -168,7 +168,7 @@ def phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
         started[2] = cluster.agent(3)
         wait("the agent answers", lambda: is_healing(3), 60)
         check(user)
-    # A restart can leave a link stuck (CL-90), and the others then notice a disabled row later (HE-33).
+    # A restart can leave a link stuck (CL-90), and the others then notice a disabled row later (HE-34).
     cluster.settle()
     time.sleep(4)
     restarted.ask("clusterer_set_status", cluster_id=1, node_id=members.ROW, status=0)

@@ -1,4 +1,4 @@
-// The links to the other servers, and the changes that can have arrived on them without a log (HE-16, HE-33).
+// The links to the other servers, and the changes that can have arrived on them without a log (HE-16, HE-34).
 
 extension Healer {
     /// The link to another node, and the state of its log.
