@@ -351,6 +351,39 @@ def a_relay_revives_no_phone(cluster):
     assert all(server.contacts() == expected for server in cluster.servers)
 
 
+def a_mirror_gets_what_others_restore_and_repair(cluster):
+    def run(*arguments):
+        tool = cluster.launch(*arguments)
+        assert tool.finish(60) == 0, tool.text(tool.errors)
+
+    def wait_for_copy(count):
+        wait("the servers have all phones", lambda: all(len(records(s)) == count for s in cluster.servers), 40)
+        wait("the mirror equals them", lambda: in_file(path) == records(cluster.servers[0]), 20)
+
+    cluster.kill()
+    phones, backup, path = prepare(cluster), cluster.file(), cluster.file()
+    phones.register(1, "lost")
+    mirror = cluster.mirror(f"sqlite:{backup}")
+    wait_for_health()
+    mirror.stop()
+    cluster.restart()
+    library.free_links(cluster)
+    cluster.mirror(f"sqlite:{path}", node=10)
+    wait_for_health(10)
+    cluster.mirror(f"sqlite:{backup}", "--restore")
+    wait_for_copy(1)
+    began = int(time.time())
+    time.sleep(2)
+    for node in (1, 2):
+        run("send", "contact", "--to", f"tcp:{address(node)}:5555", "--as-member", url(11), "--id", "11", "--to-node",
+            str(node), "--release", cluster.release, "--aor", f"only{node}", "--contact", "sip:a@192.0.2.1")
+    # The restoring mirror still runs, and offers its copy like a server.
+    run("repair", *SERVERS, "--from", f"{MEMBER}={url(MEMBER)}", "--id", "12", "--listen", url(12), "--restarted", "none",
+        "--since", str(began), "--apply")
+    wait_for_copy(3)
+    cluster.kill()
+
+
 def a_restarted_server_finds_its_donor_beside_a_mirror(cluster):
     phones = prepare(cluster)
     phones.register(1, cluster.user())
@@ -404,7 +437,8 @@ def restarted_servers_get_all_served_contacts(cluster):
 SCENARIOS = [
     a_mirror_needs_not_join, a_server_starts_from_the_file_as_from_its_own, a_file_restores_phones_and_calls,
     a_file_restores_servers_without_a_seed, redis_restores_phones_and_calls, a_relay_revives_no_phone,
-    a_restarted_server_finds_its_donor_beside_a_mirror, the_console_reads_again_after_a_cut,
+    a_mirror_gets_what_others_restore_and_repair, a_restarted_server_finds_its_donor_beside_a_mirror,
+    the_console_reads_again_after_a_cut,
     restarted_servers_get_all_served_contacts,
     stores_equal_the_servers_after_random_faults,
 ]

@@ -11,7 +11,7 @@ package struct RepairNotices: Sendable {
     private var afterPause: [String: Int64] = [:]
 
     /// The tag of the generic message.
-    private static let tag = Array("ext-repaired".utf8)
+    package static let tag = Array("ext-repaired".utf8)
     /// The longest delays of a notice, in nanoseconds. Each notice causes a sync.
     private static let delay: (usual: Int64, carried: Int64) = (500_000_000, 60_000_000_000)
     private static let capabilities: [Repair.Subject.Kind: String] = [
@@ -45,12 +45,17 @@ package struct RepairNotices: Sendable {
             (latest[capability], afterPause[capability]) = (nil, nil)
             var (message, texts, routing) = (GenericMessage(), TextArena(), packets.routing)
             message.tag = texts.add(Self.tag)
-            message.message = texts.add("\(routing.destination) \(capability)")
+            message.message = texts.add(Self.message(about: capability, on: routing.destination))
             return readers.compactMap { reader -> [UInt8]? in
                 routing.destination = reader
                 return message.packet(in: packets.sync, texts: texts.bytes, routing: routing)
             }
         }
+    }
+
+    /// Returns the text of a notice.
+    package static func message(about capability: String, on server: Int32) -> [UInt8] {
+        Array("\(server) \(capability)".utf8)
     }
 
     /// Returns the server and the capability that a generic message names; nil if it is not a notice.

@@ -39,7 +39,10 @@ package final class Restoration: Sendable {
             // Empty servers have shown little of their release. Only names of flags need a later one than 3.4.
             [Release(3, 4, 0), Release(3, 6, 0)].map { releases.safest(for: id, from: $0) }
         }
-        if !missing.isEmpty { follower.act { $0.note(ClusterGap("\(noun) were restored"), in: [kind]) } }
+        if !missing.isEmpty {
+            follower.act { $0.note(ClusterGap("\(noun) were restored"), in: [kind]) }
+            for server in servers { await source.notifyGuests(of: kind, writtenTo: server) }
+        }
         lines.append(
             "\(result.count - result.refused) \(noun) restored on \(result.nodes.counted("node"))"
                 + (result.refused > 0 ? "; \(result.refused) cannot be replicated by this release" : ""))

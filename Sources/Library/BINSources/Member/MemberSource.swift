@@ -102,6 +102,14 @@ package final class MemberSource: ClusterSource {
     package var servers: [Int32] { roster.peers.filter(\.isServer).map(\.id) }
     package var roster: Roster { feed.state.act { $0.roster } }
 
+    /// Tells the other guests that this member has written records to a server, which does not forward them (HE-33).
+    package func notifyGuests(of kind: Kind, writtenTo server: Int32) async {
+        let message = RepairNotices.message(about: kind.capability, on: server)
+        for guest in roster.peers where guest.isGuest && guest.isAlive {
+            try? await node.sendMessage(message, tag: RepairNotices.tag, isRequest: false, to: guest.id)
+        }
+    }
+
     /// Returns a guard that knows the profiles which a node has broadcast since its link came up.
     package func crashGuard(of node: Int32) -> CrashGuard { feed.state.act { $0.guards[node] } ?? CrashGuard() }
 

@@ -80,17 +80,17 @@ package struct ClusterRepair: Sendable {
         for node in named { try await source.node.reach(node, directly: true, within: source.timeout) }
         // Each server lists its capabilities, and then syncs its dialogs because of this member (DL-35).
         try await Task.sleep(for: .seconds(2))
-        let servers = source.servers.filter(named.contains).sorted()
-        if let other = source.servers.first(where: { !named.contains($0) }) {
+        // A guest that serves its copy reads the servers again after the repairs.
+        let peers = source.roster.peers.filter { $0.isServer && !$0.isGuest }
+        let servers = peers.map(\.id).filter(named.contains).sorted()
+        if let other = peers.map(\.id).first(where: { !named.contains($0) }) {
             throw ServerFailure("node \(other) is a server, too; name it with --from")
         }
         if let unknown = restarted?.subtracting(servers).min() {
             throw ServerFailure("--restarted names node \(unknown), which is none of the servers")
         }
         guard servers.count > 1 else { throw ServerFailure("two servers are needed, or more") }
-        if let peer = source.roster.peers.first(where: {
-            $0.isServer && $0.site != source.roster.peers.first(where: \.isServer)?.site
-        }) {
+        if let peer = peers.first(where: { $0.site != peers[0].site }) {
             throw ServerFailure("node \(peer.id) has another SIP address: the sites of a federation cannot be repaired")
         }
         let views = await source.node.snapshot.nodes.filter { servers.contains($0.node) }
@@ -154,6 +154,7 @@ package struct ClusterRepair: Sendable {
                 throw ServerFailure(
                     "node \(node) may have got only a part of its repairs, so run the command again: \(error)")
             }
+            for kind in kinds { await source.notifyGuests(of: kind, writtenTo: node) }
         }
     }
 }
