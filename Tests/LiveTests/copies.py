@@ -378,8 +378,8 @@ def a_mirror_gets_what_others_restore_and_repair(cluster):
         run("send", "contact", "--to", f"tcp:{address(node)}:5555", "--as-member", url(11), "--id", "11", "--to-node",
             str(node), "--release", cluster.release, "--aor", f"only{node}", "--contact", "sip:a@192.0.2.1")
     # The restoring mirror still runs, and offers its copy like a server.
-    run("repair", *SERVERS, "--from", f"{MEMBER}={url(MEMBER)}", "--id", "12", "--listen", url(12), "--restarted", "none",
-        "--since", str(began), "--apply")
+    run("repair", *SERVERS, "--from", f"{MEMBER}={url(MEMBER)}", "--id", "12", "--listen", url(12),
+        "--restarted", "none", "--since", str(began), "--apply")
     wait_for_copy(3)
     cluster.kill()
 
