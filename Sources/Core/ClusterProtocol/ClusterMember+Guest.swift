@@ -83,7 +83,7 @@ extension ClusterMember {
         announce(announcement)
     }
 
-    /// Asks a neighbour for its capabilities. A member with a shared id numbers each request 0, because any can be lost (GU-8).
+    /// Asks a neighbour for its capabilities. With a shared id, only the number 0 is certain to be accepted (GU-8).
     mutating func requestCapabilities(from index: Int) {
         let beginsAnew = configuration.sharesID && configuration.comesUp
         if beginsAnew { capabilitySequence = -1 }
@@ -105,16 +105,15 @@ extension ClusterMember {
         table[index].askAgain(after: min(pause, Self.longestRequestPause), at: now)
     }
 
-    /// Asks a donor for its capabilities while a server is not synced. This member floods the answer to that server (GU-12).
+    /// Asks a donor for its capabilities if a server is not synced. This member floods the answer to that server (GU-12).
     mutating func showDonorIfDue(to index: Int) {
         let node = table[index]
         guard node.donorDueAt <= now.nanoseconds else { return }
         table[index].donorDueAt = .max
-        guard !node.capabilities.contains(where: { GuestMark.isMark($0.name) }) else { return }
-        let lacking = node.capabilities.filter { !$0.isSynced }
-        let donor = table.nodes.firstIndex { other in other.isNeighbour && lacking.contains { other.hasSynced($0.name) }
-        }
-        if let donor { sendCapabilities(to: donor, requiresReply: true) }
+        guard !node.isGuest else { return }
+        let lacking = node.capabilities.filter { !$0.isSynced }.map(\.name)
+        let donor = table.nodes.firstIndex { $0.isNeighbour && lacking.contains(where: $0.hasSynced) }
+        if let donor { requestCapabilities(from: donor) }
     }
 
     /// Returns when to tell a node that this member has restarted (CL-84).

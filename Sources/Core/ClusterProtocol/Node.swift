@@ -34,7 +34,7 @@ struct Node: Hashable, Sendable {
     var capabilityRule = SequenceRule()
     /// The capabilities that the node announced, sorted by name.
     var capabilities: [AnnouncedCapability] = []
-    /// Whether the node has had capabilities. Unlike them, this outlasts a loss of the link.
+    /// Whether the node has ever had a capability. This stays true after a lost link has emptied ``capabilities``.
     private(set) var hasShownCapabilities = false
     /// Whether the node itself announced its capabilities. If another node did, they may be outdated.
     var announcesItself = false
@@ -101,6 +101,9 @@ struct Node: Hashable, Sendable {
     }
 
     var isNeighbour: Bool { isEnabled && link.state == .up }
+
+    /// Whether the node has announced that it is not a server.
+    var isGuest: Bool { capabilities.contains { GuestMark.isMark($0.name) } }
 
     /// When to look up the host name next: regularly while the link is down, because the address may have changed.
     var lookUpDueAt: Int64 {

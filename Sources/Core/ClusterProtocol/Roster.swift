@@ -71,7 +71,7 @@ package struct Roster: Sendable {
                 peer.capabilities = Dictionary(
                     GuestMark.resolved(node.capabilities).map { ("\($0.name)", $0.isSynced) }
                 ) { $1 }
-                peer.isGuest = node.capabilities.contains { GuestMark.isMark($0.name) }
+                peer.isGuest = node.isGuest
                 peer.isStandby = node.capabilities.contains { $0.name == GuestMark.standby }
             }
             // Only servers call their data complete. A named node counts as one, so that a copy can follow a copy.
