@@ -162,9 +162,14 @@ class Tool:
     path = ".build/debug/opensips-bin"
 
     def __init__(self, directory, arguments):
-        self.name, self.output = " ".join(arguments[:2]), tempfile.TemporaryFile(dir=directory)
-        self.errors = tempfile.TemporaryFile(dir=directory)
+        self.name, self.output = " ".join(arguments[:2]), self.log(directory, ".out")
+        self.errors = self.log(directory, ".err")
         self.process = subprocess.Popen([self.path, *arguments], stdin=subprocess.DEVNULL, stdout=self.output, stderr=self.errors)
+
+    @staticmethod
+    def log(directory, suffix):
+        """Returns a file that stays beside the logs of the servers, so that a rare failure can be traced."""
+        return tempfile.NamedTemporaryFile(dir=directory, prefix=time.strftime("%H%M%S-"), suffix=suffix, delete=False)
 
     @staticmethod
     def text(file):
