@@ -105,6 +105,11 @@ def in_file(path):
         return {*contacts, *(row[0] for row in store.execute("SELECT callid FROM dialog"))}
 
 
+def call_states(path):
+    with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as store:
+        return [row[0] for row in store.execute("SELECT state FROM dialog")]
+
+
 class Redis:
     """A primary and its replica."""
 
@@ -266,6 +271,8 @@ def a_server_starts_from_the_file_as_from_its_own(cluster):
                 mirror = cluster.mirror(f"sqlite:{path}")
                 wait_for_health()
         wait("the file equals the server", lambda: in_file(path) == records(server), 5)
+        # A call is in the file from its answer on. The server replicates its ACK later.
+        wait("the file has the ACKs", lambda: call_states(path) == [4, 4], 5)
         assert mirror.stop() == 0 and "would lose" not in mirror.text(mirror.errors), mirror.text(mirror.errors)
         listings = []
         for server.database in (own, path):
