@@ -32,6 +32,9 @@ extension Contact {
         if record.callID.isEmpty { return "its Call-ID is empty" }
         // Servers add 1 to the CSeq of an update.
         if cseq == .max { return "its CSeq is too high" }
+        if PhoneAddress.isMalformed(aor.name) {
+            return "its AoR is not a URI such as sip:alice@example.org; servers take escapes only for printable ASCII"
+        }
         if !SIPSyntax.isURI(uri) { return "it is not a URI such as sip:alice@192.0.2.1" }
         if !record.received.isEmpty, !SIPSyntax.isURI(received) {
             return "'received' is not a URI such as sip:192.0.2.1:5060"

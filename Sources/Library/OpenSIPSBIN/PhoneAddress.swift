@@ -8,9 +8,16 @@ struct PhoneAddress {
 
     /// Returns nil for a text that is not a URI with a user, such as a name in the form of the servers.
     init?(_ text: String) {
-        guard text.hasPrefix("sip:") || text.hasPrefix("sips:"), let (user, host) = SIPSyntax.userAndHost(of: text)
-        else { return nil }
+        guard Self.hasScheme(text), let (user, host) = SIPSyntax.userAndHost(of: text) else { return nil }
         (self.user, domain) = (user, host)
+    }
+
+    /// Returns whether a text begins like a URI, but a registrar would refuse it. No lookup could find its contacts.
+    static func isMalformed(_ text: String) -> Bool { hasScheme(text) && PhoneAddress(text) == nil }
+
+    private static func hasScheme(_ text: String) -> Bool {
+        guard let colon = text.utf8.prefix(5).firstIndex(of: UInt8(ascii: ":")) else { return false }
+        return ["sip", "sips"].contains(text[..<colon].lowercased())
     }
 
     /// Returns the names under which servers may look the phone up.

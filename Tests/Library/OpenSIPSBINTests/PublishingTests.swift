@@ -20,6 +20,15 @@ import Testing
         }
     }
 
+    @Test func `the scheme of an AoR may have capitals`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.join(options: patient) { cluster in
+                try await cluster.publish(Contact(aor: "SIP:alice@test", uri: "sip:x", expiresIn: nil))
+                #expect(servers.contacts(of: "alice@test").count == 1)
+            }
+        }
+    }
+
     @Test func `a server that is down is named, and the other gets the contact`() async throws {
         try await TestCluster.run(servers: 2) { servers in
             try await servers.join(options: patient) { cluster in
@@ -51,6 +60,8 @@ import Testing
                     Contact(aor: "", uri: "sip:x", expiresIn: nil),
                     Contact(aor: "a", uri: "sip:x", expiresIn: nil, table: "t"),
                 ]
+                wrong += ["sip:ren%C3%A9@test", "sip:alice", "SIPS:a b@test", "sip:a@", "sip:"]
+                    .map { Contact(aor: $0, uri: "sip:x", expiresIn: nil) }
                 for path in ["<sip:h;lr", "<sip:h;lr>,junk", "<sip:h;lr>\r\nX: 1", "<sip:h>;", "sip:h"] {
                     wrong.append(phone("a"))
                     wrong[wrong.count - 1].path = path
