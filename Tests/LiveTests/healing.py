@@ -148,7 +148,13 @@ def phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
         assert not holders(user), "the servers have not passed the removal on"
         restarted.kill()
         restarted.start(seed=False)
-        wait("the server is synced", restarted.is_synced, 60)
+        try:
+            wait("the server is synced", restarted.is_synced, 15)
+        except AssertionError:
+            # Both links can stick (CL-90), and a stopped agent does not free them.
+            if started[2].process.poll() is not None:
+                restarted.free_links(NODES)
+            wait("the server is synced", restarted.is_synced, 45)
 
     def check(user):
         wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
@@ -245,7 +251,7 @@ def a_member_reads_a_repaired_server_again(cluster):
     with contextlib.suppress(AssertionError):
         wait("the member has their records", lambda: not copy.fault(cluster.servers) and copy.reason is None, 30)
     assert not copy.fault(cluster.servers) and copy.reason is None, (copy.fault(cluster.servers), copy.history(0))
-    assert any("has repaired" in mark for _, mark in copy.marks), copy.history(0)
+    assert any("got repaired" in mark for _, mark in copy.marks), copy.history(0)
     # The member needs no agent, although the agents cannot see its traffic.
     wait_for_health(cluster)
 

@@ -24,7 +24,8 @@ package final class Restoration: Sendable {
     func restore(_ kind: ClusterRecord.Kind, from stored: RecoverableRecords) async -> [String] {
         defer { pending.act { _ = $0.remove(kind) } }
         let (replica, releases) = follower.act { ($0.replica, $0.releases) }
-        let noun = kind == .contact ? "contacts" : "calls"
+        let singular = kind == .contact ? "contact" : "call"
+        let noun = singular + "s"
         let missing =
             kind == .contact ? missingContacts(stored, in: replica) : lostCalls(stored, in: replica)
         var lines: [String] = []
@@ -41,10 +42,10 @@ package final class Restoration: Sendable {
         }
         if !missing.isEmpty {
             follower.act { $0.note(ClusterGap("\(noun) were restored"), in: [kind]) }
-            for server in servers { await source.notifyGuests(of: kind, writtenTo: server) }
+            await source.notifyGuests(of: [kind], writtenTo: servers)
         }
         lines.append(
-            "\(result.count - result.refused) \(noun) restored on \(result.nodes.counted("node"))"
+            "\((result.count - result.refused).counted(singular)) restored on \(result.nodes.counted("node"))"
                 + (result.refused > 0 ? "; \(result.refused) cannot be replicated by this release" : ""))
         return lines + result.failures.sorted { $0.key < $1.key }.map { "node \($0) did not get all \(noun): \($1)" }
     }

@@ -106,10 +106,12 @@ final class MemberFeed: LinkObserver {
             guard let (node, capability) = RepairNotices.subject(tag: message.tag, message: message.message) else {
                 return observers.note(.message(message))
             }
-            noteChange(of: capability, on: node) { "another node has repaired the \($0)s of node \(node)" }
+            noteChange(of: capability, on: node) {
+                "node \(node) got repaired or restored \($0)s that this copy may lack"
+            }
         case .sync(let name, let step): state.act { $0.reads["\(name)"] }?.steps.yield(step)
         case .capabilityChanged(let node, let name, isSynced: true):
-            noteChange(of: "\(name)", on: node) { "node \(node) has synced its \($0)s" }
+            noteChange(of: "\(name)", on: node) { "node \(node) got a sync of \($0)s that this copy may lack" }
         default: break
         }
     }

@@ -6,6 +6,7 @@ package import BINMessages
 package import BINReplica
 package import BINWire
 package import ClusterProtocol
+import Logging
 import ServerFacts
 
 /// A node that joins the cluster to look at it. It gets every field of every change, and takes no work from the servers.
@@ -103,10 +104,20 @@ package final class MemberSource: ClusterSource {
     package var roster: Roster { feed.state.act { $0.roster } }
 
     /// Tells the other guests that this member has written records to a server, which does not forward them (HE-33).
-    package func notifyGuests(of kind: Kind, writtenTo server: Int32) async {
-        let message = RepairNotices.message(about: kind.capability, on: server)
+    ///
+    /// Returns when each guest, or the next node on the way to it, has read the notices. Logs the other guests.
+    package func notifyGuests(of kinds: [Kind], writtenTo servers: [Int32]) async {
+        let notices = kinds.flatMap { kind in servers.map { RepairNotices.message(about: kind.capability, on: $0) } }
         for guest in roster.peers where guest.isGuest && guest.isAlive {
-            try? await node.sendMessage(message, tag: RepairNotices.tag, isRequest: false, to: guest.id)
+            do {
+                for notice in notices {
+                    try await node.sendMessage(notice, tag: RepairNotices.tag, isRequest: false, to: guest.id)
+                }
+                try await node.settle(guest.id)
+            } catch {
+                configuration.logger.error(
+                    "node \(guest.id) may not know of the written records, so restart it if it keeps a copy: \(error)")
+            }
         }
     }
 

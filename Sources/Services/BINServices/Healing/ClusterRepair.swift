@@ -151,10 +151,11 @@ package struct ClusterRepair: Sendable {
                     try await source.node.confirmAll(of: node)
                 }
             } catch {
+                await source.notifyGuests(of: kinds, writtenTo: [node])
                 throw ServerFailure(
                     "node \(node) may have got only a part of its repairs, so run the command again: \(error)")
             }
-            for kind in kinds { await source.notifyGuests(of: kind, writtenTo: node) }
+            await source.notifyGuests(of: kinds, writtenTo: [node])
         }
     }
 }
