@@ -3,13 +3,15 @@ import BINMirror
 import BINReplica
 import BINReports
 import BINStore
+import BINWire
 
 extension EventReport {
     init(_ status: Mirror.Status, _ there: MirroredCounts) {
-        let counts = there.counts.map { "\($0.count) \($0.name)" }.joined(separator: ", ")
+        let counts = there.counts.map { $0.count.counted(String($0.name.dropLast())) }.joined(separator: ", ")
         let synced = RecordKind.allCases.filter(status.synced.contains).map(\.followed.capability)
         self.init(
-            "mirror: \(status.written) records written, \(status.waiting) wait; \(counts)", "mirror",
+            "mirror: \(Int(clamping: status.written).counted("record")) written, \(status.waiting) wait; \(counts)",
+            "mirror",
             [("written", .of(status.written)), ("waiting", .of(status.waiting))]
                 + there.counts.map { ($0.name, .of($0.count)) } + [("synced", .array(synced.map { .string($0) }))])
         if status.refused > 0 {

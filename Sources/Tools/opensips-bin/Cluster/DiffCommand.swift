@@ -82,9 +82,11 @@ struct DiffCommand: Joining {
             output.flushIfFull()
         }
         output.flush()
-        let counts = zip(survey.counts, names).enumerated().map { "\($1.0)\($0 == 0 ? " contacts" : "") on \($1.1), " }
+        let counts = zip(survey.counts, names).enumerated().map { index, server in
+            "\(index == 0 ? server.0.counted("contact") : String(server.0)) on \(server.1), "
+        }
         Terminal.complain(
-            counts.joined() + "\(survey.differences.count) differences"
+            counts.joined() + survey.differences.count.counted("difference")
                 + (survey.changed > 0 ? "; \(survey.changed.counted("contact")) changed meanwhile" : ""))
     }
 }

@@ -108,6 +108,6 @@ struct MirrorCommand: Joining {
             of: source, to: StoreLocation(target: to), names: ScriptNames(settings), printer, runner.metrics)
         try await runner.run([part, running], serving: "nodes and metrics")
         guard let status = mirror.status else { return }
-        Terminal.complain("\(status.written) records written, \(status.waiting) not written")
+        Terminal.complain("\(Int(clamping: status.written).counted("record")) written, \(status.waiting) not written")
     }
 }

@@ -16,7 +16,7 @@ extension SourceChoice {
         let file = try membership.provisioning()
         guard let id = file.node else {
             throw ValidationError(
-                "--id is needed: the id of a row for this command in the table clusterer, at an address of this machine"
+                "--id is needed: a node id for this command; servers with a table clusterer need a row for it, at an address of this machine"
             )
         }
         if servers.isRequested || file.nodes.isEmpty || !file.management.isEmpty {
