@@ -220,6 +220,9 @@ def serving_takes_no_pings(cluster):
             wait("the member is synced", functools.partial(tool.events, "synced", capability=CAPABILITY))
             time.sleep(2)
         assert not cluster.phones.unpinged(), f"{tool.name} takes pings"
+        if "--restore" in command:
+            # The member announces itself every 10 seconds, and a server without a sync is reported after 18.
+            assert "Nothing is wrong: 3 nodes" in cluster.look("doctor", "--seconds", "32", *BOTH)
         assert tool.stop() == 0
 
 

@@ -45,7 +45,7 @@ extension ClusterMember {
     mutating func askForDescription(_ index: Int, answering source: PacketSource?) {
         let node = table[index]
         guard configuration.followsRecords, node.dialect.layout != .a, node.sipAddress.isEmpty, !node.isDescribed,
-            !node.wasAskedForDescription, !node.capabilities.contains(where: { GuestMark.isMark($0.name) }),
+            !node.wasAskedForDescription, !node.isGuest,
             capabilities.contains(where: { $0.name == GuestMark.contacts })
         else { return }
         table[index].wasAskedForDescription = true

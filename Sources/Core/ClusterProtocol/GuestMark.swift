@@ -25,6 +25,11 @@ package enum GuestMark {
 }
 
 extension NodeCapabilities {
+    /// Returns whether the node is a guest that serves contacts (GU-2).
+    package func isStandby(in packet: RawSpan) -> Bool {
+        capabilities.contains { $0.capability.string(in: packet) == GuestMark.standby.description }
+    }
+
     /// Returns the capabilities that the node has in effect.
     package func resolved(in packet: RawSpan) -> [AnnouncedCapability] {
         GuestMark.resolved(

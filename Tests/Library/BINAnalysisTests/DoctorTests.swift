@@ -414,6 +414,23 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(places(cluster) == ["wrong-url": Finding.Place(node: 1, link: NodePair(1, 2))])
     }
 
+    @Test(arguments: ["server", "guest", "idle row"])
+    func `only a running server is a detour`(third: String) {
+        var cluster = cluster(1, 2, 9)
+        if third == "guest" { cluster.roles[9] = .observer }
+        if third == "idle row" { cluster.nodes[9]?.lastSign = nil }
+        for pair in [NodePair(1, 2), NodePair(2, 1)] {
+            cluster.live.missingLinks[pair] = LiveObservations.MissingLink(since: time(10), state: "Probe")
+        }
+        let effect = cluster.findings().first { $0.rule == "missing-link" }?.effect
+        #expect(effect?.contains("through node 9") == (third == "server"))
+        var report = ServerReport(at: time(60))
+        (report.links[2], report.urls[2]) = ("Probe", BINEndpoint(host: "10.0.0.2", port: 5556))
+        (cluster.live.servers[1], cluster.live.urls[2]) = (report, BINEndpoint(host: "10.0.0.2", port: 5555))
+        let severity = cluster.findings().first { $0.rule == "wrong-url" }?.severity
+        #expect(severity == (third == "server" ? .warning : .critical))
+    }
+
     @Test func `an address to which a node connects itself is not its own`() {
         var cluster = cluster(1, 2)
         var link = ObservedLink(at: time(0))

@@ -146,6 +146,9 @@ extension ClusterObserver {
         }
         for record in message.nodes where record.node == context.node {
             let isComplete = message.isComplete(record)
+            // Only the node's own word counts, because servers keep the marks of an earlier user of its id (CL-86).
+            if isComplete { standbys.remove(record.node) }
+            if record.isStandby(in: packet.bytes), standbys.count < Self.limit { standbys.insert(record.node) }
             let capabilities = record.resolved(in: packet.bytes)
             let names = capabilities.map(\.name.description)
             var synced: [String] = []

@@ -28,7 +28,7 @@ extension ClusterObserver {
             cluster.links[key.cluster, default: [:]][NodePair(from, to)] = link
         }
         addConnections(to: &cluster, directory)
-        cluster.roles = roles.dictionary
+        (cluster.roles, cluster.standbys) = (roles.dictionary, standbys)
         cluster.detours = detours.dictionary
         cluster.syncs = syncs.sorted { ($0.key.requester, $0.key.capability) < ($1.key.requester, $1.key.capability) }
             .map(\.value)

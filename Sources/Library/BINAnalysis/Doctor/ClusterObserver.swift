@@ -78,6 +78,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
     /// Whether any node has announced that a capability is not synced. Until then, changes need no look-up of their node.
     var hasUnsynced = false
     var roles = SmallTable<Int32, ObservedCluster.Role>()
+    var standbys: Set<Int32> = []
     /// The layout in which each message was read first, as a raw value.
     var layouts = SmallTable<ObjectIdentifier, UInt8>()
     /// The addresses in descriptions of nodes, by node id; nil for a node that is only mentioned.

@@ -11,7 +11,9 @@ extension ObservedCluster {
             guard let left = node.leftAt, let last = node.lastSign else { return false }
             return last.seconds(since: left) < 2
         }
-        return Set(left.map(\.id)).union(roles.filter { $0.value == .observer }.keys)
+        // Without a server, standbys hold the only data, and are judged like servers.
+        let hasServer = roles.contains { $0.value == .server && !standbys.contains($0.key) }
+        return Set(left.map(\.id)).union(roles.filter { $0.value == .observer }.keys).union(hasServer ? standbys : [])
     }
 
     /// Returns whether a node still shows signs of life a second after `time`.
@@ -74,6 +76,16 @@ extension ObservedCluster {
 
     /// Whether packets between two nodes go through a third one.
     func hasDetour(_ pair: NodePair) -> Bool { [pair, pair.reversed].contains { (detours[$0] ?? nil) != nil } }
+
+    /// Returns a running server of a live cluster that has links to all these nodes. Guests attract no routes (GU-1).
+    func forwarder(between ends: Set<Int32>) -> Int32? {
+        servers.first { node in
+            guard !ends.contains(node), live.unreached[node] == nil else { return false }
+            return ends.allSatisfy {
+                live.missingLinks[NodePair($0, node)] == nil && live.missingLinks[NodePair(node, $0)] == nil
+            }
+        }
+    }
 
     /// What a broken link does.
     static let linkEffect = "The sides do not learn of each other's phones and calls."

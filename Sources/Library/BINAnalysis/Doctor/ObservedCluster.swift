@@ -171,6 +171,8 @@ public struct ObservedCluster: Sendable {
     public var nodes: [Int32: Node] = [:]
     /// The roles of nodes, by id, also of those that ran only before the first packet. Nodes without any sign have none.
     public var roles: [Int32: Role] = [:]
+    /// The members that offer a copy of the contacts, such as a restoring mirror (GU-2).
+    var standbys: Set<Int32> = []
     /// The links of each cluster, by cluster id and direction.
     public var links: [Int32: [NodePair: ObservedLink]] = [:]
     /// The connections between nodes, by the direction of their packets.

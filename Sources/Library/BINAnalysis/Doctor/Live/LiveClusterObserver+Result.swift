@@ -25,6 +25,7 @@ extension LiveClusterObserver {
         cluster.live.hasAgents = lastingDifferences != nil
         for id in namedGuests.union(rowsOfGuests) where cluster.roles[id] != .server { cluster.roles[id] = .observer }
         for id in Set(live.servers.keys).union(live.silences.keys) { cluster.roles[id] = .server }
+        cluster.standbys = packets.standbys.subtracting(live.servers.keys).subtracting(live.silences.keys)
         cluster.configurations = live.examined.sorted { $0.key < $1.key }.compactMap { id, server in
             var settings = server.latest.settings
             if settings?.node == nil { settings?.name(id) }

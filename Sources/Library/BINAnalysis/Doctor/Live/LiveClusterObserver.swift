@@ -108,6 +108,7 @@ public struct LiveClusterObserver: Sendable {
         if now.seconds(since: successorStart) > Self.generation / 2 { body(&successor) }
         if now.seconds(since: successorStart) > Self.generation {
             for (node, role) in packets.roles { successor.note(role, of: node) }
+            successor.standbys = packets.standbys
             (packets, successor) = (successor, ClusterObserver(release: release))
             successorStart = now
         }

@@ -145,14 +145,11 @@ extension DiagnosticRule {
         return cluster.places(of: pairs).map { place in
             let links = (place.link.map { [$0] } ?? pairs).flatMap { [$0, $0.reversed] }
             let nodes = Set(links.map(\.from))
-            let detour = cluster.ids.first { node in
-                !nodes.contains(node) && nodes.allSatisfy { cluster.live.isLinked($0, node) }
-            }
             var finding = Finding(
                 "missing-link", .critical, place, since: links.compactMap { missing[$0]?.since }.min(),
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) has no link to any other node." }
                     ?? "\(cluster.names(nodes).capitalizedFirst) have no link to each other.",
-                effect: detour.map {
+                effect: cluster.forwarder(between: nodes).map {
                     "Their packets go through node \($0). Changes from the time in which the link broke are lost."
                 } ?? ObservedCluster.linkEffect,
                 evidence: links.compactMap { pair in missing[pair].map { evidence(pair, $0) } },
@@ -168,12 +165,5 @@ extension DiagnosticRule {
     static func evidence(_ pair: NodePair, _ missing: LiveObservations.MissingLink) -> Finding.Evidence {
         let text = missing.state.map { "node \(pair.from) calls the link \"\($0)\"" }
         return Finding.Evidence(missing.since, pair, text ?? "node \(pair.from) reports no link to node \(pair.to)")
-    }
-}
-
-extension LiveObservations {
-    /// Returns whether both nodes use their link.
-    func isLinked(_ one: Int32, _ other: Int32) -> Bool {
-        missingLinks[NodePair(one, other)] == nil && missingLinks[NodePair(other, one)] == nil
     }
 }

@@ -71,10 +71,7 @@ extension DiagnosticRule {
             ]
             var found = finding(
                 pair, signs, to: "port \(listed.port)", but: "but it listens at port \(url.port)", in: cluster)
-            let hasDetour = cluster.ids.contains { node in
-                node != pair.from && node != pair.to && cluster.nodes[node]?.isRunning(at: cluster.end) == true
-                    && cluster.live.isLinked(pair.from, node) && cluster.live.isLinked(pair.to, node)
-            }
+            let hasDetour = cluster.forwarder(between: [pair.from, pair.to]) != nil
             if hasDetour { (found.severity, found.effect) = (.warning, ObservedCluster.detourEffect) }
             return found
         }
