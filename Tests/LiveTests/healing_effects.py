@@ -478,6 +478,9 @@ def servers_that_share_only_gateways_heal(cluster):
     try:
         with gateways(cluster, edit=edit) as silent:
             follow_probes(cluster, silent)
+            # Gateway 102 is about to return, so its old probes must time out first (see REFUSING).
+            silent.symmetric_difference_update({(102, 1), (102, 1, 503)})
+            time.sleep(4)
             with library.filtered(APART):
                 silent.clear()
                 expect(cluster, WORKING, "all gateways work", (1, 3))
