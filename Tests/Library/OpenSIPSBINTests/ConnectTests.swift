@@ -141,10 +141,10 @@ import Testing
     @Test func `a stream goes on with another agent, and has each call once`() async throws {
         // If this process stalls for seconds, the agents lose their links, and with them the calls of that time.
         for _ in 0..<5 where try await changeAgents() { return }
-        Issue.record("no attempt has had a marked change of agents without a loss")
+        Issue.record("an agent has had a gap in each attempt")
     }
 
-    /// Returns false if calls are missing after an agent has reported a gap of its own, or if no change of agents shows.
+    /// Returns false if calls are missing after an agent has reported a gap of its own.
     private func changeAgents() async throws -> Bool {
         try await TestCluster.run { servers in
             try await servers.withAgent { spare in
@@ -193,8 +193,7 @@ import Testing
             names.append(call.callID)
         }
         guard try await gets(40, from: spare) else { return false }
-        // After a stall at its start, the stream can have used the spare agent all along.
-        guard await happens(within: .seconds(10), { await log.hadGap }) else { return false }
+        #expect(await happens { await log.hadGap })
         #expect(await happens { await log.isCurrent })
         #expect(await log.ends.sorted() == names.sorted())
         // The start of a call that only its end has shown must not pass for a reported one.
