@@ -77,6 +77,7 @@ class Cluster(agents.Cluster):
             server.edit = lambda text, node=server.node: configure(text, node)
         self.restart()
         self.settle()
+        self.settle_calls()
 
     def begin(self, edit=lambda text: text, scheme="bin", settings=""):
         """Starts servers that list the row, and returns their agents."""
