@@ -29,6 +29,19 @@ import Testing
         #expect(found == sender)
     }
 
+    @Test func `another release is one gap, and decides from then on which changes count`() throws {
+        var changes = LocalChanges(of: 1, release: Release(3, 4, 18))
+        var producer = try ReplicationProducer(
+            for: Release(3, 6, 8), routing: Routing(cluster: 1, source: 2, destination: 1))
+        let bytes = try producer.insert(Contact(AddressOfRecord("a"), uri: "sip:a", expires: 500))
+        let header = try PacketHeader(datagram: bytes.span.bytes, framing: .v2_3)
+        for (minor, gaps, counts) in [(4, 0, false), (6, 1, true), (6, 1, true), (4, 2, false)] {
+            changes.note(release: minor == 4 ? Release(3, 4, 18) : Release(3, 6, 8))
+            let isChange = changes.receive(bytes.span.bytes, header) != nil
+            #expect(isChange == counts && changes.gaps.count == gaps)
+        }
+    }
+
     @Test func `changes that a dead peer delivers late are a gap, but its refusals are none`() throws {
         var traffic = Traffic()
         try traffic.pass(2, 1, contact: true)

@@ -36,7 +36,8 @@ package struct LocalChanges: Sendable {
     /// The clusters in which the server shares records. For other kinds, each cluster counts.
     package var clusters: [Kind: Int32] = [:]
     private let id: Int32
-    private let messages: ReleaseMessages
+    private var release: Release?
+    private var messages: ReleaseMessages
     private var copies = BroadcastCopies()
     private var backlog = Backlog()
     private var links: [Link: Signs] = [:]
@@ -60,8 +61,20 @@ package struct LocalChanges: Sendable {
 
     package init(of id: Int32, release: Release?) {
         self.id = id
-        messages = ReleaseMessages(release ?? .newest)
+        messages = ReleaseMessages(.newest)
+        adopt(release)
+    }
+
+    private mutating func adopt(_ release: Release?) {
+        (self.release, messages) = (release, ReleaseMessages(release ?? .newest))
         acceptance = release?.isKnown == true ? [:] : nil
+    }
+
+    /// Notes the release that the server names. Another one is a gap, because its first packets were read by the former rules.
+    package mutating func note(release: Release?) {
+        guard release != self.release else { return }
+        adopt(release)
+        note("node \(id) has changed its release")
     }
 
     /// Returns the kind and the sender of a change, unless the packet is a further copy or no change.

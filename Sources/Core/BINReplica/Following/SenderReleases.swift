@@ -17,10 +17,16 @@ package struct SenderReleases: Sendable {
     package var common: Release?
     package var stated: [Int32: Release] = [:]
     /// The releases that servers have named on their management interfaces. Packets overrule them after an upgrade.
-    package var named: [Int32: Release] = [:]
+    private var named: [Int32: Release] = [:]
     private var senders: [Int32: Sender] = [:]
 
     package init() {}
+
+    /// Notes the release that a server names. A new one overrules the packets so far, which can be those of its former run.
+    package mutating func note(named release: Release?, by node: Int32) {
+        guard exchange(&named[node], with: release) != release, let release, release.isKnown else { return }
+        if senders[node]?.possible.contains(release) == false { forget(node) }
+    }
 
     /// Returns the releases that a node may run.
     package func possible(on node: Int32) -> ReleaseSet {

@@ -30,7 +30,7 @@ extension LiveFollower {
         let (id, isWhole) = (donor.id ?? 0, SharedValue(true))
         if donor.isListed {
             // Packets cannot say what a list lacks, so its records go to the follower as they are.
-            actQuietly { $0.releases.named[id] = donor.release }
+            actQuietly { $0.releases.note(named: donor.release, by: id) }
             try await source.read(RecordQuestion(kind, .replicated), on: donor) { snapshot in
                 guard case .record(let record) = snapshot else { return true }
                 actQuietly {

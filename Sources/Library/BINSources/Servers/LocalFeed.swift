@@ -30,6 +30,7 @@ final class LocalFeed: Sendable {
         let server = server
         return changes.act { changes in
             for kind in Kind.allCases { changes.clusters[kind] = server.cluster(sharing: kind) }
+            changes.note(release: server.release)
             changes.tick(at: .now - start)
             let doubts = Kind.allCases.map { SourceEvent.unproved(changes.doubt(about: $0), $0) }
             return exchange(&changes.gaps, with: []).map { .gap($0, $1) } + doubts

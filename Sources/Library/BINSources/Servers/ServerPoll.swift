@@ -139,8 +139,8 @@ package final class ServerPoll: Sendable {
         let isThorough = observers.interests.contains(.health)
         let timeout = isThorough ? .seconds(5) : group.timeout
         do throws(ManagementError) {
-            var release = state.act { $0.servers[id]?.release }
-            if isThorough { release = try await client.release(within: timeout) }
+            // An upgrade can fit between two requests.
+            let release = try await client.release(within: timeout)
             guard let clusters = try await client.clusters(within: timeout) else {
                 throw .refused(Server.withoutClusterer)
             }

@@ -104,7 +104,7 @@ final class AgentHost: ProgramHost {
                 ? ClusterError(.refused, "this needs the row of the agents, but \(obstacle)")
                 : ClusterError(.unavailable, obstacle)
         }
-        follower.act { $0.releases.named[own.node] = server?.release }
+        follower.act { $0.releases.note(named: server?.release, by: own.node) }
         return source
     }
 
