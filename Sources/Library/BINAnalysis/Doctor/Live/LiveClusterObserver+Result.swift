@@ -19,7 +19,7 @@ extension LiveClusterObserver {
         (cluster.pipeLoads, cluster.gateways, cluster.calls) = (packets.pipeLoads, packets.gateways, packets.calls)
         (cluster.settings, cluster.owners) = (packets.settings, packets.owners)
         cluster.prematureRemovals = packets.registrations?.removals ?? []
-        cluster.misreadings = packets.misreadings.filter { $0.message.sender != node && $0.message.receiver != node }
+        cluster.misreadings = misreadings(among: cluster.nodes)
         (cluster.live, cluster.isHealed, cluster.id) = (live, isHealed, clusterID)
         cluster.live.differences += lastingDifferences ?? []
         cluster.live.hasAgents = lastingDifferences != nil
@@ -37,6 +37,16 @@ extension LiveClusterObserver {
             cluster.nodes[local.node]?.clockOffset = 0
         }
         return cluster
+    }
+
+    /// Returns the misreadings between other nodes that have not changed their releases since.
+    private func misreadings(among nodes: [Int32: ObservedCluster.Node]) -> [ObservedCluster.Misreading] {
+        func runs(_ id: Int32, _ releases: ReleaseSet) -> Bool {
+            id != node && nodes[id]?.releases.overlaps(releases) != false
+        }
+        return packets.misreadings.filter {
+            runs($0.message.sender, $0.message.senderReleases) && runs($0.message.receiver, $0.message.receiverReleases)
+        }
     }
 
     /// The nodes on loopback addresses in a cluster of several machines. Other machines cannot reach them, so they are no servers.
