@@ -14,6 +14,7 @@
         private let path = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID()).db").path
         /// A minute after the specimen was written.
         private let now = Instant(nanoseconds: 0, unixSeconds: 1_798_400_467)
+        private var warnings: [String] = []
 
         init() throws { try copy("agent-heal.db") }
 
@@ -27,7 +28,7 @@
         private func open(_ release: Release = Release(3, 6, 8)) throws -> Healer {
             let packets = try #require(RecordPackets(release, routing: Routing(cluster: 1, source: 9, destination: 1)))
             var healer = Healer(.init(node: 1), packets, run: 1, at: now)
-            _ = try HealingService.open(path, for: &healer)
+            _ = try HealingService.open(path, for: &healer) { warnings.append($0) }
             return healer
         }
 
@@ -79,7 +80,9 @@
 
         @Test func `the log begins anew after an upgrade to other packets`() throws {
             #expect(try open(Release(4, 0, 1)).size.entries == 15)
+            #expect(warnings.isEmpty)
             #expect(try open(Release(3, 4, 18)).size.entries == 0)
+            #expect(warnings.map { $0.contains("of 3.4.18 differ from those of 3.6.8") } == [true])
         }
 
         @Test func `the time without an agent is known only within one boot`() {

@@ -19,7 +19,7 @@ extension HealingService {
             var healer = Healer(settings, packets, run: .random(in: 1 ... .max), at: now)
             guard let path = folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else { return healer }
             let result = Result { () throws(StoreFailure) -> LedgerFile? in
-                let (file, repairs) = try Self.open(path, for: &healer)
+                let (file, repairs) = try Self.open(path, for: &healer) { output.complain($0) }
                 journal.act { $0.restore(repairs) }
                 return file
             }
@@ -33,13 +33,18 @@ extension HealingService {
         }
     }
 
-    static func open(_ path: String, for healer: inout Healer) throws(StoreFailure) -> (
+    /// - Parameter warn: learns that the log in the file is given up.
+    static func open(_ path: String, for healer: inout Healer, warn: (String) -> Void) throws(StoreFailure) -> (
         file: LedgerFile, repairs: [String]
     ) {
         let file = try LedgerFile(path: path)
         let (values, repairs) = try file.read()
+        guard !values.isEmpty else { return (file, repairs) }
         // The packets of another release are of no use after an upgrade. The first batch then replaces the log.
-        guard !values.isEmpty, values["release"].flatMap({ Release($0) }).map(healer.packets.accepts) != false else {
+        if let former = values["release"].flatMap({ Release($0) }), !healer.packets.accepts(former) {
+            warn(
+                "the log of changes begins anew, because the packets of \(healer.packets.release) differ from those of "
+                    + "\(former); phones and calls of that time cannot be restored from it")
             return (file, repairs)
         }
         var failure: StoreFailure?
