@@ -106,6 +106,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/healing.py $(OPENSIPS)
 	@./Tests/LiveTests/healing_effects.py $(OPENSIPS)
 	@./Tests/LiveTests/healing_setups.py $(OPENSIPS)
+	@./Tests/LiveTests/upgrades.py $(OPENSIPS)
 	@./Tests/LiveTests/remedies.py $(OPENSIPS)
 	@./Tests/LiveTests/verdicts.py $(OPENSIPS)
 	@./Tests/LiveTests/failover.py $(OPENSIPS)

@@ -345,18 +345,12 @@ def links_with_tls_heal(cluster):
 
 
 def mixed_releases_heal_or_are_refused(cluster):
-    def number(release):
-        return tuple(map(int, release.split(".")))
-
-    checkouts = {number(live.Cluster(word, cluster.directory).release): os.path.abspath(word)
-                 for word in sys.argv[1:] if Path(word, "opensips").is_file()}
-    older = max((release for release in checkouts if release < number(cluster.release)), default=None)
-    if not older:
-        return print("  skipped: the arguments name no checkout of an older release")
-    print(f"  server 2 runs {'.'.join(map(str, older))}")
-    cluster.set_up(second=checkouts[older])
+    if not (older := cluster.older_checkout()):
+        return
+    print(f"  server 2 runs from {older}")
+    cluster.set_up(second=older)
     cluster.start_agents()
-    if older < (3, 5) <= number(cluster.release):
+    if live.release_of(older) < (3, 5) <= live.release_of(cluster.servers[0].checkout):
         check_refusal(cluster, "whose packets differ")
     else:
         check_healing(cluster)

@@ -46,6 +46,11 @@ def kill_session(leader):
     wait(f"the children of process {leader.pid} end", have_ended)
 
 
+def release_of(checkout):
+    version = subprocess.run([f"{checkout}/opensips", "-V"], capture_output=True, text=True, check=True).stdout
+    return tuple(map(int, re.search(r"opensips (\d+)\.(\d+)\.(\d+)", version).groups()))
+
+
 class Server:
     """An OpenSIPS server that shares its registrations with one other server."""
 
@@ -201,8 +206,15 @@ class Cluster:
         self.directory, self.tools, self.numbers = directory, [], iter(range(1, 1 << 30))
         self.strangers = iter(range(STRANGER + 1, 100))
         self.servers = [Server(checkout, directory, node) for node in (1, 2)]
-        version = subprocess.run([f"{checkout}/opensips", "-V"], capture_output=True, text=True, check=True).stdout
-        self.release = re.search(r"opensips (\d+\.\d+\.\d+)", version)[1]
+        self.release = ".".join(map(str, release_of(checkout)))
+
+    def older_checkout(self):
+        """Returns the checkout of the next older release among the arguments, or says that there is none."""
+        named = [os.path.abspath(word) for word in sys.argv[1:] if os.path.isfile(f"{word}/opensips")]
+        older = [checkout for checkout in named if release_of(checkout) < release_of(self.servers[0].checkout)]
+        if not older:
+            print("  skipped: the arguments name no checkout of an older release")
+        return max(older, key=release_of, default=None)
 
     def prepare(self, contacts=3):
         """Provides two linked servers with the same contacts, some of them new."""
@@ -524,8 +536,10 @@ def main(make_cluster=Cluster, scenarios=SCENARIOS):
     if not options.directories:
         print("live tests skipped: name built OpenSIPS checkouts, as in 'make test-live OPENSIPS=../opensips'")
         return 0
-    Tool.path, failed = os.path.abspath(options.tool), False
+    failed = False
     for checkout in map(os.path.abspath, options.directories):
+        # A cluster may wrap the command.
+        Tool.path = os.path.abspath(options.tool)
         directory = tempfile.mkdtemp(prefix="live-")
         cluster = make_cluster(checkout, directory)
         print(f"OpenSIPS {cluster.release}; logs in {directory}", flush=True)

@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Tests agents and followers that keep running while their servers change the release. Run it as healing.py.
+
+Each checkout replaces the next older one among the arguments, and is replaced by it again.
+"""
+
+import json
+import os
+import sys
+import urllib.request
+
+import agents
+import healing
+import library
+import live
+import members
+from agents import NODES, get, status, wait_for_health
+from live import Tool, address, wait
+
+
+def with_older_servers(scenario):
+    """Calls `scenario` with the checkouts of an upgrade and a rollback, and with whether their packets differ."""
+    def run(cluster):
+        newer, older, tool = cluster.servers[0].checkout, cluster.older_checkout(), Tool.path
+        if not older:
+            return
+        for server in cluster.servers:
+            server.checkout = older
+        try:
+            scenario(cluster, (newer, older), live.release_of(older) < (3, 5) <= live.release_of(newer))
+        finally:
+            Tool.path = tool
+            cluster.kill()
+            for server in cluster.servers:
+                server.checkout = newer
+
+    run.__name__ = scenario.__name__
+    return run
+
+
+def replace(cluster, servers, checkout):
+    for server in servers:
+        server.kill()
+    for server in servers:
+        server.checkout = checkout
+        server.start()
+    cluster.settle()
+    cluster.settle_calls()
+
+
+def expect_everywhere(cluster, users):
+    def has_all(node):
+        contacts = get(node, "/v1/contacts?limit=1000")["contacts"]
+        return users <= {contact["aor"] for contact in contacts if contact["nodes"] == list(NODES)}
+
+    wait(f"all servers have {users}", lambda: all(users <= server.users() for server in cluster.servers), 10)
+    wait(f"all copies have {users}", lambda: all(map(has_all, NODES)), 10)
+
+
+def register_at_each(cluster):
+    users = [cluster.user() for _ in NODES]
+    for server, user in zip(cluster.servers, users, strict=True):
+        server.register(user)
+    expect_everywhere(cluster, set(users))
+
+
+@with_older_servers
+def captures_follow_an_upgrade_and_a_rollback(cluster, checkouts, differ):
+    Tool.path = cluster.capturing_tool
+    agents.prepare(cluster)
+    watch = cluster.launch("watch", "--json", "--mi", f"http://{address(1)}:8888/mi")
+    library.expect_equal(watch, cluster.servers, "at the start")
+    if differ:
+        replace(cluster, cluster.servers[1:2], checkouts[0])
+        cluster.servers[1].register("refused")
+        wait("the mixed releases are a finding",
+             lambda: any(finding["rule"] == "incompatible-releases" for finding in status(cluster, 1)["findings"]), 30)
+    for checkout in checkouts:
+        replace(cluster, cluster.servers, checkout)
+        wait_for_health(cluster)
+        register_at_each(cluster)
+        library.expect_equal(watch, cluster.servers, f"with {checkout}")
+        wait_for_health(cluster)
+
+
+def publish(cluster):
+    contact = {"aor": cluster.user(), "contact": "sip:a@192.0.2.1", "lifetime": 600}
+    url = f"http://{address(1)}:5580/v1/published"
+    urllib.request.urlopen(urllib.request.Request(url, json.dumps(contact).encode(), method="PUT"), timeout=30).close()
+    expect_everywhere(cluster, {contact["aor"]})
+
+
+@with_older_servers
+def members_publish_and_heal_after_an_upgrade_and_a_rollback(cluster, checkouts, differ):
+    started = cluster.begin(settings="heal: on\nprograms: {publish: true}")
+    for number, checkout in enumerate(checkouts, 1):
+        cluster.servers[0].register(earlier := cluster.user())
+        publish(cluster)
+        replace(cluster, cluster.servers, checkout)
+        wait_for_health(cluster)
+        publish(cluster)
+        register_at_each(cluster)
+        logs = [agent.text(agent.errors) for agent in started]
+        assert all(log.count("the log of changes begins anew") == number * differ for log in logs), logs
+        if not differ:
+            expect_everywhere(cluster, {earlier})
+        with library.filtered(healing.CUT):
+            cluster.servers[1].register(missed := cluster.user())
+            wait("the agents carry a phone", lambda user=missed: user in cluster.servers[0].users(), 30)
+        cluster.settle()
+        wait_for_health(cluster)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        print("upgrades skipped: capturing and cutting links need root")
+    else:
+        sys.exit(live.main(members.Cluster, [
+            captures_follow_an_upgrade_and_a_rollback, members_publish_and_heal_after_an_upgrade_and_a_rollback]))
