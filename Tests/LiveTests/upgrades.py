@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests agents and followers that keep running while their servers change the release. Run it as healing.py.
+"""Tests agents, followers and mirrors whose servers change the release. Run it as healing.py.
 
 Each checkout replaces the next older one among the arguments, and is replaced by it again.
 """
@@ -8,6 +8,7 @@ import json
 import os
 import sys
 import urllib.request
+from pathlib import Path
 
 import agents
 import healing
@@ -15,7 +16,7 @@ import library
 import live
 import members
 from agents import NODES, get, status, wait_for_health
-from live import Tool, address, wait
+from live import MEMBER, Tool, address, url, wait
 
 
 def with_older_servers(scenario):
@@ -111,9 +112,47 @@ def members_publish_and_heal_after_an_upgrade_and_a_rollback(cluster, checkouts,
         wait_for_health(cluster)
 
 
+@with_older_servers
+def a_restore_counts_what_the_servers_keep(cluster, checkouts, differ):
+    file = f"{cluster.directory}/{cluster.user()}.db"
+    flags = Path(cluster.directory, "flags.yaml")
+    flags.write_text("flags: [NAT]\n")
+
+    def restore(result, *options):
+        servers = [word for server in cluster.servers for word in ("--from", f"{server.node}={url(server.node)}")]
+        tool = Tool(cluster.directory, [
+            "mirror", "--restore", "--to", f"sqlite:{file}", *servers, "--id", str(MEMBER), "--listen", url(MEMBER),
+            *options])
+        cluster.tools.append(tool)
+        wait(f"the mirror says '{result}'", lambda: result in tool.text(tool.errors), 60)
+        tool.stop()
+        assert live.stored_contacts(file) == expected
+        return tool.text(tool.errors)
+
+    def restart(checkout):
+        cluster.kill()
+        for server in cluster.servers:
+            server.checkout = checkout
+        cluster.restart()
+
+    restart(checkouts[0])
+    cluster.prepare(3)
+    expected = cluster.servers[0].contacts()
+    mirror = live.start_mirror(cluster, file)
+    wait("the mirror has the contacts", lambda: live.stored_contacts(file) == expected)
+    mirror.stop()
+    for checkout in reversed(checkouts):
+        restart(checkout)
+        if differ and checkout == checkouts[1]:
+            assert "'flags'" in restore("0 contacts restored on the node that was read again, which lacks 3;")
+            assert not any(server.contacts() for server in cluster.servers)
+        restore("3 contacts restored on the node that was read again;", "--config", str(flags))
+        assert all(server.contacts() == expected for server in cluster.servers)
+
+
 if __name__ == "__main__":
     if os.geteuid() != 0:
         print("upgrades skipped: capturing and cutting links need root")
     else:
-        sys.exit(live.main(members.Cluster, [
+        sys.exit(live.main(live.Cluster, [a_restore_counts_what_the_servers_keep]) | live.main(members.Cluster, [
             captures_follow_an_upgrade_and_a_rollback, members_publish_and_heal_after_an_upgrade_and_a_rollback]))

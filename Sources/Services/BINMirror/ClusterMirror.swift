@@ -182,6 +182,7 @@ public final class ClusterMirror: Sendable {
             else { return }
             for line in await restoration.restore(kind.followed, from: stored) { say(.remark(line)) }
         }
+        for line in RecordKind.allCases.flatMap({ restoration.takeResult(of: $0.followed) }) { say(.remark(line)) }
     }
 
     private func write(_ difference: ReplicaDifference, of kind: Kind, afterGaps gaps: Int) async {

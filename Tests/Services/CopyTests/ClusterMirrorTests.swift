@@ -87,7 +87,14 @@
                     #expect(try stored().count == (registeredAgain == 0 ? 30 : registeredAgain))
                     try await eventually { (mirror.problem == nil) == (registeredAgain > 0) }
                 }
-                try await mirror(servers, restores: true) { mirror in try await eventually { mirror.problem == nil } }
+                let results = ["\(30 - registeredAgain) contacts", "1 call"].map {
+                    MirrorNotice.remark(
+                        "\($0) restored on the node that was read again; 'opensips-bin diff' compares it with the others"
+                    )
+                }
+                try await mirror(servers, restores: true) { mirror in
+                    try await eventually { mirror.problem == nil && notices.act { results.allSatisfy($0.contains) } }
+                }
                 #expect(try servers.users() == users(1...30) && stored() == users(1...30))
                 #expect(names(in: servers.records(of: .dialog)) == ["call-1"])
             }
