@@ -350,8 +350,6 @@ class Traffic:
         """Returns the names of the probes that fail in any direction."""
         probes = [
             self.phones,
-            self.calls,
-            self.counts,
             self.limits,
             self.gateways,
             self.cache,
@@ -361,10 +359,12 @@ class Traffic:
         ]
         failed = set()
 
-        def run(probe):
-            failed.update(probe.__name__ for pair in (hosts, hosts[::-1]) if not probe(*pair))
+        def run(*series):
+            failed.update(probe.__name__ for probe in series for pair in (hosts, hosts[::-1]) if not probe(*pair))
 
         threads = [threading.Thread(target=run, args=[probe]) for probe in probes]
+        # Calls would change the counts while these are compared.
+        threads.append(threading.Thread(target=run, args=[self.counts, self.calls]))
         for thread in threads:
             thread.start()
         for thread in threads:
