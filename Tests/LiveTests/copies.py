@@ -329,6 +329,38 @@ def a_file_restores_servers_without_a_seed(cluster):
     restore(cluster, f"sqlite:{cluster.file()}", seed=False)
 
 
+def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
+    cluster.kill()
+    prepare(cluster).register(1, "served")
+    first, second = cluster.servers
+    store = f"sqlite:{cluster.file()}"
+    mirror = cluster.mirror(store)
+    wait_for_health()
+    mirror.stop()
+    cluster.mirror(store, "--restore")
+    wait_for_health()
+    expected = first.contacts()
+    for server in cluster.servers:
+        server.kill()
+    time.sleep(2)
+    # Of the packets to the mirror, this delays the first one of 'clusterer-extra', and all behind it.
+    delay = f"ip saddr {address(2)} ip daddr {address(MEMBER)} tcp dport 5555 @ih,168,16 0x2d65 drop;"
+    # The first server must not ask through the second one.
+    with library.filtered(f"{delay} ip saddr {address(1)} ip daddr {address(2)} tcp dport 5555 reject with tcp reset;"):
+        start = os.path.getsize(second.log.name)
+        second.start(seed=False)
+        time.sleep(0.2)
+        first.start(seed=False)
+        request = f"Sent sync request for capability '{CAPABILITY}' to node {MEMBER}".encode()
+        wait("the second server asks the mirror", lambda: request in Path(second.log.name).read_bytes()[start:])
+        # After three seconds, the mirror would give up the connection with the delayed request.
+        wait("the first server is synced", first.is_synced)
+        time.sleep(0.3)
+    wait("the second server is synced", second.is_synced, 30)
+    assert second.contacts() == expected
+    cluster.kill()
+
+
 def redis_restores_phones_and_calls(cluster):
     with contextlib.closing(Redis(cluster.directory)):
         restore(cluster, Redis.URL, seed=True)
@@ -446,7 +478,7 @@ SCENARIOS = [
     a_file_restores_servers_without_a_seed, redis_restores_phones_and_calls, a_relay_revives_no_phone,
     a_mirror_gets_what_others_restore_and_repair, a_restarted_server_finds_its_donor_beside_a_mirror,
     the_console_reads_again_after_a_cut,
-    restarted_servers_get_all_served_contacts,
+    restarted_servers_get_all_served_contacts, a_request_that_crosses_the_end_of_an_offer_is_served,
     stores_equal_the_servers_after_random_faults,
 ]
 

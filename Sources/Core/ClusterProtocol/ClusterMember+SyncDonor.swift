@@ -7,7 +7,7 @@ extension ClusterMember {
     mutating func takeSyncRequest(_ request: SyncRequest, _ index: Int, _ packet: RawSpan) throws(Refusal) {
         let id = table[index].id
         guard let name = try? request.capability.bytes(in: packet),
-            let own = capabilities.first(where: { $0.name.isEqual(to: name) }), own.announcedState, hasSync(own.name)
+            let own = capabilities.first(where: { $0.name.isEqual(to: name) }), own.takesRequests, hasSync(own.name)
         else { throw Refusal(.noDonor, node: id) }
         let offer = SyncOffer(capability: own.name, node: id)
         // If a sync made no progress for this time, the node that requested it has given up.

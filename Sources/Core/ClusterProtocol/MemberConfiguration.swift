@@ -105,6 +105,9 @@ public struct CapabilityConfiguration: Hashable, Sendable {
     package var repeatsSyncs = true
     /// Whether the member lacks the data at its start, although it does not request them by itself.
     package var startsUnsynced = false
+    /// Whether the member still takes requests for a sync after it has withdrawn its data. A request can cross that
+    /// announcement, and servers do not ask again (CL-50). The caller must wait until it has the data again.
+    package var takesLateRequests = false
     /// The silence after which a node's packets are ignored for a while (only in release 2.2, CL-4); nil for no limit.
     public var silenceLimit: Duration?
 

@@ -4,7 +4,8 @@ import BINWire
 /// A capability of this node, including the progress of its sync.
 struct OwnCapability: Sendable {
     let configuration: CapabilityConfiguration
-    var isSynced: Bool
+    var isSynced: Bool { didSet { wasSynced = wasSynced || oldValue } }
+    private var wasSynced = false
     var isDisabled = false
     var phase = SyncPhase.idle
     /// The only node from which the current sync may be requested; nil for any node that the configuration allows.
@@ -18,6 +19,7 @@ struct OwnCapability: Sendable {
     /// Whether this node announces the capability as synced. Other nodes may then request the data from this node. They
     /// also count this node when they divide work.
     var announcedState: Bool { isSynced && configuration.servesSync && !isDisabled }
+    var takesRequests: Bool { announcedState || configuration.takesLateRequests && wasSynced && !isDisabled }
     var holdsBack: Bool {
         if case .receiving = phase { configuration.delaysLivePackets } else { false }
     }

@@ -109,9 +109,7 @@ extension ClusterNode {
     /// - Returns: whether all data were sent.
     @discardableResult
     func serve(_ offer: SyncOffer) async -> Bool {
-        // A request can arrive before the direct link is up. Packets on it would overtake those that others forward.
-        try? await waitUntilLinked(offer.node, .seconds(3))
-        guard let source = handlers[offer.capability]?.chunks(for: offer.node) else {
+        guard let source = await waitForChunks(of: offer) else {
             configuration.logger.warning(
                 "cannot serve a sync: the handler has no data",
                 metadata: ["capability": "\(offer.capability)", "node": "\(offer.node)"])
@@ -143,6 +141,19 @@ extension ClusterNode {
                 ])
             act { member, _ in member.abandonSync(offer) }
             return false
+        }
+    }
+
+    /// Returns the data of a sync when they can be sent; nil if the handler has none in time.
+    private func waitForChunks(of offer: SyncOffer) async -> SyncChunkSource? {
+        let waits = configuration.member.capabilities.contains { $0.name == offer.capability && $0.takesLateRequests }
+        // After the whole timeout, a member asks again.
+        let deadline = ContinuousClock.now + configuration.member.timing.syncTimeout * 0.9
+        // A request can arrive before the direct link is up. Packets on it would overtake those that others forward.
+        try? await waitUntilLinked(offer.node, .seconds(3))
+        while true {
+            if let source = handlers[offer.capability]?.chunks(for: offer.node) { return source }
+            guard waits, .now < deadline, (try? await Task.sleep(for: .milliseconds(100))) != nil else { return nil }
         }
     }
 

@@ -118,6 +118,21 @@ import Testing
         #expect(named.contains(9) && named.contains(2) != hasFailed)
     }
 
+    @Test(arguments: [false, true])
+    func `a request that crosses a withdrawal is taken only if the donor can wait`(waits: Bool) throws {
+        var simulation = Simulation(seed: 5)
+        var (first, second) = (donor(1, .newest, [2]), requester(2, .newest, [1]))
+        (first.capabilities[0].takesLateRequests, second.capabilities[0].syncsAtStart) = (waits, false)
+        try simulation.add(first)
+        try simulation.add(second)
+        simulation.run(for: .seconds(3))
+        simulation.act(2) { _ = $0.requestSync("cap-x", at: $1) }
+        simulation.act(1) { $0.setSynced("cap-x", false, at: $1) }
+        simulation.run(for: .seconds(1))
+        #expect(steps(simulation, 2).contains(.requested(from: 1)))
+        #expect(simulation.offers[1]?.count == (waits ? 1 : nil))
+    }
+
     @Test func `the answer of a node that has restarted since the request completes no sync`() throws {
         let release = try #require(Release("4.0"))
         var simulation = Simulation(seed: 5)

@@ -31,13 +31,13 @@ extension LiveFollower {
         }
     }
 
-    /// Returns all records of a kind for a node that has asked for them; nil if the copy is withheld.
+    /// Returns all records of a kind for a node that has asked for them; nil while the copy is withheld as stale.
     func chunks(of kind: ClusterRecord.Kind, for node: Int32) -> SyncChunkSource? {
-        guard let subject = kind.subject, let history = reads.act({ $0[kind] }), let offer = history.offer,
-            offer.isOffered
-        else { return nil }
+        guard let subject = kind.subject, let history = reads.act({ $0[kind] }), let offer = history.offer else {
+            return nil
+        }
         let (replica, releases, isCurrent) = act { ($0.replica, $0.releases, $0.gap(in: [kind]) == nil) }
-        guard isCurrent || offer.isAlone else { return nil }
+        guard isCurrent || offer.isOffered && offer.isAlone else { return nil }
         // A server that has just started has shown little of its release. It most likely has that of the records.
         let likely = history.origin?.releases.releases.first ?? Release(3, 4, 0)
         let release = releases.safest(for: node, from: max(Release(3, 3, 0), likely))

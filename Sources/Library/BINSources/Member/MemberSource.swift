@@ -189,7 +189,7 @@ extension MemberConfiguration {
             capability.syncsFromOwnSiteOnly = configured.syncsFromOwnSiteOnly
         }
         (capability.delaysLivePackets, capability.repeatsSyncs) = (false, false)
-        (capability.servesSync, capability.startsUnsynced) = (serving, serving)
+        (capability.servesSync, capability.startsUnsynced, capability.takesLateRequests) = (serving, serving, serving)
         // A donor that has not noticed the end of an earlier member answers only after an announcement.
         capability.isAnnounced = serving || announced
         capabilities.removeAll { $0.name == capability.name }
