@@ -102,7 +102,7 @@ def prepare(cluster, settings="", edit=lambda text: text):
     busy.Server.auto_sync = False
     cluster.restart()
     cluster.settle()
-    cluster.settle_calls()
+    cluster.settle_syncs()
     cluster.phones = Phones()
     Path(cluster.directory, "key").write_text(os.urandom(32).hex())
     library.traffic(cluster.phones, random.Random(1), 2, NODES)

@@ -4,6 +4,7 @@
 The servers also need proto_bins, tls_mgm and tls_openssl. Run it as root in a network of its own, with nft and openssl.
 """
 
+import contextlib
 import http.server
 import json
 import os
@@ -36,20 +37,35 @@ class Recorder(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.methods.add(json.loads(body)["method"])
+        self.note(json.loads(body)["method"])
         target = f"http://{self.server.server_address[0]}:8888/mi"
-        try:
+        with contextlib.suppress(OSError):
             answer = urllib.request.urlopen(
                 urllib.request.Request(target, body, {"Content-Type": "application/json"}), timeout=20).read()
-        except OSError:
-            return
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(answer)))
-        self.end_headers()
-        self.wfile.write(answer)
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(answer)))
+            self.end_headers()
+            self.wfile.write(answer)
+
+    def note(self, method):
+        self.methods.add(method)
 
     def log_message(self, *_):
         pass
+
+    @classmethod
+    @contextlib.contextmanager
+    def running(cls):
+        """Listens at port 8889 of each server."""
+        proxies = [http.server.ThreadingHTTPServer((address(node), 8889), cls) for node in NODES]
+        for proxy in proxies:
+            threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        try:
+            yield
+        finally:
+            for proxy in proxies:
+                proxy.shutdown()
+                proxy.server_close()
 
 
 class Cluster(agents.Cluster):
@@ -77,7 +93,7 @@ class Cluster(agents.Cluster):
             server.edit = lambda text, node=server.node: configure(text, node)
         self.restart()
         self.settle()
-        self.settle_calls()
+        self.settle_syncs()
 
     def begin(self, edit=lambda text: text, scheme="bin", settings=""):
         """Starts servers that list the row, and returns their agents."""
@@ -115,10 +131,7 @@ def check_copies(cluster, seconds=60):
 
 
 def members_need_neither_capture_nor_lists(cluster):
-    proxies = [http.server.ThreadingHTTPServer((address(node), 8889), Recorder) for node in NODES]
-    for proxy in proxies:
-        threading.Thread(target=proxy.serve_forever, daemon=True).start()
-    try:
+    with Recorder.running():
         started = cluster.begin(settings=(
             f"mi: http://127.0.34.NODE:8889/mi\nmirror: {cluster.directory}/mirrorNODE.db\n"
             "sockets: ['udp:127.0.34.NODE:5060 tag sip']"))
@@ -150,10 +163,6 @@ def members_need_neither_capture_nor_lists(cluster):
         asked = "".join(Path(server.log.name).read_text(errors="replace")[start:] for server, start in starts)
         assert set(re.findall(r"Received sync request .* from node (\d+)", asked)) == {str(ROW)}, "the servers synced"
         assert not [name for name in Recorder.methods if name.endswith(("dump", "dlg_list", "dialog:list"))]
-    finally:
-        for proxy in proxies:
-            proxy.shutdown()
-            proxy.server_close()
 
 
 def members_find_a_difference_and_are_no_route(cluster):

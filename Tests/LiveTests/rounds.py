@@ -66,24 +66,24 @@ class Cluster(busy.Cluster):
         # A sync that was misrouted before this point must not excuse the loss of a later one.
         self.read_logs()
 
-    def settle_calls(self):
-        """Waits until new servers have synced their calls, too.
+    def settle_syncs(self):
+        """Waits until new servers have synced all their data.
 
-        A seed announces calls and contacts in two updates. A peer can miss one of them (CL-23).
-        A link that comes up makes the seed repeat both.
+        A seed announces each capability in an update of its own. A peer can miss one of them (CL-23).
+        A link that comes up makes the seed repeat them.
         """
         def are_synced():
             return all(item["state"] == "Ok" for server in self.running()
                        for cluster in server.ask("clusterer_list_cap")["Clusters"] if cluster["cluster_id"] == 1
-                       for item in cluster["Capabilities"] if item["name"] == "dialog-dlg-repl")
+                       for item in cluster["Capabilities"])
 
         try:
-            wait("the calls are synced", are_synced, 10)
+            wait("all data are synced", are_synced, 10)
         except AssertionError:
             seed, *peers = self.running()
             seed.restart_links(peer.node for peer in peers)
             self.settle()
-            wait("the calls are synced", are_synced, 10)
+            wait("all data are synced", are_synced, 10)
 
     def read_logs(self):
         """Returns what the servers have logged since the last call."""
@@ -177,7 +177,7 @@ def rounds(cluster, is_member):
     busy.Server.auto_sync = False
     cluster.restart()
     cluster.settle()
-    cluster.settle_calls()
+    cluster.settle_syncs()
     cluster.phones = phones = Phones()
     named = [word for node in NODES for word in ("--from", f"{node}={url(node)}")]
     copy = Copy(cluster.launch("watch", "--json", "--only", "contact", "--only", "dialog", *named * is_member))

@@ -7,6 +7,7 @@ Each checkout replaces the next older one among the arguments, and is replaced b
 import json
 import os
 import sys
+import time
 import urllib.request
 from pathlib import Path
 
@@ -46,7 +47,7 @@ def replace(cluster, servers, checkout):
         server.checkout = checkout
         server.start()
     cluster.settle()
-    cluster.settle_calls()
+    cluster.settle_syncs()
 
 
 def expect_everywhere(cluster, users):
@@ -113,6 +114,24 @@ def members_publish_and_heal_after_an_upgrade_and_a_rollback(cluster, checkouts,
 
 
 @with_older_servers
+def a_slow_poll_lets_no_former_log_reach_an_upgraded_server(cluster, checkouts, differ):
+    class Slow(members.Recorder):
+        delay = 0
+
+        def note(self, method):
+            time.sleep(self.delay * ("statistics" in method))
+
+    with Slow.running():
+        cluster.begin(settings="heal: on\nmi: http://127.0.34.NODE:8889/mi")
+        register_at_each(cluster)
+        expected, Slow.delay = set() if differ else cluster.servers[0].users(), 4
+        replace(cluster, cluster.servers, checkouts[0])
+        Slow.delay = 0
+        wait_for_health(cluster)
+        wait(f"the servers have {expected}", lambda: all(server.users() == expected for server in cluster.servers))
+
+
+@with_older_servers
 def a_restore_counts_what_the_servers_keep(cluster, checkouts, differ):
     file = f"{cluster.directory}/{cluster.user()}.db"
     flags = Path(cluster.directory, "flags.yaml")
@@ -155,4 +174,5 @@ if __name__ == "__main__":
         print("upgrades skipped: capturing and cutting links need root")
     else:
         sys.exit(live.main(live.Cluster, [a_restore_counts_what_the_servers_keep]) | live.main(members.Cluster, [
-            captures_follow_an_upgrade_and_a_rollback, members_publish_and_heal_after_an_upgrade_and_a_rollback]))
+            captures_follow_an_upgrade_and_a_rollback, members_publish_and_heal_after_an_upgrade_and_a_rollback,
+            a_slow_poll_lets_no_former_log_reach_an_upgraded_server]))

@@ -49,12 +49,16 @@ extension HealingService {
         }
     }
 
+    /// Asks for the release, too. After an upgrade, the former healer must not write until the next poll ends it.
     func askForStart(_ place: Place, _ own: OwnHost) async throws {
         while true {
             let (known, isLinked) = (state.act { $0.serverStart }, own.logs.members.isLinked(in: place.cluster))
             if !isLinked {
                 state.act { $0.serverStart.text = nil }
-            } else if known.text == nil, let text = try? await own.server?.client.start(within: .seconds(2)) {
+            } else if known.text == nil, let client = own.server?.client,
+                let text = try? await client.start(within: .seconds(2)),
+                (try? await client.release(within: .seconds(2))) == place.release
+            {
                 state.act { if $0.serverStart.gaps == known.gaps { $0.serverStart.text = text } }
             }
             try await Task.sleep(for: .milliseconds(100))
