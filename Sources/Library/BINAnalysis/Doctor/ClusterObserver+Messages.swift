@@ -105,7 +105,7 @@ extension ClusterObserver {
         case .fullTopologyUpdate:
             guard let update = decode(FullTopologyUpdate.self, packet, context) else { return }
             (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
-            if update.sequence == 0, timestamp > 0 { noteStart(context) }
+            if timestamp > 0 { note(sequence: update.sequence, of: kind, context) }
             for node in update.nodes {
                 mention(node.node, at: node.description.url.string(in: packet.bytes))
                 // Nodes that have never run have the number -1 (CL-21). 2.3 has no time stamps, and no capabilities.
@@ -117,7 +117,7 @@ extension ClusterObserver {
         default:
             guard let update = decode(CapabilityUpdate.self, packet, context) else { return }
             (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
-            if update.sequence == 0, timestamp > 0 { noteStart(context) }
+            if timestamp > 0 { note(sequence: update.sequence, of: kind, context) }
             readCapabilities(update, packet, context)
         }
         // A forwarded packet may be late.
@@ -127,10 +127,15 @@ extension ClusterObserver {
         update(context.node) { $0.clockOffset = max($0.clockOffset ?? offset, offset) }
     }
 
-    private mutating func noteStart(_ context: Context) {
+    /// Notes a start of the node if it counts its updates from 0 again.
+    private mutating func note(sequence: Int32, of kind: MessageKind, _ context: Context) {
+        let counter = ObservedCluster.Node.UpdateCounter(cluster: context.cluster, kind: kind)
         update(context.node) { node in
-            // Each cluster and each kind of update has a number of its own, and other nodes pass the updates on.
-            guard node.starts.last.map({ context.time.seconds(since: $0) > 5 }) ?? true else { return }
+            let isFirst = node.updateCounters.count < 64 && node.updateCounters.insert(counter).inserted
+            guard sequence == 0 else { return }
+            // A counter begins late if the links are stuck (CL-90), and other nodes pass the updates on.
+            if let start = node.starts.last, isFirst || context.time.seconds(since: start) <= 5 { return }
+            node.updateCounters = [counter]
             node.starts = node.starts.suffix(15) + [context.time]
             node.hasWaited = false
         }

@@ -61,10 +61,18 @@ public struct ObservedCluster: Sendable {
         var clusters: [Int32: Set<String>] = [:]
         /// The latest times at which a new run of the node sent its first update (CL-21).
         var starts: [CaptureTime] = []
+        /// The counters that the node has used since its latest start.
+        var updateCounters: Set<UpdateCounter> = []
         /// Whether the node has called its contacts incomplete since its latest start.
         var hasWaited = false
         /// The latest change of contacts or dialogs that the node sent after it had withdrawn that capability.
         var lastChanges: [String: CaptureTime] = [:]
+
+        /// Each cluster and each kind of update has sequence numbers of its own.
+        struct UpdateCounter: Hashable {
+            let cluster: Int32
+            let kind: MessageKind
+        }
 
         public init(id: Int32) { self.id = id }
 
