@@ -343,7 +343,7 @@ def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
     for server in cluster.servers:
         server.kill()
     time.sleep(2)
-    # Of the packets to the mirror, this delays the first one of 'clusterer-extra', and all behind it.
+    # The rule matches '-e' in 'clusterer-extra'. It delays the request, and the packets after it.
     delay = f"ip saddr {address(2)} ip daddr {address(MEMBER)} tcp dport 5555 @ih,168,16 0x2d65 drop;"
     # The first server must not ask through the second one.
     with library.filtered(f"{delay} ip saddr {address(1)} ip daddr {address(2)} tcp dport 5555 reject with tcp reset;"):

@@ -147,7 +147,7 @@ extension ClusterNode {
     /// Returns the data of a sync when they can be sent; nil if the handler has none in time.
     private func waitForChunks(of offer: SyncOffer) async -> SyncChunkSource? {
         let waits = configuration.member.capabilities.contains { $0.name == offer.capability && $0.takesLateRequests }
-        // After the whole timeout, a member asks again.
+        // The wait ends before a member repeats its request, so that only one task answers.
         let deadline = ContinuousClock.now + configuration.member.timing.syncTimeout * 0.9
         // A request can arrive before the direct link is up. Packets on it would overtake those that others forward.
         try? await waitUntilLinked(offer.node, .seconds(3))

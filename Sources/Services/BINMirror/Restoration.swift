@@ -12,7 +12,7 @@ package final class Restoration: Sendable {
     private let source: MemberSource
     private let names: ScriptNames
     private let pending = SharedValue<Set<ClusterRecord.Kind>>([.contact, .dialog])
-    /// What was sent, until the follower has read the servers again.
+    /// The sent records that have not been compared with a new sync yet.
     private let sent = SharedValue<[ClusterRecord.Kind: [ClusterRecord]]>([:])
 
     package init(of follower: LiveFollower, over source: MemberSource, names: ScriptNames) {
@@ -22,7 +22,7 @@ package final class Restoration: Sendable {
     func isPending(_ kind: ClusterRecord.Kind) -> Bool { pending.act { $0.contains(kind) } }
 
     /// Sends the records that the follower's current copy lacks, and lets it read what the servers have accepted.
-    /// - Returns: what was sent, as sentences.
+    /// - Returns: sentences with the number of sent records, and with any failures.
     func restore(_ kind: ClusterRecord.Kind, from stored: RecoverableRecords) async -> [String] {
         defer { pending.act { _ = $0.remove(kind) } }
         let (replica, releases) = follower.act { ($0.replica, $0.releases) }
@@ -50,7 +50,7 @@ package final class Restoration: Sendable {
         return lines + result.failures.sorted { $0.key < $1.key }.map { "node \($0) did not get all \(noun): \($1)" }
     }
 
-    /// Returns the result as sentences, once, when the follower is current again.
+    /// Returns the result as sentences at the first call after the follower is current again; otherwise nothing.
     ///
     /// Servers drop records without an answer, so only those count as restored that a sync brings back.
     func takeResult(of kind: ClusterRecord.Kind) -> [String] {

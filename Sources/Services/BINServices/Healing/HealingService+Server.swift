@@ -49,7 +49,7 @@ extension HealingService {
         }
     }
 
-    /// Asks for the release, too. After an upgrade, the former healer must not write until the next poll ends it.
+    /// Accepts a start only with the release of `place`. Otherwise a healer could write its log to an upgraded server.
     func askForStart(_ place: Place, _ own: OwnHost) async throws {
         while true {
             let (known, isLinked) = (state.act { $0.serverStart }, own.logs.members.isLinked(in: place.cluster))
