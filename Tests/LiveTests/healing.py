@@ -116,6 +116,24 @@ def agents_carry_changes_and_leave_a_healthy_server_alone(cluster):
     wait_for_health(cluster)
 
 
+def phones_of_a_cut_heal_after_a_suspended_agent_resumes(cluster):
+    # A server keeps the link to a silent member as long as it sends counters over it.
+    counters = re.compile(r".*(profile|pipe)_replication_cluster.*|/b\b")
+    agent = cluster.begin(lambda text: counters.sub("", text), settings="heal: on")[1].process
+    agent.send_signal(signal.SIGSTOP)
+    try:
+        wait("the server gives up its member", lambda: cluster.servers[1].link(members.ROW) == "Down", 40)
+        with library.filtered(CUT):
+            for server in cluster.servers[:2]:
+                server.register(f"apart{server.node}")
+            time.sleep(5)
+        time.sleep(10)
+        assert "apart2" not in cluster.servers[0].users(), "the cut has no effect"
+    finally:
+        agent.send_signal(signal.SIGCONT)
+    wait("both phones are healed", lambda: all({"apart1", "apart2"} <= set(s.users()) for s in cluster.servers), 60)
+
+
 def a_report_writes_nothing(cluster):
     cluster.begin(settings="heal: report")
     with library.filtered(CUT):
@@ -514,6 +532,7 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(members.Cluster, [
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
+            phones_of_a_cut_heal_after_a_suspended_agent_resumes,
             all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
             phones_that_leave_without_a_log_before_a_restart_stay_away,
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,

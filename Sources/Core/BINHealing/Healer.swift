@@ -119,6 +119,12 @@ package struct Healer: Sendable {
     var clock: Int64 { min(uptime + offset, LedgerEntry.numbers.upperBound - 1) }
     var isPaused: Bool { pause.contains(uptime) }
 
+    /// The present time, or the start of a recent pause. A server gives up a suspended member, which notices that only afterwards.
+    var heardUntil: (time: Int64, unixSeconds: Int64) {
+        guard !pause.isEmpty, uptime - pause.upperBound < Self.recent else { return (clock, unixSeconds) }
+        return (min(pause.lowerBound + offset, clock), min(backlog.unixSeconds, unixSeconds))
+    }
+
     /// Advances the clock. After more than a second without a call, the process counts as suspended.
     package mutating func advance(to now: Instant) {
         let time = max(now.nanoseconds / 1_000_000, uptime)
@@ -216,7 +222,7 @@ package struct Healer: Sendable {
     /// Notes that the agent's member may have missed packets.
     package mutating func noteGap() {
         guard isListening else { return }
-        gap = gap ?? (max(clock - Self.recent, 0), unixSeconds - Self.recent / 1000)
+        gap = gap ?? (max(heardUntil.time - Self.recent, 0), heardUntil.unixSeconds - Self.recent / 1000)
         restartedAt = restartedAt.flatMap { uptime - $0 < 30_000 ? $0 : nil }
         if restartedAt != nil { memory.isRestoring = true }
         (isListening, gaps) = (false, gaps &+ 1)

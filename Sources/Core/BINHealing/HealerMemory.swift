@@ -74,7 +74,7 @@ extension Healer {
     /// Returns the changes since the latest call.
     package mutating func takeUnsaved() -> (memory: HealerMemory, batch: LedgerBatch) {
         var saved = memory
-        (saved.clock, saved.unixSeconds) = gap ?? (clock, unixSeconds)
+        (saved.clock, saved.unixSeconds) = gap ?? heardUntil
         saved.latestClock = clock
         saved.aloneSince = peers.values.contains { $0.page != nil } ? nil : provisionalSince
         let batch = ledger.takeUnsaved()

@@ -83,6 +83,36 @@ import Testing
         #expect(pair.phones == [["stays c 1"], ["stays c 1"]])
     }
 
+    /// The agent notices its gap after a delay, or ends before that.
+    @Test(arguments: [0.2, 3], [false, true])
+    func `phones of a split heal although a server gave up its suspended agent`(delay: Double, restarts: Bool) {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.run(4)
+        let suspended = pair.agents[1].take()
+        pair.run(15)
+        pair.link(false)
+        for (index, user) in ["bob", "carol"].enumerated() {
+            var contact = Pair.contact(user)
+            contact.lastModified = UInt64(pair.now.unixSeconds)
+            pair.register(contact, at: index)
+        }
+        pair.run(5)
+        pair.link(true)
+        pair.run(15)
+        (pair.agents[1], pair.givesSyncs) = (suspended, false)
+        pair.run(delay)
+        if restarts {
+            let isRestored = pair.restartAgent(1) { $0.run(1) }
+            #expect(isRestored)
+        } else {
+            pair.agents[1]?.noteGap()
+        }
+        pair.givesSyncs = true
+        pair.run(20)
+        #expect(pair.phones == Array(repeating: ["alice c 1", "bob c 1", "carol c 1"], count: 2))
+    }
+
     @Test func `a change that waits for a suspended agent gets the time of its server`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)
