@@ -72,14 +72,22 @@ private struct HeldLease: Sendable {
     init(_ name: String, from client: AgentClient) async throws {
         let path = ProgramRoute.leases + RequestTarget.encode(name)
         (self.name, self.client, request) = (name, client, AgentRequest(.PUT, path, ["program": AgentClient.newName()]))
-        while true {
-            let start = ContinuousClock.now
-            let answer = try await client.ask(request)
-            if let grant = Self.grant(in: answer.body, askedAt: start), grant.end > .now + Self.pause {
-                (fence, agent, end) = (grant.fence, answer.agent, SharedValue(grant.end))
-                return
+        var asked: Int?
+        do {
+            while true {
+                let start = ContinuousClock.now
+                let answer = try await client.ask(request)
+                if let grant = Self.grant(in: answer.body, askedAt: start), grant.end > .now + Self.pause {
+                    (fence, agent, end) = (grant.fence, answer.agent, SharedValue(grant.end))
+                    return
+                }
+                asked = answer.agent
+                try await Task.sleep(for: Self.pause)
             }
-            try await Task.sleep(for: Self.pause)
+        } catch {
+            // The agent would go on taking the lease for this program, and let the others wait.
+            if let asked { await Self.withdraw(request, from: asked, client) }
+            throw error
         }
     }
 
@@ -114,7 +122,9 @@ private struct HeldLease: Sendable {
         ])
     }
 
-    func release() async {
+    func release() async { await Self.withdraw(request, from: agent, client) }
+
+    private static func withdraw(_ request: AgentRequest, from agent: Int, _ client: AgentClient) async {
         var request = request
         (request.method, request.patience) = (.DELETE, .seconds(1))
         // A task of its own also runs after a cancellation.

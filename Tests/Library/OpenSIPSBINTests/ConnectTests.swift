@@ -248,6 +248,23 @@ import Testing
         }
     }
 
+    @Test func `a program that stops waiting for a lease withdraws its claim`() async throws {
+        let requests = SharedValue<[(method: HTTPMethod, program: String?)]>([])
+        let listener = try await TestListener(port: 0)
+        async let _: Void = listener.run { request in
+            if request.path.hasSuffix("/billing") {
+                requests.act { $0.append((request.method, request.value("program"))) }
+            }
+            return .json(#"{"held":false}"#)
+        }
+        try await Cluster.connect("127.0.0.1:\(listener.port)", options: patient) { cluster in
+            async let _ = cluster.withLease("billing") { $0 }
+            #expect(await happens { requests.act { $0.count > 1 } })
+        }
+        #expect(await happens { requests.act { $0.contains { $0.method == .DELETE } } })
+        #expect(requests.act { Set($0.map(\.program)).count } == 1)
+    }
+
     @Test func `the next program of a host waits for a new fence and for the delay`() {
         var claims = LeaseClaims()
         let steps = [
