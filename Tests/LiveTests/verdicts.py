@@ -124,10 +124,14 @@ def trial(tool, checkout, name, directory):
     if not hosts[1].start():
         return {}
     # A link can stick in the state Probe, or come up before the seed has called its data complete.
-    if not holds(lambda: all(host.is_ready() for host in hosts), 15) and name not in NETWORK:
+    is_ready = holds(lambda: all(host.is_ready() for host in hosts), 15)
+    # That can happen again after a restart. Only the unchanged pair is sure to get ready at all.
+    for _ in range(4 if name == "none" else 0 if name in NETWORK else 1):
+        if is_ready:
+            break
         hosts[1].stop()
         hosts[1].start()
-        holds(lambda: all(host.is_ready() for host in hosts), 12)
+        is_ready = holds(lambda: all(host.is_ready() for host in hosts), 12)
     faults = traffic.faults(hosts)
     assert hosts[0].server.poll() is None, "server 1 has crashed before the doctor ran"
     # Some differences, such as a smaller hash table of the B2BUA, can end the server that has them.
