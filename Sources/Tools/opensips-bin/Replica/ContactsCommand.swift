@@ -23,7 +23,7 @@ struct ContactsCommand: JoiningForRecords {
             sent and received. State from before the capture is unknown. 'seen on' names the nodes that certainly had the contact. \
             --node prints the contacts of one node.
 
-            Contacts are printed in the order in which they were added; those of Redis and MI in no order.
+            Contacts are printed in the order in which they were added; those of agents, Redis and MI in no order.
 
             Exit status: 0 all contacts were printed, 1 they could not be read, 2 wrong usage.
             """)
