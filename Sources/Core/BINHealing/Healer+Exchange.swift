@@ -126,6 +126,8 @@ extension Healer {
         // The agents were apart, so the servers probably were.
         let isOpen = entry.version.kind == .gateway && entry.state == .abandoned
         if age >= Self.patience || isOpen, ledger.end != end { syncs.request() }
+        // A change from a gap can be old, but the next sync may still skip it as too recent.
+        if entry.state == .live, entry.slack >= Self.patience, ledger.end != end { syncs.noteDoubt() }
     }
 
     /// Returns whether a phone has registered during a fault, and the sync that would show its lack takes many seconds.
