@@ -8,6 +8,7 @@ import json
 import os
 import sys
 import time
+import unittest.mock
 import urllib.request
 from pathlib import Path
 
@@ -18,6 +19,18 @@ import live
 import members
 from agents import NODES, get, status, wait_for_health
 from live import MEMBER, Tool, address, url, wait
+
+# Loses the PINGs of a server while a file exists, so that only the other ends of its links come up.
+LOST_PINGS = """
+#define _GNU_SOURCE
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+ssize_t send(int socket, const void *bytes, size_t count, int flags) {
+    if (count == 46 && memmem(bytes, count, "clusterer-internal\\0", 19) && !access("FILE", F_OK)) return count;
+    return sendto(socket, bytes, count, flags, 0, 0);
+}
+"""
 
 
 def with_older_servers(scenario):
@@ -83,6 +96,33 @@ def captures_follow_an_upgrade_and_a_rollback(cluster, checkouts, differ):
         register_at_each(cluster)
         library.expect_equal(watch, cluster.servers, f"with {checkout}")
         wait_for_health(cluster)
+
+
+def links_that_come_up_late_are_no_further_start(cluster):
+    def loops():
+        return [finding for finding in status(cluster, 2)["findings"] if finding["rule"] == "restart-loop"]
+
+    # These servers keep their link to a stopped one (CL-88), so they do not ask it for an early update.
+    if cluster.release >= "4":
+        return
+    (*others, server), lossy = cluster.servers, Path(cluster.directory, "lossy")
+    with unittest.mock.patch.object(Tool, "path", cluster.capturing_tool):
+        agents.prepare(cluster)
+    for _ in range(2):
+        lossy.touch()
+        server.kill()
+        wait("the others miss the server", lambda: all(other.link(3) != "Up" for other in others), 30)
+        library.restart_with(cluster, server, LOST_PINGS.replace("FILE", str(lossy)))
+        wait("another one finds it", lambda: any(other.link(3) == "Up" for other in others), 90)
+        time.sleep(8)
+        assert "Up" not in (server.link(1), server.link(2))
+        lossy.unlink()
+        cluster.settle()
+        cluster.settle_syncs()
+    time.sleep(10)
+    assert not loops(), loops()
+    replace(cluster, [server], server.checkout)
+    wait("the third start is a finding", loops, 30)
 
 
 def publish(cluster):
@@ -175,4 +215,4 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(live.Cluster, [a_restore_counts_what_the_servers_keep]) | live.main(members.Cluster, [
             captures_follow_an_upgrade_and_a_rollback, members_publish_and_heal_after_an_upgrade_and_a_rollback,
-            a_slow_poll_lets_no_former_log_reach_an_upgraded_server]))
+            a_slow_poll_lets_no_former_log_reach_an_upgraded_server, links_that_come_up_late_are_no_further_start]))

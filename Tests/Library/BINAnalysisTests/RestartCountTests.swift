@@ -6,8 +6,9 @@ import Testing
 @testable import BINAnalysis
 
 @Suite struct RestartCountTests {
-    @Test(arguments: [0, 10, 50] as [Int32])
-    func `a start counts once, however late the first link comes up`(delay: Int32) throws {
+    /// The topology updates of a run arrive in the order of `numbers`, ten seconds apart.
+    @Test(arguments: [0, 10, 50] as [Int32], [[0], [0, 0], [1, 0], [0, 1, 0, 1]] as [[Int32]])
+    func `a start counts once, however late the first link comes up`(delay: Int32, numbers: [Int32]) throws {
         func time(_ second: Int32) -> CaptureTime { CaptureTime(nanosecondsSinceEpoch: Int64(second) * 1_000_000_000) }
         let starts: [Int32] = [1_800_000_000, 1_800_000_100, 1_800_000_200]
         let layout = try #require(ReplicationLayouts(.newest).sync)
@@ -24,9 +25,12 @@ import Testing
         (capabilities.origin.cluster, capabilities.origin.source, capabilities.path.nodes) = (1, 1, [1])
         (topology.origin, topology.path) = (capabilities.origin, capabilities.path)
         for start in starts {
-            (capabilities.timestamp, topology.timestamp) = (start, start + delay)
+            capabilities.timestamp = start
             try receive(capabilities.packet(in: layout, texts: [], routing: routing), at: start)
-            try receive(topology.packet(in: layout, texts: [], routing: routing), at: start + delay)
+            for (index, number) in zip(Int32(0)..., numbers) {
+                (topology.sequence, topology.timestamp) = (number, start + delay + number)
+                try receive(topology.packet(in: layout, texts: [], routing: routing), at: start + delay + 10 * index)
+            }
         }
         #expect(observer.packets.nodes[1]?.starts == starts.map(time))
         #expect(observer.packets.nodes[1]?.updateCounters.count == 2)

@@ -105,7 +105,7 @@ extension ClusterObserver {
         case .fullTopologyUpdate:
             guard let update = decode(FullTopologyUpdate.self, packet, context) else { return }
             (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
-            if timestamp > 0 { note(sequence: update.sequence, of: kind, context) }
+            if timestamp > 0 { note(sequence: update.sequence, sentAt: timestamp, of: kind, context) }
             for node in update.nodes {
                 mention(node.node, at: node.description.url.string(in: packet.bytes))
                 // Nodes that have never run have the number -1 (CL-21). 2.3 has no time stamps, and no capabilities.
@@ -117,7 +117,7 @@ extension ClusterObserver {
         default:
             guard let update = decode(CapabilityUpdate.self, packet, context) else { return }
             (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
-            if timestamp > 0 { note(sequence: update.sequence, of: kind, context) }
+            if timestamp > 0 { note(sequence: update.sequence, sentAt: timestamp, of: kind, context) }
             readCapabilities(update, packet, context)
         }
         // A forwarded packet may be late.
@@ -128,14 +128,17 @@ extension ClusterObserver {
     }
 
     /// Notes a start of the node if it counts its updates from 0 again.
-    private mutating func note(sequence: Int32, of kind: MessageKind, _ context: Context) {
+    private mutating func note(sequence: Int32, sentAt timestamp: Int32, of kind: MessageKind, _ context: Context) {
         let counter = ObservedCluster.Node.UpdateCounter(cluster: context.cluster, kind: kind)
         update(context.node) { node in
-            let isFirst = node.updateCounters.count < 64 && node.updateCounters.insert(counter).inserted
+            let first = node.updateCounters[counter] ?? timestamp
+            if node.updateCounters.count < 64 { node.updateCounters[counter] = first }
             guard sequence == 0 else { return }
-            // A counter begins late if the links are stuck (CL-90), and other nodes pass the updates on.
+            // A counter begins late if the links are stuck (CL-90).
+            // Other nodes pass its number 0 on, so that can come many times, and after higher ones (CL-93).
+            let isFirst = (0...5).contains(Int64(first) - Int64(timestamp))
             if let start = node.starts.last, isFirst || context.time.seconds(since: start) <= 5 { return }
-            node.updateCounters = [counter]
+            node.updateCounters = [counter: timestamp]
             node.starts = node.starts.suffix(15) + [context.time]
             node.hasWaited = false
         }

@@ -61,8 +61,8 @@ public struct ObservedCluster: Sendable {
         var clusters: [Int32: Set<String>] = [:]
         /// The latest times at which a new run of the node sent its first update (CL-21).
         var starts: [CaptureTime] = []
-        /// The counters that the node has used since its latest start.
-        var updateCounters: Set<UpdateCounter> = []
+        /// The counters that the node has used since its latest start, with the time stamp of the first update seen.
+        var updateCounters: [UpdateCounter: Int32] = [:]
         /// Whether the node has called its contacts incomplete since its latest start.
         var hasWaited = false
         /// The latest change of contacts or dialogs that the node sent after it had withdrawn that capability.
