@@ -78,6 +78,8 @@ package struct Healer: Sendable {
     private var pause: Range<Int64> = 0..<0
     /// The Unix time at the start of that pause, and the uptime after which the next waiting packet was sent.
     private var backlog = (unixSeconds: Int64(0), sentAfter: Int64(0))
+    /// The start of the first of the latest pauses that followed each other closely.
+    private var firstPause = (uptime: Int64(0), unixSeconds: Int64(0))
     /// The end of the latest search for obsolete entries, and the hash of the group at which the running one goes on.
     private var sweptAt: Int64
     private var sweepsFrom: UInt32 = 0
@@ -118,17 +120,19 @@ package struct Healer: Sendable {
     /// The time on the common clock of the agents.
     var clock: Int64 { min(uptime + offset, LedgerEntry.numbers.upperBound - 1) }
     var isPaused: Bool { pause.contains(uptime) }
+    private var wasPaused: Bool { !pause.isEmpty && uptime - pause.upperBound < Self.recent }
 
-    /// The present time, or the start of a recent pause. A server gives up a suspended member, which notices that only afterwards.
+    /// The present time, or the start of recent pauses. A server gives up a suspended member, which notices that only afterwards.
     var heardUntil: (time: Int64, unixSeconds: Int64) {
-        guard !pause.isEmpty, uptime - pause.upperBound < Self.recent else { return (clock, unixSeconds) }
-        return (min(pause.lowerBound + offset, clock), min(backlog.unixSeconds, unixSeconds))
+        guard wasPaused else { return (clock, unixSeconds) }
+        return (min(firstPause.uptime + offset, clock), min(firstPause.unixSeconds, unixSeconds))
     }
 
     /// Advances the clock. After more than a second without a call, the process counts as suspended.
     package mutating func advance(to now: Instant) {
         let time = max(now.nanoseconds / 1_000_000, uptime)
         if time - uptime > 1000 {
+            if !wasPaused { firstPause = (uptime, unixSeconds) }
             if !isPaused { backlog = (unixSeconds, uptime) }
             pause = (isPaused ? pause.lowerBound : uptime)..<time + 1000
             syncs.discardReading()

@@ -83,9 +83,9 @@ import Testing
         #expect(pair.phones == [["stays c 1"], ["stays c 1"]])
     }
 
-    /// The agent notices its gap after a delay, or ends before that.
-    @Test(arguments: [0.2, 3], [false, true])
-    func `phones of a split heal although a server gave up its suspended agent`(delay: Double, restarts: Bool) {
+    /// The agent notices its gap after it has run for some seconds, with short pauses between them, or ends before that.
+    @Test(arguments: [[0.2], [3], [1.5, 0.2]], [false, true])
+    func `phones of a split heal although a server gave up its suspended agent`(runs: [Double], restarts: Bool) {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)
         pair.run(4)
@@ -101,7 +101,13 @@ import Testing
         pair.link(true)
         pair.run(15)
         (pair.agents[1], pair.givesSyncs) = (suspended, false)
-        pair.run(delay)
+        pair.run(runs[0])
+        for seconds in runs.dropFirst() {
+            let paused = pair.agents[1].take()
+            pair.run(2)
+            pair.agents[1] = paused
+            pair.run(seconds)
+        }
         if restarts {
             let isRestored = pair.restartAgent(1) { $0.run(1) }
             #expect(isRestored)
