@@ -216,7 +216,7 @@ extension DiagnosticRule {
             switch sign {
             case .refusal:
                 (
-                    "does not run",
+                    "does not run, or its port is blocked",
                     "If \(name) has stopped, start it: it gets the data of the others by itself. If it runs, it does not listen at \(place), or a firewall rejects that."
                 )
             case .silence:
