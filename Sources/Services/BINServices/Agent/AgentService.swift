@@ -220,7 +220,8 @@ package struct AgentService: Sendable {
         if let store {
             var mirror = MirrorService(.sweep, release: settings.release, matchesCallID: false)
             mirror.reportsProgress = false
-            mirror.remedyForLoss = "stop the agent, and run 'opensips-bin mirror' once with --restore or --replace"
+            mirror.remedyForLoss =
+                "stop the agent, and run 'opensips-bin mirror' once with --from, a free --id, and --restore or --replace"
             services += try await mirror.part(of: source, to: store, names: ScriptNames(settings), output, metrics)
                 .services
             model.parts.act { [mirror] in $0.mirror = mirror }
