@@ -186,6 +186,7 @@ public struct LiveClusterObserver: Sendable {
     /// Adds what a server has told about its memory, lists and settings. A repeated examination is ignored.
     package mutating func note(_ examination: ServerExamination, of id: Int32, at time: CaptureTime) {
         guard live.servers[id] != nil, live.examined[id]?.latest.number != examination.number else { return }
+        live.restarts[id, default: ServerRestarts()].note(examination, at: time)
         if let age = examination.age, let earlier = live.examined[id]?.latest.age, age < earlier {
             heardLinks = []
             noteLinks(live.isPassive ? noteListedNodes() : [:])

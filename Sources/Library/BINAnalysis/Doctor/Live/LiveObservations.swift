@@ -76,6 +76,8 @@ public struct LiveObservations: Sendable {
     /// The nodes whose records were compared with those of another one, by capability.
     var compared: [String: Set<Int32>] = [:]
     var examined: [Int32: ExaminedServer] = [:]
+    /// Unlike ``examined``, these outlast a silence of their server.
+    var restarts: [Int32: ServerRestarts] = [:]
     var lists: [ListComparison] = []
 }
 

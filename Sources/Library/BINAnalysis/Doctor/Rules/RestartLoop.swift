@@ -5,7 +5,7 @@ extension DiagnosticRule {
         "restart-loop", consequences: ["flapping-node", "lost-updates"],
         explanation: """
             A server restarted three times within ten minutes. It probably crashes, and its service manager starts it again. \
-            Each start shows in the numbers of its topology updates, which begin at 0.
+            Each start shows in the numbers of its topology updates, which begin at 0, or in its uptime.
 
             Each time it loses the requests in progress, and another node sends it all data.
 
@@ -13,10 +13,14 @@ extension DiagnosticRule {
             """
     ) { cluster in
         cluster.ids.compactMap { id in
+            guard cluster.roles[id] == .server, let node = cluster.nodes[id] else { return nil }
             // The first start in a capture may be that of the whole cluster.
-            guard cluster.roles[id] == .server, let node = cluster.nodes[id], let firstSign = node.firstSign,
-                case let starts = node.starts.filter({ $0.seconds(since: firstSign) > 4 }),
-                let first = zip(starts, starts.dropFirst(2)).first(where: { $1.seconds(since: $0) < 600 })?.0,
+            let announced = node.starts.filter { $0.seconds(since: node.firstSign ?? $0) > 4 }
+            let reported = cluster.live.restarts[id]?.times.filter { isClose($0, cluster.end) } ?? []
+            let (starts, sign) =
+                reported.count > announced.count
+                ? (reported, "its uptime begins anew") : (announced, "first update of a new run")
+            guard let first = zip(starts, starts.dropFirst(2)).first(where: isClose)?.0,
                 case let recent = starts.filter({ $0 >= first }), let last = recent.last
             else { return nil }
             return Finding(
@@ -25,9 +29,13 @@ extension DiagnosticRule {
                     "\(cluster.name(id).capitalizedFirst) starts again and again: \(recent.count) times in "
                     + "\(Int(last.seconds(since: first).rounded())) s.",
                 effect: "Its requests in progress fail each time, and another node must send it all data.",
-                evidence: recent.prefix(6).map { Finding.Evidence($0, nil, "first update of a new run") },
+                evidence: recent.prefix(6).map { Finding.Evidence($0, nil, sign) },
                 remedy: "Find out on \(cluster.name(id)) why the server ends:",
                 commands: ["journalctl -u opensips --since -1h", "coredumpctl list opensips"])
         }
+    }
+
+    private static func isClose(_ start: CaptureTime, _ later: CaptureTime) -> Bool {
+        later.seconds(since: start) < ServerRestarts.period
     }
 }
