@@ -72,6 +72,19 @@ import Testing
             ])
     }
 
+    @Test(arguments: [3, 30]) func `a comparison from before a suspension proves nothing`(pause: Int) {
+        var (table, report) = (HostTable(absence: ""), HostReport())
+        (report.listing, report.contacts) = (ClusterListing(), 0)
+        table.note(report, of: peer(2), at: .zero)
+        table.compare(.contact, with: 2) { $0.note([], at: .zero) }
+        table.note(report, of: peer(2), at: .seconds(pause))
+        let lost = DigestWalk.Difference(entry: .init(hash: 1, name: "alice"), isOwn: false)
+        table.compare(.contact, with: 2) { $0.note([lost], at: .seconds(pause)) }
+        #expect(table.compared(.contact) == (pause == 3 ? [2] : []))
+        table.compare(.contact, with: 2) { $0.note([], at: .seconds(pause + 3)) }
+        #expect(table.compared(.contact) == [2])
+    }
+
     @Test func `a stale copy is a blind spot before the next comparison`() {
         var (table, report) = (HostTable(absence: ""), HostReport())
         func spots(ownDoubt: String? = nil) -> [String] {

@@ -52,6 +52,12 @@ struct HostTable: Sendable {
 
     mutating func note(_ report: HostReport, of peer: AgentLink.Peer, at now: Duration) {
         var host = hosts[peer.node] ?? Host(url: peer.url)
+        // If this agent was suspended, no comparison has failed, but its result is as old as the report.
+        if now - (host.heard ?? now) > Self.reportLifetime {
+            for kind in host.comparisons.keys {
+                host.comparisons[kind]?.noteFailure("their comparison was interrupted", at: now)
+            }
+        }
         (host.url, host.report, host.heard, host.isKnown) = (peer.url, report, now, true)
         hosts[peer.node] = host
     }
