@@ -41,6 +41,8 @@ def _selection(aors: _Texts, call_ids: _Texts) -> dict[str, list[str] | None]:
 
 def _no_lease(name: str, timeout: float | None) -> TimeoutError:
     cause = "another program has it, or no majority of its agents runs"
+    if timeout is not None and timeout < 2.5:
+        cause = "even a free lease takes more than two seconds"
     return TimeoutError(f"the lease {name!r} was not granted within {timeout} seconds: {cause}")
 
 
