@@ -108,7 +108,7 @@ def apply(name, host):
 def verdict(process):
     output, errors = process.communicate(timeout=200)
     findings = [json.loads(line) for line in output.splitlines()]
-    assert process.returncode in (0, 1, 3) and "hidden" not in output + errors, errors
+    assert process.returncode in (0, 1, 3) and "hidden" not in output + errors, (process.returncode, errors)
     return {
         "severity": max((SEVERITIES.index(finding["severity"]) for finding in findings), default=0),
         "rules": sorted({finding["rule"] for finding in findings}),
