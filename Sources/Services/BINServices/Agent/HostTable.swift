@@ -54,9 +54,7 @@ struct HostTable: Sendable {
         var host = hosts[peer.node] ?? Host(url: peer.url)
         // If this agent was suspended, no comparison has failed, but its result is as old as the report.
         if now - (host.heard ?? now) > Self.reportLifetime {
-            for kind in host.comparisons.keys {
-                host.comparisons[kind]?.noteFailure("their comparison was interrupted", at: now)
-            }
+            for kind in host.comparisons.keys { host.comparisons[kind]?.noteInterruption(at: now) }
         }
         (host.url, host.report, host.heard, host.isKnown) = (peer.url, report, now, true)
         hosts[peer.node] = host
