@@ -82,7 +82,7 @@ def register_at_each(cluster):
 @with_older_servers
 def captures_follow_an_upgrade_and_a_rollback(cluster, checkouts, differ):
     Tool.path = cluster.capturing_tool
-    agents.prepare(cluster)
+    started = agents.prepare(cluster)
     watch = cluster.launch("watch", "--json", "--mi", f"http://{address(1)}:8888/mi")
     library.expect_equal(watch, cluster.servers, "at the start")
     if differ:
@@ -91,6 +91,12 @@ def captures_follow_an_upgrade_and_a_rollback(cluster, checkouts, differ):
         wait("the mixed releases are a finding",
              lambda: any(finding["rule"] == "incompatible-releases" for finding in status(cluster, 1)["findings"]), 30)
     for checkout in checkouts:
+        if differ and checkout == checkouts[1]:
+            # The rollback is the third restart of server 2, which these agents would rightly report as a loop.
+            for node, agent in zip(NODES, started, strict=True):
+                agent.stop()
+                agents.start(cluster, node)
+            wait_for_health(cluster)
         replace(cluster, cluster.servers, checkout)
         wait_for_health(cluster)
         register_at_each(cluster)
