@@ -51,6 +51,17 @@ import Testing
         #expect(observed.findings().filter { $0.rule == "restart-loop" }.map(\.place.node) == (run.isLoop ? [1] : []))
     }
 
+    @Test(arguments: [false, true])
+    func `readings from before a change show no difference`(isReadAgain: Bool) {
+        let observed = cluster(rounds: 6) { node, round, _, examination in
+            guard round >= 3 else { return }
+            if node == 1 { examination.lists["gateways of drouting"] = reading(["a": "Active", "b": "Inactive"]) }
+            if node == 2, round < 5 || !isReadAgain { examination.number = 3 }
+        }
+        #expect(observed.findings().contains { $0.rule == "different-rows" } == isReadAgain)
+        #expect(observed.live.lists.allSatisfy { $0.equal.isEmpty })
+    }
+
     private func reading(_ rows: [String: String]) -> ListReading {
         var reading = ListReading()
         reading.rows = rows

@@ -45,7 +45,12 @@ struct ListComparison: Sendable {
         isFolded = readings.values.joined().contains(where: \.isFolded)
         if isFolded { readings = readings.mapValues { $0.map(\.folded) } }
         rows = readings.compactMapValues(\.last?.rows)
-        guard let obstacle = readings.count > 1 ? compare(readings) : "no other server has listed them" else {
+        // A slow server is read rarely, so all its readings can be from before a change that the others show.
+        let compared = readings.keys.compactMap { servers[$0] }
+        let begin = compared.map { $0.history[0].time }.max()
+        let overlap = compared.allSatisfy { $0.time >= begin ?? $0.time }
+        let obstacle = readings.count > 1 ? compare(readings, overlap: overlap) : "no other server has listed them"
+        guard let obstacle else {
             if differences.isEmpty { equal = Set(readings.keys) }
             return
         }
@@ -53,7 +58,8 @@ struct ListComparison: Sendable {
     }
 
     /// Finds the lasting differences. Returns why the result is open, or nil.
-    private mutating func compare(_ readings: [Int32: [ListReading]]) -> String? {
+    /// - Parameter overlap: whether the periods of the readings have a moment in common.
+    private mutating func compare(_ readings: [Int32: [ListReading]], overlap: Bool) -> String? {
         let names = Set(rows.values.flatMap(\.keys))
         let mayBeLocal = readings.values.contains { $0.last?.mayBeLocal == true }
         func values(of row: String, age: Int) -> [Int32: String] {
@@ -63,6 +69,7 @@ struct ListComparison: Sendable {
         if mayBeLocal, !unequal.isEmpty || names.isEmpty { return "the servers do not tell which of them are shared" }
         let depth = readings.values.map(\.count).min() ?? 0
         if !unequal.isEmpty, depth < ExaminedServer.readings { return "a difference counts only after five seconds" }
+        if !unequal.isEmpty, !overlap { return "a slow server has yet to list them again" }
         let repeated = unequal.filter { differ(values(of: $0, age: 1), among: readings.count) }
         let lasting = repeated.filter { row in
             (1..<depth).allSatisfy { values(of: row, age: $0) == values(of: row, age: 0) }
