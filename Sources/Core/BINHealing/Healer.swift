@@ -78,7 +78,7 @@ package struct Healer: Sendable {
     private var pause: Range<Int64> = 0..<0
     /// The Unix time at the start of that pause, and the uptime after which the next waiting packet was sent.
     private var backlog = (unixSeconds: Int64(0), sentAfter: Int64(0))
-    /// The start of the first of the latest pauses that followed each other closely.
+    /// The start of the latest series of pauses. A series ends after some seconds without one.
     private var firstPause = (uptime: Int64(0), unixSeconds: Int64(0))
     /// The end of the latest search for obsolete entries, and the hash of the group at which the running one goes on.
     private var sweptAt: Int64

@@ -83,7 +83,7 @@ import Testing
         #expect(pair.phones == [["stays c 1"], ["stays c 1"]])
     }
 
-    /// The agent notices its gap after it has run for some seconds, with short pauses between them, or ends before that.
+    /// The resumed agent runs for each time in `runs`, with a short pause in between. Then it notices its gap, or restarts.
     @Test(arguments: [[0.2], [3], [1.5, 0.2]], [false, true])
     func `phones of a split heal although a server gave up its suspended agent`(runs: [Double], restarts: Bool) {
         var pair = Pair()

@@ -52,7 +52,7 @@ struct HostTable: Sendable {
 
     mutating func note(_ report: HostReport, of peer: AgentLink.Peer, at now: Duration) {
         var host = hosts[peer.node] ?? Host(url: peer.url)
-        // If this agent was suspended, no comparison has failed, but its result is as old as the report.
+        // A suspension of this agent outdates its comparisons without making them fail.
         if now - (host.heard ?? now) > Self.reportLifetime {
             for kind in host.comparisons.keys { host.comparisons[kind]?.noteInterruption(at: now) }
         }

@@ -1,7 +1,7 @@
 import BINCapture
 import ManagementProtocol
 
-/// The restarts that the uptime of a server has shown. Its first packets may go where nobody observes them.
+/// Finds the restarts of a server by its uptime. The observed traffic does not always include the first updates of a new run.
 struct ServerRestarts: Sendable {
     /// The time for which a restart counts, in seconds.
     static let period = 600.0
@@ -13,7 +13,7 @@ struct ServerRestarts: Sendable {
         guard let age = examination.age.map(Double.init), age >= 0, examination.number != latest?.number else { return }
         guard let former = exchange(&latest, with: (examination.number, age, time)) else { return }
         let elapsed = time.seconds(since: former.time)
-        // Another agent passes an examination on some seconds late.
+        // The margin allows for examinations that arrive late through another agent.
         guard age < former.age || age <= elapsed && former.age + elapsed - age > 5, age < Self.period else { return }
         times = times.suffix(15) + [time.adding(seconds: -age)]
     }
