@@ -62,6 +62,16 @@ import Testing
         #expect(observed.live.lists.allSatisfy { $0.equal.isEmpty })
     }
 
+    @Test(arguments: ["Inactive", "Active", "Probing"])
+    func `a difference lasts while a slow server is not read`(finalState: String) {
+        let observed = cluster(rounds: 9) { node, round, _, examination in
+            let rows = ["a": "Active", "b": round < 8 ? "Inactive" : finalState]
+            if node == 1 { examination.lists["gateways of drouting"] = reading(rows) }
+            if node == 2 { examination.number = min(examination.number, 3) }
+        }
+        #expect(observed.findings().contains { $0.rule == "different-rows" } == (finalState == "Inactive"))
+    }
+
     private func reading(_ rows: [String: String]) -> ListReading {
         var reading = ListReading()
         reading.rows = rows

@@ -35,7 +35,7 @@ struct ListComparison: Sendable {
     private(set) var rows: [Int32: [String: String]] = [:]
     private(set) var isFolded = false
 
-    init(_ list: SharedList, of data: SharedData, on servers: [Int32: ExaminedServer]) {
+    init(_ list: SharedList, of data: SharedData, on servers: [Int32: ExaminedServer], after former: Self?) {
         (self.data, self.list) = (data, list)
         obstacles = servers.compactMapValues { $0.latest.lists[list.name]?.obstacle }
         var readings = servers.mapValues {
@@ -49,7 +49,8 @@ struct ListComparison: Sendable {
         let compared = readings.keys.compactMap { servers[$0] }
         let begin = compared.map { $0.history[0].time }.max()
         let overlap = compared.allSatisfy { $0.time >= begin ?? $0.time }
-        let obstacle = readings.count > 1 ? compare(readings, overlap: overlap) : "no other server has listed them"
+        let obstacle =
+            readings.count > 1 ? compare(readings, overlap: overlap, after: former) : "no other server has listed them"
         guard let obstacle else {
             if differences.isEmpty { equal = Set(readings.keys) }
             return
@@ -59,7 +60,7 @@ struct ListComparison: Sendable {
 
     /// Finds the lasting differences. Returns why the result is open, or nil.
     /// - Parameter overlap: whether the periods of the readings have a moment in common.
-    private mutating func compare(_ readings: [Int32: [ListReading]], overlap: Bool) -> String? {
+    private mutating func compare(_ readings: [Int32: [ListReading]], overlap: Bool, after former: Self?) -> String? {
         let names = Set(rows.values.flatMap(\.keys))
         let mayBeLocal = readings.values.contains { $0.last?.mayBeLocal == true }
         func values(of row: String, age: Int) -> [Int32: String] {
@@ -69,7 +70,11 @@ struct ListComparison: Sendable {
         if mayBeLocal, !unequal.isEmpty || names.isEmpty { return "the servers do not tell which of them are shared" }
         let depth = readings.values.map(\.count).min() ?? 0
         if !unequal.isEmpty, depth < ExaminedServer.readings { return "a difference counts only after five seconds" }
-        if !unequal.isEmpty, !overlap { return "a slow server has yet to list them again" }
+        if !unequal.isEmpty, !overlap {
+            // A confirmed difference holds until a reading contradicts it.
+            differences = former?.differences.filter { values(of: $0.row, age: 0) == $0.values } ?? []
+            return differences.isEmpty ? "a slow server has yet to list them again" : nil
+        }
         let repeated = unequal.filter { differ(values(of: $0, age: 1), among: readings.count) }
         let lasting = repeated.filter { row in
             (1..<depth).allSatisfy { values(of: row, age: $0) == values(of: row, age: 0) }
@@ -95,16 +100,19 @@ struct ListComparison: Sendable {
     }
 
     /// Compares each list among the servers that share its data in one cluster.
-    static func all(on servers: [Int32: ExaminedServer], _ reports: [Int32: ServerReport]) -> [ListComparison] {
+    static func all(
+        on servers: [Int32: ExaminedServer], _ reports: [Int32: ServerReport], after former: [ListComparison]
+    ) -> [ListComparison] {
         SharedData.all.flatMap { data in
             let sharing = servers.filter { id, _ in
                 reports[id].map { report in
                     data.capability.map { report.capabilities[$0] != nil } ?? !report.tags.isEmpty
                 } ?? false
             }
-            return data.lists.map { ListComparison($0, of: data, on: sharing) }.filter {
-                !$0.rows.isEmpty || !$0.obstacles.isEmpty
+            return data.lists.map { list in
+                ListComparison(list, of: data, on: sharing, after: former.first { $0.list.name == list.name })
             }
+            .filter { !$0.rows.isEmpty || !$0.obstacles.isEmpty }
         }
     }
 }

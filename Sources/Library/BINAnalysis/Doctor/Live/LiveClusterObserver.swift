@@ -186,15 +186,14 @@ public struct LiveClusterObserver: Sendable {
     /// Adds what a server has told about its memory, lists and settings. A repeated examination is ignored.
     package mutating func note(_ examination: ServerExamination, of id: Int32, at time: CaptureTime) {
         guard live.servers[id] != nil, live.examined[id]?.latest.number != examination.number else { return }
-        live.restarts[id, default: ServerRestarts()].note(examination, at: time)
-        if let age = examination.age, let earlier = live.examined[id]?.latest.age, age < earlier {
+        if live.restarts[id, default: ServerRestarts()].note(examination, at: time) {
             heardLinks = []
             noteLinks(live.isPassive ? noteListedNodes() : [:])
         }
         if live.examined[id]?.add(examination, at: time) == nil {
             live.examined[id] = ExaminedServer(examination, at: time)
         }
-        live.lists = ListComparison.all(on: live.examined, live.servers)
+        live.lists = ListComparison.all(on: live.examined, live.servers, after: live.lists)
     }
 
     /// Records the peers to which another agent has shown the packets of its server to get through.
@@ -252,7 +251,7 @@ public struct LiveClusterObserver: Sendable {
     public mutating func noteSilence(of id: Int32) {
         (live.servers[id], live.reached[id]) = (nil, nil)
         if live.examined.removeValue(forKey: id) != nil {
-            live.lists = ListComparison.all(on: live.examined, live.servers)
+            live.lists = ListComparison.all(on: live.examined, live.servers, after: live.lists)
         }
     }
 

@@ -9,12 +9,15 @@ struct ServerRestarts: Sendable {
     private(set) var times: [CaptureTime] = []
     private var latest: (number: Int32, age: Double, time: CaptureTime)?
 
-    mutating func note(_ examination: ServerExamination, at time: CaptureTime) {
-        guard let age = examination.age.map(Double.init), age >= 0, examination.number != latest?.number else { return }
-        guard let former = exchange(&latest, with: (examination.number, age, time)) else { return }
+    /// Returns whether the server has restarted since its former examination.
+    mutating func note(_ examination: ServerExamination, at time: CaptureTime) -> Bool {
+        guard let age = examination.age.map(Double.init), age >= 0, examination.number != latest?.number,
+            let former = exchange(&latest, with: (examination.number, age, time))
+        else { return false }
         let elapsed = time.seconds(since: former.time)
         // The margin allows for examinations that arrive late through another agent.
-        guard age < former.age || age <= elapsed && former.age + elapsed - age > 5, age < Self.period else { return }
-        times = times.suffix(15) + [time.adding(seconds: -age)]
+        guard age < former.age || age <= elapsed && former.age + elapsed - age > 5 else { return false }
+        if age < Self.period { times = times.suffix(15) + [time.adding(seconds: -age)] }
+        return true
     }
 }
