@@ -8,7 +8,11 @@ import BINMessages
 struct RecentRegistrations: Sendable {
     private struct Registration {
         var time: CaptureTime
-        var node: Int32
+        /// Nil until the AoR is inserted.
+        var node: Int32?
+        /// The node that has deleted a contact just before the insertion. After a split, the late packets of two nodes
+        /// interleave, so its removal of the AoR can follow the insertion.
+        var formerDeleter: Int32?
         /// Whether a node has deleted a contact of the AoR. Its AoR may then be removed.
         var hasEnded = false
     }
@@ -41,20 +45,22 @@ struct RecentRegistrations: Sendable {
         }
         switch kind {
         case .aorInsert:
-            guard registrations[aor] == nil else { return }
-            registrations[aor] = Registration(time: time, node: node)
+            guard case let former = registrations[aor], former?.node == nil else { return }
+            registrations[aor] = Registration(time: time, node: node, formerDeleter: former?.formerDeleter)
+            order.append((aor, time))
+        case .contactDelete where registrations[aor] == nil:
+            registrations[aor] = Registration(time: time, formerDeleter: node)
             order.append((aor, time))
         case .contactDelete: registrations[aor]?.hasEnded = true
         case .aorDelete:
-            guard let registration = registrations[aor], registration.node != node, !registration.hasEnded,
-                removals.count < 1000
+            guard let registration = registrations[aor], let registrar = registration.node, registrar != node,
+                !registration.hasEnded, registration.formerDeleter != node, removals.count < 1000
             else { return }
             // Further copies of the same removal do not count.
             registrations[aor]?.hasEnded = true
             removals.append(
                 ObservedCluster.PrematureRemoval(
-                    aor: name(), registered: registration.time, registrar: registration.node, removed: time,
-                    remover: node))
+                    aor: name(), registered: registration.time, registrar: registrar, removed: time, remover: node))
         default: break
         }
     }
