@@ -8,6 +8,7 @@ import re
 import signal
 import sqlite3
 import sys
+import threading
 import time
 import urllib.request
 from pathlib import Path
@@ -147,6 +148,26 @@ def a_busy_cluster_has_no_finding_and_no_sync(cluster):
     assert agents[0].stop() == 0
 
 
+def a_resumed_agent_is_stale_until_it_has_caught_up(cluster):
+    def is_current():
+        answer = get(2, "/v1/contacts?limit=1000")
+        known = {contact["aor"] for contact in answer["contacts"] if 2 in contact["nodes"]}
+        assert answer["stale"] or users <= known, f"a current copy lacks {len(users - known)} phones"
+        return not answer["stale"]
+
+    agent, users = prepare(cluster)[1].process, {f"meanwhile{number}" for number in range(300)}
+    agent.send_signal(signal.SIGSTOP)
+    try:
+        for user in users:
+            cluster.phones.register(2, user)
+        wait("the server has the phones", lambda: users <= cluster.servers[1].users(), 30)
+    finally:
+        # The first request is already waiting when the agent resumes.
+        threading.Timer(4, agent.send_signal, [signal.SIGCONT]).start()
+    wait("the copy is current", is_current, 60)
+    wait_for_health(cluster)
+
+
 def a_difference_is_critical_until_the_data_are_equal(cluster):
     prepare(cluster)
     first, *others = cluster.servers
@@ -227,4 +248,4 @@ if __name__ == "__main__":
         sys.exit(live.main(Cluster, [
             a_busy_cluster_has_no_finding_and_no_sync, a_difference_is_critical_until_the_data_are_equal,
             a_contact_that_the_server_drops_is_found, a_server_that_stops_is_reported_and_found_again,
-            calls_and_tags_of_a_second_cluster_count]))
+            calls_and_tags_of_a_second_cluster_count, a_resumed_agent_is_stale_until_it_has_caught_up]))

@@ -18,11 +18,9 @@ package struct PeerComparison: Sendable {
     private var confirmedUntil: Duration?
     /// The time of the first comparison since the latest failure.
     private var start: Duration?
-    /// The time before which comparisons do not count.
-    private var resumesAt = Duration.zero
 
     /// The ``obstacle`` until enough comparisons have been made.
-    static let unsettled = "their comparison has just begun"
+    package static let unsettled = "their comparison has just begun"
 
     package init() {}
 
@@ -43,7 +41,6 @@ package struct PeerComparison: Sendable {
     ///   - readAt: the time since which each copy from logs has been read anew; nil if both copies follow the traffic.
     ///   - now: the time on a clock that is never set.
     package mutating func note(_ differences: [DigestWalk.Difference], readAt: Duration? = nil, at now: Duration) {
-        guard now >= resumesAt else { return }
         // Confirmed differences stay confirmed when a copy switches from the traffic to the logs.
         let counted = lasting.compactMap { firstSeen[$0] }.max()
         confirmedUntil = readAt.map { max($0, counted ?? $0) }
@@ -56,12 +53,6 @@ package struct PeerComparison: Sendable {
         } else if obstacle != nil {
             obstacle = Self.unsettled
         }
-    }
-
-    /// Notes that one of the agents may have been suspended. Its copy then lacks the packets that still wait for it.
-    package mutating func noteInterruption(at now: Duration) {
-        noteFailure(Self.unsettled, at: now)
-        resumesAt = now + .seconds(2)
     }
 
     package mutating func noteFailure(_ reason: String, at now: Duration) {

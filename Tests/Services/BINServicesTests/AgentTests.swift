@@ -79,11 +79,9 @@ import Testing
         table.compare(.contact, with: 2) { $0.note([], at: .zero) }
         table.note(report, of: peer(2), at: .seconds(pause))
         let lost = DigestWalk.Difference(entry: .init(hash: 1, name: "alice"), isOwn: false)
-        // At first, the copy lacks the packets of the pause.
-        table.compare(.contact, with: 2) { $0.note([], at: .seconds(pause)) }
-        table.compare(.contact, with: 2) { $0.note([lost], at: .seconds(pause + 3)) }
+        table.compare(.contact, with: 2) { $0.note([lost], at: .seconds(pause)) }
         #expect(table.compared(.contact) == (pause == 3 ? [2] : []))
-        table.compare(.contact, with: 2) { $0.note([], at: .seconds(pause + 6)) }
+        table.compare(.contact, with: 2) { $0.note([], at: .seconds(pause + 3)) }
         #expect(table.compared(.contact) == [2])
     }
 

@@ -54,7 +54,7 @@ struct HostTable: Sendable {
         var host = hosts[peer.node] ?? Host(url: peer.url)
         // A suspension of this agent outdates its comparisons without making them fail.
         if now - (host.heard ?? now) > Self.reportLifetime {
-            for kind in host.comparisons.keys { host.comparisons[kind]?.noteInterruption(at: now) }
+            for kind in host.comparisons.keys { host.comparisons[kind]?.noteFailure(PeerComparison.unsettled, at: now) }
         }
         (host.url, host.report, host.heard, host.isKnown) = (peer.url, report, now, true)
         hosts[peer.node] = host
