@@ -40,7 +40,7 @@ def test_a_connected_program_has_all_calls(servers):
         assert (cluster.shared_value("a"), cluster.shared_value("b")) == ("é", None)
         assert opensips_bin.SignalMark("current", None) in cluster.signals("message")
         cluster.send("hello", to=1)
-        with cluster.lease("billing") as lease, pytest.raises(TimeoutError):
+        with cluster.lease("billing") as lease, pytest.raises(TimeoutError, match="even a free lease takes"):
             cluster.lease("billing", timeout=0.3)
         assert not lease.held
         with cluster.lease("billing") as later:
