@@ -19,16 +19,18 @@ package struct FoundRecord: Sendable {
 
 extension ClusterSource {
     /// Passes the records of the named nodes to `body`, until it returns false. It may pass more than `question` asks for.
-    /// - Parameter merges: whether to pass each record once, with the nodes that have it. Otherwise a list is passed on
-    ///   as it arrives.
+    /// - Parameters:
+    ///   - merges: whether to pass each record once, with the nodes that have it. Otherwise a list is passed on as it arrives.
+    ///   - omit: gets the error of each node that a merge leaves out. If it is nil, or all nodes fail, the error is thrown.
     package func forEachRecord(
-        _ question: RecordQuestion, of nodes: [SourceNode], merges: Bool, _ body: (FoundRecord) -> Bool
+        _ question: RecordQuestion, of nodes: [SourceNode], merges: Bool, omit: ((any Error) -> Void)? = nil,
+        _ body: (FoundRecord) -> Bool
     )
         async throws
     {
         guard !merges else {
-            let copies = try await nodes.reading { try await copy(question, of: $0) }
-            return _ = copies.forEachRecord(of: question.kind, on: nodes, merges: true, body)
+            let (read, copies) = try await copies(question, of: nodes, omit: omit)
+            return _ = copies.forEachRecord(of: question.kind, on: read, merges: true, body)
         }
         for node in nodes {
             try await read(question, on: node) { snapshot in
@@ -38,6 +40,24 @@ extension ClusterSource {
                 }
             }
         }
+    }
+
+    private func copies(
+        _ question: RecordQuestion, of nodes: [SourceNode], omit: ((any Error) -> Void)?
+    ) async throws -> ([SourceNode], [NodeCopy]) {
+        let results = try await nodes.reading { [mayOmit = omit != nil] node -> Result<NodeCopy, ServerFailure> in
+            do {
+                return .success(try await copy(question, of: node))
+            } catch let failure as ServerFailure where mayOmit {
+                return .failure(failure)
+            }
+        }
+        let read = zip(nodes, results).compactMap { node, result in (try? result.get()).map { (node, $0) } }
+        for case .failure(let failure) in results {
+            if read.isEmpty { throw failure }
+            omit?(failure)
+        }
+        return (read.map(\.0), read.map(\.1))
     }
 
     /// Returns the number of records that one of the nodes would have to list, if that keeps it busy for many seconds.

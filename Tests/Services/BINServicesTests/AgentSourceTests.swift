@@ -79,6 +79,27 @@ import Testing
         }
     }
 
+    @Test func `an agent that fails after its report is named and left out`() async throws {
+        try await withSource { source in
+            let (question, nodes) = (RecordQuestion(.contact), [SourceNode(4), SourceNode(2)])
+            var (omitted, holders) = ([String](), [[String]]())
+            try await source.forEachRecord(question, of: nodes, merges: true) {
+                omitted.append("\($0)")
+            } _: {
+                holders.append($0.holders)
+                return true
+            }
+            #expect(omitted == ["cannot read the contacts of node 4, because it has no agent"])
+            #expect(holders == Array(repeating: ["2"], count: 699))
+            await #expect(throws: (any Error).self) {
+                try await source.forEachRecord(question, of: [nodes[0]], merges: true, omit: { _ in }, { _ in true })
+            }
+            await #expect(throws: (any Error).self) {
+                try await source.forEachRecord(question, of: nodes, merges: true) { _ in true }
+            }
+        }
+    }
+
     @Test func `the row of the agents is not a server that may have a tag`() async throws {
         try await withSource { source in
             let report = try await TopologyReport.read(

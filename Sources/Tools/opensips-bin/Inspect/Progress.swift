@@ -32,7 +32,8 @@ final class Progress: Sendable {
 
     /// Runs a reading of live nodes, and shows how far it has come.
     /// - Parameter body: must call its argument before it prints anything.
-    static func whileReading<Result>(_ name: String, _ body: (_ end: () -> Void) async throws -> Result) async rethrows
+    static func whileReading<Result>(_ name: String, _ body: (_ end: @escaping () -> Void) async throws -> Result)
+        async rethrows
         -> Result
     {
         let (progress, hasEnded) = (Progress(besideOutput: true), SharedValue(false))

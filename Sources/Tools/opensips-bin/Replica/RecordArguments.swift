@@ -80,7 +80,12 @@ struct RecordArguments: ParsableArguments {
             try await source.run {
                 try await print(merges: merges) { body in
                     try await Progress.whileReading("\(kind)s") { end in
-                        try await source.forEachRecord(question, of: nodes, merges: merges) { record in
+                        func name(_ error: any Error) {
+                            end()
+                            Terminal.complain("\(error)")
+                        }
+                        let omit = source is AgentSource ? name : nil
+                        try await source.forEachRecord(question, of: nodes, merges: merges, omit: omit) { record in
                             end()
                             return body(ListedRecord(record))
                         }
