@@ -8,6 +8,8 @@ package struct ServerExamination: Equatable, Sendable {
         package let total: Int64
         package let free: Int64
 
+        package var isScarce: Bool { free < total / 20 }
+
         package init?(total: Int64?, free: Int64?) {
             guard let total, let free, (1..<1 << 50).contains(total), (0...total).contains(free) else { return nil }
             (self.total, self.free) = (total, free)

@@ -1,4 +1,4 @@
-import BINFormats
+package import BINFormats
 import BINMessages
 package import ManagementProtocol
 import ServerFacts
@@ -20,7 +20,7 @@ extension Server {
             request.isAmong(commands) ? try await client.resultIfAny(of: request, within: timeout) : nil
         }
         result.number = .random(in: 1 ... .max)
-        result.memory = ServerExamination.Memory(statistics: try await ask(.memory))
+        result.memory = try await Self.memory(asking: ask)
         if ManagementRequest.uptime.isAmong(commands) { result.age = try await client.age(within: timeout) }
         result.note(reports: try await ask(.syncReports))
         let statistics = try await client.statistics(within: timeout)
@@ -50,6 +50,19 @@ extension Server {
             }
         }
         return result
+    }
+
+    /// Returns the state of the shared memory. It can look full during an allocation (MI-22), so a lack is checked again.
+    package static func memory(
+        asking ask: (ManagementRequest) async throws(ManagementError) -> JSONValue?
+    ) async throws(ManagementError) -> ServerExamination.Memory? {
+        var readings: [ServerExamination.Memory] = []
+        while let reading = ServerExamination.Memory(statistics: try await ask(.memory)) {
+            readings.append(reading)
+            guard reading.isScarce, readings.count < 4 else { break }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+        return readings.max { $0.free < $1.free }
     }
 
     /// Reads the configuration file of the server. A failure is a phrase after "because".

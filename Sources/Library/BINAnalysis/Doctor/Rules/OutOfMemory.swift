@@ -15,7 +15,7 @@ extension DiagnosticRule {
             """
     ) { cluster in
         cluster.live.examined.sorted { $0.key < $1.key }.compactMap { id, server in
-            guard let memory = server.latest.memory, memory.free < memory.total / 20 else { return nil }
+            guard let memory = server.latest.memory, memory.isScarce else { return nil }
             let isFull = memory.free < max(memory.total / 200, 64 << 10)
             return Finding(
                 "out-of-memory", isFull ? .critical : .warning, Finding.Place(node: id), since: nil,
