@@ -260,7 +260,8 @@ def phones_with_two_registrars_cost_no_sync(cluster):
     phones, member = cluster.begin(), cluster.watch(*NAMED)
     expect(member, set())
     # A busy server can read the UNKNOWN_ID of the first contact late, and then renews the link within a second (GU-7).
-    time.sleep(3)
+    # It can also close its connection up to six seconds after the first PONG (TR-13).
+    time.sleep(7)
     expect(member, set())
     before, seen = syncs(cluster), len(marks(member))
     for number in range(30):
