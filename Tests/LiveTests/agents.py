@@ -151,11 +151,12 @@ def a_busy_cluster_has_no_finding_and_no_sync(cluster):
 def a_resumed_agent_is_stale_until_it_has_caught_up(cluster):
     def is_current():
         answer = get(2, "/v1/contacts?limit=1000")
+        assert answer["next"] is None, "the phones need more than one page"
         known = {contact["aor"] for contact in answer["contacts"] if 2 in contact["nodes"]}
         assert answer["stale"] or users <= known, f"a current copy lacks {len(users - known)} phones"
         return not answer["stale"]
 
-    agent, users = prepare(cluster)[1].process, {f"meanwhile{number}" for number in range(300)}
+    agent, users = prepare(cluster)[1].process, {f"meanwhile{number}" for number in range(200)}
     agent.send_signal(signal.SIGSTOP)
     try:
         for user in users:
