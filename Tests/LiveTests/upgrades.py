@@ -79,10 +79,23 @@ def register_at_each(cluster):
     expect_everywhere(cluster, set(users))
 
 
+def wait_for_loop(cluster):
+    """Waits until all is checked, and the only finding is that server 2 has restarted three times."""
+    def verdict(node):
+        state = status(cluster, node)
+        return [(finding["rule"], finding["where"].get("node")) for finding in state["findings"]], state["notChecked"]
+
+    for node in NODES:
+        try:
+            wait(f"agent {node} finds only the loop", lambda node=node: verdict(node) == ([("restart-loop", 2)], []), 90)
+        except AssertionError as error:
+            raise AssertionError(f"{error}: {verdict(node)}") from None
+
+
 @with_older_servers
 def captures_follow_an_upgrade_and_a_rollback(cluster, checkouts, differ):
     Tool.path = cluster.capturing_tool
-    started = agents.prepare(cluster)
+    agents.prepare(cluster)
     watch = cluster.launch("watch", "--json", "--mi", f"http://{address(1)}:8888/mi")
     library.expect_equal(watch, cluster.servers, "at the start")
     if differ:
@@ -91,17 +104,14 @@ def captures_follow_an_upgrade_and_a_rollback(cluster, checkouts, differ):
         wait("the mixed releases are a finding",
              lambda: any(finding["rule"] == "incompatible-releases" for finding in status(cluster, 1)["findings"]), 30)
     for checkout in checkouts:
-        if differ and checkout == checkouts[1]:
-            # The rollback is the third restart of server 2, which these agents would rightly report as a loop.
-            for node, agent in zip(NODES, started, strict=True):
-                agent.stop()
-                agents.start(cluster, node)
-            wait_for_health(cluster)
+        # Starts that follow each other within five seconds count as one.
+        time.sleep(12)
         replace(cluster, cluster.servers, checkout)
-        wait_for_health(cluster)
+        settle = wait_for_loop if differ and checkout == checkouts[1] else wait_for_health
+        settle(cluster)
         register_at_each(cluster)
         library.expect_equal(watch, cluster.servers, f"with {checkout}")
-        wait_for_health(cluster)
+        settle(cluster)
 
 
 def links_that_come_up_late_are_no_further_start(cluster):
