@@ -45,6 +45,8 @@ extension Relay {
     /// How long a node may wait for records before it gets them unasked: if it can ask only nodes that it cannot read,
     /// and otherwise.
     private static let patience: (short: Int64, long: Int64) = (2 * second, 20 * second)
+    /// The pause for a node that stays unsynced after two pushes. Each further one makes it hold back all changes (CL-95).
+    private static let stuckPause = 600 * second
     private static let jobTimeout = 60 * second
 
     /// Removes expired records, and begins the next job if one is due. Call this every 200 ms.
@@ -100,7 +102,8 @@ extension Relay {
                     return subject == .contacts ? reads.readsContactSyncs : reads.readsDialogSyncs
                 }
                 let patience = donors.isEmpty || !readsAll ? Relay.patience.short : Relay.patience.long
-                if now.nanoseconds - state.since >= patience { return (subject, node.id) }
+                let pause = state.completePushes < 2 ? patience : Relay.stuckPause
+                if now.nanoseconds - state.since >= pause { return (subject, node.id) }
             }
         }
         return nil
@@ -120,7 +123,9 @@ extension Relay {
         guard nodes[id]?.pushes.removeValue(forKey: subject) != nil else { return }
         // The node announces soon that it is synced. Otherwise it gets the records again.
         nodes[id]?.syncs[subject]?.since = now.nanoseconds
-        if isComplete { actions.append(.event(.pushed(subject, to: id))) }
+        guard isComplete else { return }
+        nodes[id]?.syncs[subject]?.completePushes += 1
+        actions.append(.event(.pushed(subject, to: id)))
     }
 
     // MARK: Comparing contacts

@@ -26,7 +26,11 @@ extension Relay {
     public mutating func packetsMissed(of id: Int32?, _ gap: ClusterGap) {
         let ids = nodes.keys.filter { id ?? $0 == $0 }
         guard !ids.isEmpty else { return }
-        for subject in Subject.allCases { doubts.unheard[subject, default: []].formUnion(ids) }
+        for subject in Subject.allCases {
+            doubts.unheard[subject, default: []].formUnion(ids)
+            // The server may have restarted.
+            for id in ids { nodes[id]?.syncs[subject]?.completePushes = 0 }
+        }
         for id in nodes.keys where nodes[id]?.repairs.isEmpty == false {
             nodes[id]?.repairs = []
             nodes[id]?.lacksDialogs = true

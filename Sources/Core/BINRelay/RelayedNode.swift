@@ -18,6 +18,8 @@ struct RelayedNode: Sendable {
         var isSynced: Bool
         /// Since when the node waits for the records, in monotonic nanoseconds.
         var since: Int64
+        /// How often the node has received all records in this state.
+        var completePushes = 0
     }
 
     let id: Int32

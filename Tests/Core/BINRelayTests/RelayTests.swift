@@ -60,6 +60,23 @@ import Testing
         #expect(cluster.jobs.first == .push(.contacts, to: 2))
     }
 
+    @Test(arguments: [old, new]) func `a server that cannot finish a sync gets few pushes`(release: Release) {
+        var cluster = RelayedCluster([1: Self.new, 2: Self.new])
+        func pushes() -> Int { cluster.jobs.count { $0 == .push(.contacts, to: 2) } }
+        cluster.start()
+        cluster.stuck = [2]
+        cluster.replace(2, by: release)
+        cluster.run(for: 500)
+        #expect(pushes() == 2 && cluster.relay.status(at: cluster.now).obstacles.contains(.notSynced(2)))
+        cluster.run(for: 200)
+        #expect(pushes() == 3)
+        // A quick restart shows only as a new connection.
+        cluster.stuck = []
+        cluster.relay.packetsMissed(of: 2, ClusterGap("the link was interrupted", node: 2))
+        cluster.run(for: 30)
+        #expect(pushes() == 4 && cluster.relay.status(at: cluster.now).obstacles.isEmpty)
+    }
+
     @Test func `a contact that a returning server lacks is repaired`() throws {
         var cluster = RelayedCluster([1: Self.old, 2: Self.old])
         cluster.start()

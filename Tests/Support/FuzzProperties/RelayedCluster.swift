@@ -16,6 +16,8 @@ struct RelayedCluster {
     var silent: Set<Int32> = []
     /// The servers that neither send their contacts nor refuse.
     var hanging: Set<Int32> = []
+    /// The servers that stay unsynced after a push.
+    var stuck: Set<Int32> = []
     /// Whether no packet passes between the relay and the servers.
     var isCut = false
     static let relayID: Int32 = 9
@@ -150,7 +152,7 @@ struct RelayedCluster {
             deliver(packet, from: Self.relayID, release(id), to: [id])
         }
         relay.pushEnded(.contacts, to: id, isComplete: true, at: now)
-        relay.syncStateChanged(of: id, .contacts, isSynced: true, at: now)
+        relay.syncStateChanged(of: id, .contacts, isSynced: !stuck.contains(id), at: now)
     }
 
     /// Returns a packet with the trailer that a cluster node appends.
