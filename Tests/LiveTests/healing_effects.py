@@ -121,11 +121,15 @@ def without_early_sweeps(events):
     return [event for text in by_aor.values() for event in re.sub(sweep, "", text).splitlines()]
 
 
+def events(server):
+    return re.findall(r"effect (.*)", Path(server.log.name).read_text(errors="replace"))
+
+
 def effects(cluster):
     """Counts the events, SQL writes, rows and SIP requests of all servers."""
     found = collections.Counter(cluster.phones.requests)
     for server in cluster.servers:
-        lines = without_early_sweeps(re.findall(r"effect (.*)", Path(server.log.name).read_text(errors="replace")))
+        lines = without_early_sweeps(events(server))
         lines += re.findall(r"ERROR:db_sqlite.*", Path(server.log.name).read_text(errors="replace"))
         with contextlib.closing(sqlite3.connect(f"{server.directory}.db")) as store:
             lines += [text for text, in store.execute("SELECT text FROM writes")]
@@ -202,7 +206,14 @@ def play(cluster, heal, pause, auto_sync):
 
 
 def compare_effects(cluster, pause=3, auto_sync=0):
-    plain, healed = (play(cluster, heal, pause, auto_sync) for heal in (None, "on"))
+    def run(heal):
+        found = play(cluster, heal, pause, auto_sync)
+        # The next start overwrites the logs.
+        lines = [f"server {server.node}: {event}\n" for server in cluster.servers for event in events(server)]
+        Path(cluster.directory, f"{time.strftime('%H%M%S')}-heal-{heal}.events").write_text("".join(lines))
+        return found
+
+    plain, healed = run(None), run("on")
     for words in (*EVENTS, "INSERT acc", "UPDATE location", "DELETE location", "UPDATE dialog", "DELETE dialog", "BYE"):
         assert any(words in effect for effect in plain), f"the traffic causes no {words}"
     assert healed == plain, f"only with agents: {dict(healed - plain)}; only without: {dict(plain - healed)}"
