@@ -19,6 +19,7 @@ import busy
 import library
 import live
 from copies import health
+from healing import SLOW_SEND
 from live import MEMBER, address, url, wait
 
 NAMED = ["--from", f"1={url(1)}"]
@@ -272,6 +273,16 @@ def phones_with_two_registrars_cost_no_sync(cluster):
     assert len(users(member)) == 30
 
 
+def a_stuck_link_is_freed_after_the_own_one_comes_up(cluster):
+    cluster.begin()
+    server, member = cluster.servers[1], cluster.watch(*NAMED)
+    expect(member, set())
+    with library.filtered(f"ip saddr {address(MEMBER)} ip daddr {address(2)} tcp dport 5555 reject with tcp reset;"):
+        library.restart_with(cluster, server, SLOW_SEND)
+        time.sleep(3)
+    wait("the server has a link to the member", lambda: server.link(MEMBER) == "Up", 20)
+
+
 def contacts_are_matched_as_the_servers_do(cluster):
     mode = 'modparam("usrloc", "matching_mode", 1)\nroute {'
     phones = cluster.begin(lambda text, node: text.replace("route {", mode, 1))
@@ -313,7 +324,7 @@ SCENARIOS = [
     a_mirror_admits_a_server_that_was_not_named, a_producer_costs_a_sync_only_without_a_link,
     frames_are_lost_while_the_only_peer_dies, a_dead_server_stops_nothing, phones_with_two_registrars_cost_no_sync,
     a_sync_between_servers_reaches_the_copies, a_disabled_capability_is_named, a_vanished_server_is_not_called_up,
-    contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed,
+    contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed, a_stuck_link_is_freed_after_the_own_one_comes_up,
 ]
 
 if __name__ == "__main__":

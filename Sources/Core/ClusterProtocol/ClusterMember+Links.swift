@@ -255,11 +255,16 @@ extension ClusterMember {
         return pong
     }
 
+    /// Returns when to repeat a PONG. That needs the member's own link, which can come up later than the server's.
+    func repeatedPongDueAt(_ index: Int) -> Int64 {
+        table[index].isNeighbour || table[index].linksBack ? table[index].secondPongDueAt : .max
+    }
+
     /// Frees the link of a server that got the first PONG before it had noted its PING (CL-90).
     mutating func repeatPongIfDue(to index: Int) {
-        guard table[index].secondPongDueAt <= now.nanoseconds else { return }
+        guard repeatedPongDueAt(index) <= now.nanoseconds else { return }
         table[index].secondPongDueAt = .max
-        if !table[index].linksBack, table[index].isNeighbour { send(pong(for: index, withNodes: true), to: index) }
+        if !table[index].linksBack { send(pong(for: index, withNodes: true), to: index) }
     }
 
     /// Takes the state that a server lists for its link to this member. A server can drop a new link in silence (CL-94).

@@ -117,7 +117,7 @@ public struct ClusterMember: MemberStateMachine {
         var next = Swift.min(tags.repeatAt, announcementDueAt)
         for index in table.indices where table[index].isEnabled {
             next = Swift.min(next, linkDueAt(index), table[index].lookUpDueAt, restartNoticeDueAt(index))
-            next = Swift.min(next, table[index].secondPongDueAt, table[index].requestDueAt, table[index].donorDueAt)
+            next = Swift.min(next, repeatedPongDueAt(index), table[index].requestDueAt, table[index].donorDueAt)
             next = Swift.min(next, table[index].life.probeDueAt, table[index].life.silentAt)
         }
         for capability in capabilities {
