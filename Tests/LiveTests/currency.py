@@ -324,7 +324,8 @@ SCENARIOS = [
     a_mirror_admits_a_server_that_was_not_named, a_producer_costs_a_sync_only_without_a_link,
     frames_are_lost_while_the_only_peer_dies, a_dead_server_stops_nothing, phones_with_two_registrars_cost_no_sync,
     a_sync_between_servers_reaches_the_copies, a_disabled_capability_is_named, a_vanished_server_is_not_called_up,
-    contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed, a_stuck_link_is_freed_after_the_own_one_comes_up,
+    contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed,
+    a_stuck_link_is_freed_after_the_own_one_comes_up,
 ]
 
 if __name__ == "__main__":

@@ -87,7 +87,7 @@ def wait_for_loop(cluster):
 
     for node in NODES:
         try:
-            wait(f"agent {node} finds only the loop", lambda node=node: verdict(node) == ([("restart-loop", 2)], []), 90)
+            wait(f"agent {node} finds the loop", lambda node=node: verdict(node) == ([("restart-loop", 2)], []), 90)
         except AssertionError as error:
             raise AssertionError(f"{error}: {verdict(node)}") from None
 
