@@ -45,7 +45,7 @@ extension Relay {
     /// How long a node may wait for records before it gets them unasked: if it can ask only nodes that it cannot read,
     /// and otherwise.
     private static let patience: (short: Int64, long: Int64) = (2 * second, 20 * second)
-    /// The pause for a node that stays unsynced after two pushes. Each further one makes it hold back all changes (CL-95).
+    /// The pause for a node that stays unsynced after two pushes. Each push makes the node hold back all changes (CL-95).
     private static let stuckPause = 600 * second
     private static let jobTimeout = 60 * second
 

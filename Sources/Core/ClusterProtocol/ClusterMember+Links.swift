@@ -255,7 +255,7 @@ extension ClusterMember {
         return pong
     }
 
-    /// Returns when to repeat a PONG. That needs the member's own link, which can come up later than the server's.
+    /// Returns when to repeat a PONG. A PONG that the server still needs waits until the member's own link is up.
     func repeatedPongDueAt(_ index: Int) -> Int64 {
         table[index].isNeighbour || table[index].linksBack ? table[index].secondPongDueAt : .max
     }

@@ -5,7 +5,7 @@ package struct Suspension: Sendable {
     private var latestTick: Duration?
     private var end = Duration.zero
 
-    /// The shortest pause that counts, and the time for catching up. ``Backlog`` needs less to notice a delay.
+    /// The shortest pause that counts, and the time for catching up. ``Backlog`` notices a delay within that time.
     private static let patience = Duration.seconds(3)
 
     package init() {}
@@ -16,7 +16,7 @@ package struct Suspension: Sendable {
         latestTick = now
     }
 
-    /// The answer does not depend on whether the first tick after the pause has come yet.
+    /// Returns whether a pause has just ended, even before the next tick.
     package func isRecent(at now: Duration) -> Bool { now < end || isTickOverdue(at: now) }
 
     private func isTickOverdue(at now: Duration) -> Bool { now - (latestTick ?? now) > Self.patience }
