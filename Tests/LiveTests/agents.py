@@ -169,6 +169,14 @@ def a_resumed_agent_is_stale_until_it_has_caught_up(cluster):
     wait_for_health(cluster)
 
 
+def a_list_that_loses_an_agent_fails_after_the_rest(cluster):
+    agent = prepare(cluster)[2]
+    cluster.phones.register(1, "listed")
+    wait("all agents have the phone", lambda: [1, 2, 3] in [c["nodes"] for c in get(1, "/v1/contacts")["contacts"]])
+    with rounds.paused(agent):
+        assert "listed" in [contact["aor"] for contact in ask(cluster, 1, "contacts", status=1)]
+
+
 def a_difference_is_critical_until_the_data_are_equal(cluster):
     prepare(cluster)
     first, *others = cluster.servers
@@ -249,4 +257,5 @@ if __name__ == "__main__":
         sys.exit(live.main(Cluster, [
             a_busy_cluster_has_no_finding_and_no_sync, a_difference_is_critical_until_the_data_are_equal,
             a_contact_that_the_server_drops_is_found, a_server_that_stops_is_reported_and_found_again,
-            calls_and_tags_of_a_second_cluster_count, a_resumed_agent_is_stale_until_it_has_caught_up]))
+            calls_and_tags_of_a_second_cluster_count, a_resumed_agent_is_stale_until_it_has_caught_up,
+            a_list_that_loses_an_agent_fails_after_the_rest]))

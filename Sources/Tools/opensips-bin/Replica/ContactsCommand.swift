@@ -25,7 +25,7 @@ struct ContactsCommand: JoiningForRecords {
 
             Contacts are printed in the order in which they were added; those of agents, Redis and MI in no order.
 
-            Exit status: 0 the contacts were printed, 1 they could not be read, 2 wrong usage.
+            Exit status: 0 the contacts were printed, 1 reading them failed or broke off, 2 wrong usage.
             """)
 
     @OptionGroup var source: RecordArguments
@@ -68,7 +68,7 @@ struct DialogsCommand: JoiningForRecords {
             See contacts --help. Dialogs are replicated when they are confirmed. Of several with one Call-ID, the management \
             interface answers --call-id with the first.
 
-            Exit status: 0 the dialogs were printed, 1 they could not be read, 2 wrong usage.
+            Exit status: 0 the dialogs were printed, 1 reading them failed or broke off, 2 wrong usage.
             """)
 
     @OptionGroup var source: RecordArguments

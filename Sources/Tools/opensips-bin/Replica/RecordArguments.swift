@@ -78,19 +78,18 @@ struct RecordArguments: ParsableArguments {
             if case .all = question.part { try await source.warnOfLongList(of: kind, on: nodes, instead: narrowing) }
             let merges = isMerged || source is AgentSource
             try await source.run {
+                var failures: [String] = []
                 try await print(merges: merges) { body in
                     try await Progress.whileReading("\(kind)s") { end in
-                        func name(_ error: any Error) {
-                            end()
-                            Terminal.complain("\(error)")
-                        }
-                        let omit = source is AgentSource ? name : nil
+                        func note(_ error: any Error) { failures.append("\(error)") }
+                        let omit = source is AgentSource ? note : nil
                         try await source.forEachRecord(question, of: nodes, merges: merges, omit: omit) { record in
                             end()
                             return body(ListedRecord(record))
                         }
                     }
                 }
+                if !failures.isEmpty { throw CommandFailure(failures.joined(separator: "; ")) }
             }
         }
     }
