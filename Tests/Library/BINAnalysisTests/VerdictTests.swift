@@ -72,6 +72,23 @@ import Testing
         #expect(observed.findings().contains { $0.rule == "different-rows" } == (finalState == "Inactive"))
     }
 
+    @Test func `a difference ends with the only server that lacked the row`() throws {
+        let data = try #require(SharedData.all.first { $0.capability == Self.gateways })
+        let list = try #require(data.lists.first { $0.name == "gateways of drouting" })
+        func server(_ rows: [String: String], from second: Int = 0) -> ExaminedServer {
+            var examination = ServerExamination()
+            examination.lists[list.name] = reading(rows)
+            var server = ExaminedServer(examination, at: time(second))
+            for later in [2, 4] { server.add(examination, at: time(second + later)) }
+            return server
+        }
+        let slow = server(["a": "Active"])
+        let former = ListComparison(list, of: data, on: [1: slow, 2: slow, 3: server([:])], after: nil)
+        #expect(former.differences.map(\.row) == ["a"])
+        let quick = server(["a": "Active", "b": "Active"], from: 10)
+        #expect(ListComparison(list, of: data, on: [1: quick, 2: slow], after: former).differences.isEmpty)
+    }
+
     private func reading(_ rows: [String: String]) -> ListReading {
         var reading = ListReading()
         reading.rows = rows

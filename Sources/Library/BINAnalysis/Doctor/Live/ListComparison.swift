@@ -72,7 +72,9 @@ struct ListComparison: Sendable {
         if !unequal.isEmpty, depth < ExaminedServer.readings { return "a difference counts only after five seconds" }
         if !unequal.isEmpty, !overlap {
             // A confirmed difference holds until a reading contradicts it.
-            differences = former?.differences.filter { values(of: $0.row, age: 0) == $0.values } ?? []
+            differences = (former?.differences ?? []).filter {
+                unequal.contains($0.row) && values(of: $0.row, age: 0) == $0.values
+            }
             return differences.isEmpty ? "a slow server has yet to list them again" : nil
         }
         let repeated = unequal.filter { differ(values(of: $0, age: 1), among: readings.count) }
