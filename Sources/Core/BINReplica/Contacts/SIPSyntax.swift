@@ -31,11 +31,13 @@ package enum SIPSyntax {
         else { return nil }
         let place = tail.prefix { !";?".utf8.contains($0) }
         let port = place.last == UInt8(ascii: "]") ? nil : place.lastIndex(of: UInt8(ascii: ":"))
-        return (String(wire: user), place[..<(port ?? place.endIndex)].lowercased)
+        return (String(wire: Array(user)), place[..<(port ?? place.endIndex)].lowercased)
     }
 
     /// Returns nil for a user that servers cannot compare. They would add its contact again with each update.
-    private static func unescaped(_ user: Bytes) -> [UInt8]? {
+    private static func unescaped(_ user: Bytes) -> Bytes? {
+        guard user.count < 1000 else { return nil }
+        guard user.contains(UInt8(ascii: "%")) else { return user }
         var (rest, plain) = (user, [UInt8]())
         while var byte = rest.popFirst() {
             if byte == UInt8(ascii: "%") {
@@ -46,7 +48,7 @@ package enum SIPSyntax {
             }
             plain.append(byte)
         }
-        return user.count < 1000 ? plain : nil
+        return plain[...]
     }
 
     private static func isUser(_ bytes: Bytes) -> Bool {
@@ -70,6 +72,7 @@ package enum SIPSyntax {
     }
 
     private static func areParameters(_ bytes: Bytes) -> Bool {
+        guard !bytes.isEmpty else { return true }
         let all = bytes.split(separator: UInt8(ascii: ";"), omittingEmptySubsequences: false).map(\.lowercased)
         if let last = all.last, last.utf8.count > 1, "maddr=".hasPrefix(last) { return false }
         return all.allSatisfy { text in
@@ -106,9 +109,13 @@ extension UInt8 {
 }
 
 extension ArraySlice<UInt8> {
-    fileprivate var lowercased: String { String(decoding: self, as: UTF8.self).lowercased() }
+    fileprivate var lowercased: String {
+        let text = String(decoding: self, as: UTF8.self)
+        // Unicode's conversion is slow, even if it changes nothing.
+        return contains { (0x41...0x5A).contains($0) || $0 > 0x7F } ? text.lowercased() : text
+    }
 
-    fileprivate func has(anyOf signs: String) -> Bool { contains(where: signs.utf8.contains) }
+    fileprivate func has(anyOf signs: String) -> Bool { !isEmpty && signs.utf8.contains { contains($0) } }
 
     /// Returns the bytes before and after the first sign of a kind.
     fileprivate func cut(at sign: Unicode.Scalar) -> (Self, Self)? {
