@@ -21,6 +21,7 @@ import live
 from copies import health
 from healing import SLOW_SEND
 from live import MEMBER, address, url, wait
+from rounds import paused
 
 NAMED = ["--from", f"1={url(1)}"]
 
@@ -319,13 +320,25 @@ def a_mid_registrar_is_followed(cluster):
         library.expect_equal(tool, cluster.servers[:1], tool.name)
 
 
+def a_resumed_copy_says_that_it_catches_up(cluster):
+    phones, local = cluster.begin(), cluster.watch()
+    phones.register(1, "before")
+    expect(local, {"before"})
+    known = len(marks(local))
+    with paused(local):
+        phones.register(1, "meanwhile")
+        time.sleep(4)
+    wait("the copy is stale", lambda: any(marks(local)[known:]))
+    expect(local, {"before", "meanwhile"})
+
+
 SCENARIOS = [
     a_federation_is_followed_by_site, one_change_shows_that_sites_share_all, a_peer_with_another_port_starts_later,
     a_mirror_admits_a_server_that_was_not_named, a_producer_costs_a_sync_only_without_a_link,
     frames_are_lost_while_the_only_peer_dies, a_dead_server_stops_nothing, phones_with_two_registrars_cost_no_sync,
     a_sync_between_servers_reaches_the_copies, a_disabled_capability_is_named, a_vanished_server_is_not_called_up,
     contacts_are_matched_as_the_servers_do, a_mid_registrar_is_followed,
-    a_stuck_link_is_freed_after_the_own_one_comes_up,
+    a_stuck_link_is_freed_after_the_own_one_comes_up, a_resumed_copy_says_that_it_catches_up,
 ]
 
 if __name__ == "__main__":

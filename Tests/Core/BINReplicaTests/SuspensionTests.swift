@@ -13,6 +13,26 @@ import Testing
         }
     }
 
+    @Test func `a short pause counts with a lower limit`() {
+        var suspension = Suspension(longerThan: .milliseconds(350), recentFor: .seconds(1))
+        let late = [9000, 9100, 9400, 14_400, 14_700, 15_000, 15_300, 15_400].filter {
+            suspension.tick(at: .milliseconds($0))
+            return suspension.isRecent(at: .milliseconds($0))
+        }
+        #expect(late == [14_400, 14_700, 15_000, 15_300])
+    }
+
+    @Test func `a follower is stale after a pause, and becomes current without a read`() {
+        var follower = Follower(release: nil, seed: 1)
+        follower.follow([.contact])
+        follower.keep(.contact)
+        let stale = [0, 1, 5, 6, 7, 8].filter {
+            follower.checkForPause(at: .seconds($0), isTick: true)
+            return follower.gap(in: [.contact]) != nil
+        }
+        #expect(stale == [5, 6, 7] && follower.hasRead(.contact))
+    }
+
     @Test func `a backlog shows before the time for catching up ends`() {
         var (suspension, backlog) = (Suspension(), Backlog())
         suspension.tick(at: .zero)

@@ -20,7 +20,7 @@ package import BINWire
 ///
 /// Two doubts do not go this way. If changes of one contact may have overtaken each other (``ChangeOrder``), its AoR is in
 /// doubt until a check: a read during which the copy stays current. And with ``setDoubt(_:of:)``, a copy is read as usual, but is not
-/// called current.
+/// called current. The same holds after a ``Suspension``.
 package struct Follower: Sendable {
     package typealias Kind = ClusterRecord.Kind
 
@@ -46,6 +46,8 @@ package struct Follower: Sendable {
     private var rests: [Kind: Duration] = [:]
     private var doubts: [Kind: ClusterGap] = [:]
     private var doubted = DoubtedRecords()
+    private var suspension = Suspension()
+    private var isCatchingUp = false
     /// Whether the states come from lists, and not from syncs.
     private var hasLists = false
     private var queues: [Int: ChangeQueue] = [:]
@@ -85,7 +87,17 @@ package struct Follower: Sendable {
     package func gap(in kinds: [Kind]) -> ClusterGap? {
         for kind in kinds { if let gap = recoveries[kind]?.gap { return gap } }
         for kind in kinds where followed.contains(kind) { if let doubt = doubts[kind] { return doubt } }
-        return nil
+        guard isCatchingUp, kinds.contains(where: followed.contains) else { return nil }
+        return ClusterGap("its process was paused, and is catching up")
+    }
+
+    /// Marks the copy as stale for a while if the ticks of its source have paused. A live source calls this before each use.
+    /// - Parameter uptime: the time on a clock that is never set.
+    package mutating func checkForPause(at uptime: Duration, isTick: Bool = false) {
+        if isTick { suspension.tick(at: uptime) }
+        guard isCatchingUp != suspension.isRecent(at: uptime) else { return }
+        isCatchingUp.toggle()
+        markQueues()
     }
 
     /// Returns why the contacts of an address of record may be wrong although the copy is current; nil if they are right.

@@ -4,20 +4,24 @@
 package struct Suspension: Sendable {
     private var latestTick: Duration?
     private var end = Duration.zero
+    private let limit: Duration
+    private let aftermath: Duration
 
-    /// The shortest pause that counts, and the time for catching up. ``Backlog`` notices a delay within that time.
-    private static let patience = Duration.seconds(3)
-
-    package init() {}
+    /// - Parameters:
+    ///   - limit: the longest time between two ticks that is no pause.
+    ///   - aftermath: how long a pause counts as recent. ``Backlog`` notices a delay within the default.
+    package init(longerThan limit: Duration = .seconds(3), recentFor aftermath: Duration = .seconds(3)) {
+        (self.limit, self.aftermath) = (limit, aftermath)
+    }
 
     /// - Parameter now: the time on a clock that is never set.
     package mutating func tick(at now: Duration) {
-        if isTickOverdue(at: now) { end = now + Self.patience }
+        if isTickOverdue(at: now) { end = now + aftermath }
         latestTick = now
     }
 
     /// Returns whether a pause has just ended, even before the next tick.
     package func isRecent(at now: Duration) -> Bool { now < end || isTickOverdue(at: now) }
 
-    private func isTickOverdue(at now: Duration) -> Bool { now - (latestTick ?? now) > Self.patience }
+    private func isTickOverdue(at now: Duration) -> Bool { now - (latestTick ?? now) > limit }
 }

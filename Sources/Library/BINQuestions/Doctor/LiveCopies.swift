@@ -39,7 +39,6 @@ package final class LiveCopies: SourceObserver {
         var local: Int32?
         var shortfall = ContactShortfall()
         var behindAt: ContinuousClock.Instant?
-        var suspension = Suspension()
 
         mutating func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress, _ keeper: Keeper?) {
             keeper?.take(bytes, header, address)
@@ -59,7 +58,6 @@ package final class LiveCopies: SourceObserver {
     private let release: Release?
     private let isMember: Bool
     private let state = SharedValue(State())
-    private let origin = ContinuousClock.now
     /// A follower without records. It decides whether the copies are current, and when to read them again.
     private let schedule = LiveFollower(Follower(release: nil, seed: 0))
 
@@ -72,17 +70,12 @@ package final class LiveCopies: SourceObserver {
     }
 
     /// Why the copies may be stale; nil if they are current.
-    package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } ?? suspension }
-
-    private var suspension: ClusterGap? {
-        guard state.act({ $0.suspension.isRecent(at: .now - origin) }) else { return nil }
-        return ClusterGap("its process was paused, and is catching up")
-    }
+    package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
 
     /// Returns why the copies of a kind may be stale; nil if they are current. The text says if only a new reading is missing.
     package func staleness(of kind: ClusterRecord.Kind) -> String? {
         let (gap, isDue) = schedule.act { ($0.gap(in: [kind]), $0.due.contains(kind)) }
-        guard let gap, isDue, !state.act({ $0.unread.contains(kind) }) else { return (gap ?? suspension)?.reason }
+        guard let gap, isDue, !state.act({ $0.unread.contains(kind) }) else { return gap?.reason }
         return "it waits for a new reading after a gap (\(gap.reason))"
     }
 
@@ -139,7 +132,7 @@ package final class LiveCopies: SourceObserver {
         switch event {
         case .gap, .unproved: schedule.note(event)
         case .tick:
-            state.act { $0.suspension.tick(at: .now - origin) }
+            schedule.note(event)
             schedule.tick()
         case .behind: state.act { $0.behindAt = .now }
         case .local(let id, _): state.act { $0.local = id }

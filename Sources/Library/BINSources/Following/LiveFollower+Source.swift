@@ -45,7 +45,9 @@ extension LiveFollower: SourceObserver {
             act { if !isDonor || $0.gap(in: [kind]) != nil { $0.note(gap, in: [kind]) } }
         case .unproved(let doubt, let kind): act { $0.setDoubt(doubt, of: kind) }
         case .late(let node): act { $0.noteDelay(of: node) }
-        case .tick: ticks.continuation.yield()
+        case .tick:
+            actQuietly { $0.checkForPause(at: uptime, isTick: true) }
+            ticks.continuation.yield()
         case .time(let time): actQuietly { $0.advance(to: time, uptime: .zero) }
         case .pause: wakeReaders()
         case .release(let release, let node): actQuietly { $0.releases.stated[node] = release }

@@ -25,6 +25,8 @@ package final class LiveFollower: Sendable {
         reads = SharedValue(offers.mapValues { ReadHistory(offer: $0) })
     }
 
+    var uptime: Duration { .now - start }
+
     package var isEnded: Bool { state.withLock { $0.isEnded } }
 
     /// Uses the follower, and wakes the readers that have changes afterwards.
@@ -32,6 +34,7 @@ package final class LiveFollower: Sendable {
     package func act<Result: Sendable>(_ body: (inout Follower) -> Result) -> Result {
         var ready: [(waiter: Waiter, batch: ChangeQueue.Batch)] = []
         let result = state.withLock { state in
+            state.follower.checkForPause(at: uptime)
             let result = body(&state.follower)
             for index in state.waiters.indices.reversed() {
                 guard let batch = state.follower.take(for: state.waiters[index].reader) else { continue }
@@ -53,7 +56,7 @@ package final class LiveFollower: Sendable {
 
     /// Tells the follower the time.
     package func tick() {
-        act { $0.advance(to: ReplicaTime(milliseconds: NodeClock.unixMilliseconds), uptime: .now - start) }
+        act { $0.advance(to: ReplicaTime(milliseconds: NodeClock.unixMilliseconds), uptime: uptime) }
         onProgress.act { $0 }?()
     }
 
@@ -63,6 +66,7 @@ package final class LiveFollower: Sendable {
             await withCheckedContinuation { continuation in
                 let answer = state.withLock { state -> ChangeQueue.Batch?? in
                     if state.isEnded || Task.isCancelled { return .some(nil) }
+                    state.follower.checkForPause(at: uptime)
                     if let batch = state.follower.take(for: reader) { return batch }
                     state.waiters.append((reader, continuation))
                     return .none

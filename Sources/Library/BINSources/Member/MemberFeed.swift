@@ -22,7 +22,8 @@ final class MemberFeed: LinkObserver {
         /// The nodes that have sent changes since they came up. Gaps of a producer matter like those of a server.
         var senders: [Kind: SortedIDs] = [:]
         var federationDoubt: ClusterGap?
-        var pauses = PauseWatch()
+        /// After a pause, the packets of all nodes are read in any order. The limit is a tick plus the delay of a late link.
+        var suspension = Suspension(longerThan: .milliseconds(100 + 250), recentFor: .seconds(1))
         var guards: [Int32: CrashGuard] = [:]
         /// For each node, a random number that changes with each break of its link.
         var epochs: [Int32: Int32] = [:]
@@ -69,7 +70,10 @@ final class MemberFeed: LinkObserver {
                 observers.note(.unsynced(ClusterGap("no server has synced its \(kind)s"), kind))
             }
         }
-        let wasPaused = state.act { $0.pauses.isLate(atTick: .nanoseconds(now.nanoseconds)) }
+        let wasPaused = state.act {
+            $0.suspension.tick(at: .nanoseconds(now.nanoseconds))
+            return $0.suspension.isRecent(at: .nanoseconds(now.nanoseconds))
+        }
         for peer in roster.peers where (peer.isLate || wasPaused) && senders[.contact]?.contains(peer.id) == true {
             observers.note(.late(peer.id))
         }

@@ -34,6 +34,8 @@ private struct FollowerBench {
     private var number: Int32 = 0
     private var seconds: UInt64 = 1_790_000_000
     private var isCut = false
+    /// The sum of the follower's suspensions, in seconds.
+    private var suspended: UInt64 = 0
     /// The changes of node 2 that are on their way. Later ones of node 1 overtake them.
     private var delayed: [(packet: [UInt8], kind: ClusterRecord.Kind)] = []
     private var isAtNode2 = false
@@ -80,6 +82,7 @@ private struct FollowerBench {
         case 5:
             counts[slot] = choice < 6 ? nil : number
             sendCount(slot)
+        case 6 where choice == 15: try suspend()
         case 6: disturb(choice)
         case 7, 8, 9, 10: tick()
         case 11, 12: answer(fails: choice == 0)
@@ -133,6 +136,13 @@ private struct FollowerBench {
         send(.profile) { try $0.profileCounts([count]) }
     }
 
+    private mutating func suspend() throws(Violation) {
+        suspended += 4
+        follower.checkForPause(at: .seconds(seconds + suspended))
+        try read(batches: 100)
+        try require(!isCurrent && follower.gap(in: Self.kinds) != nil, "the copy is current right after a suspension")
+    }
+
     private mutating func disturb(_ choice: Int) {
         guard choice < 10 else { return }
         deliverDelayed()
@@ -168,6 +178,7 @@ private struct FollowerBench {
         seconds += 1
         contacts = contacts.filter { $0.value.isValid(at: seconds) }
         if isCut { follower.note(ClusterGap("a cut")) }
+        follower.checkForPause(at: .seconds(seconds + suspended), isTick: true)
         follower.advance(to: ReplicaTime(seconds: seconds), uptime: .seconds(seconds - 1_790_000_000))
         for kind in follower.due {
             follower.beginReading(kind)
