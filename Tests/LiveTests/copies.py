@@ -7,6 +7,7 @@ faults (200). Run it as root, with nft and redis-server.
 
 import collections
 import contextlib
+import itertools
 import json
 import os
 import random
@@ -330,6 +331,17 @@ def a_file_restores_servers_without_a_seed(cluster):
 
 
 def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
+    assert any(cross_the_end_of_an_offer(cluster) for _ in range(3)), "the request was always delayed for too long"
+
+
+def cross_the_end_of_an_offer(cluster):
+    """Returns False if the delay has broken the link, because the first server started slowly."""
+    def link_broke():
+        events = map(json.loads, mirror.text(mirror.output).split("\n")[:-1])
+        states = [e["state"] for e in events if e["event"] == "link" and e["node"] == 2 and e["time"] > began]
+        return ("up", "retrying") in itertools.pairwise(states)
+
+    cluster.end_scenario()
     cluster.kill()
     prepare(cluster).register(1, "served")
     first, second = cluster.servers
@@ -337,7 +349,7 @@ def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
     mirror = cluster.mirror(store)
     wait_for_health()
     mirror.stop()
-    cluster.mirror(store, "--restore")
+    mirror = cluster.mirror(store, "--restore")
     wait_for_health()
     expected = first.contacts()
     for server in cluster.servers:
@@ -347,7 +359,7 @@ def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
     delay = f"ip saddr {address(2)} ip daddr {address(MEMBER)} tcp dport 5555 @ih,168,16 0x2d65 drop;"
     # The first server must not ask through the second one.
     with library.filtered(f"{delay} ip saddr {address(1)} ip daddr {address(2)} tcp dport 5555 reject with tcp reset;"):
-        start = os.path.getsize(second.log.name)
+        start, began = os.path.getsize(second.log.name), time.time()
         second.start(seed=False)
         time.sleep(0.2)
         first.start(seed=False)
@@ -356,9 +368,11 @@ def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
         # After three seconds, the mirror would give up the connection with the delayed request.
         wait("the first server is synced", first.is_synced)
         time.sleep(0.3)
-    wait("the second server is synced", second.is_synced, 30)
-    assert second.contacts() == expected
+    wait("the second server is synced", lambda: second.is_synced() or link_broke(), 30)
+    is_served = second.is_synced()
+    assert not is_served or second.contacts() == expected
     cluster.kill()
+    return is_served
 
 
 def redis_restores_phones_and_calls(cluster):
