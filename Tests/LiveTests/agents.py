@@ -170,11 +170,14 @@ def a_resumed_agent_is_stale_until_it_has_caught_up(cluster):
 
 
 def a_list_that_loses_an_agent_fails_after_the_rest(cluster):
-    agent = prepare(cluster)[2]
-    cluster.phones.register(1, "listed")
-    wait("all agents have the phone", lambda: [1, 2, 3] in [c["nodes"] for c in get(1, "/v1/contacts")["contacts"]])
-    with rounds.paused(agent):
-        assert "listed" in [contact["aor"] for contact in ask(cluster, 1, "contacts", status=1)]
+    prepare(cluster)
+    users = {f"nat{number}" for number in range(200)}
+    for user in users:
+        cluster.phones.register(1, user)
+    wait_for_health(cluster)
+    # The report of the third agent passes, but its contacts do not.
+    with library.filtered(f"ip saddr {address(3)} tcp sport 5581 meta length > 16000 drop;"):
+        assert users <= {contact["aor"] for contact in ask(cluster, 1, "contacts", status=1)}
 
 
 def a_difference_is_critical_until_the_data_are_equal(cluster):

@@ -49,7 +49,14 @@ extension AgentMessage {
                     ("user", .bool(search.isUser)), ("after", .of(hash: search.after)), ("limit", .of(search.limit)),
                 ]
             )
-        case .found(let found): ("found", [("next", .of(hash: found.next)), ("complete", .bool(found.isComplete))])
+        case .found(let found):
+            (
+                "found",
+                [
+                    ("next", .of(hash: found.next)), ("complete", .bool(found.isComplete)),
+                    ("bits", .bool(found.hasFlagBits)),
+                ]
+            )
         case .askChanges(let reader, let next):
             ("ask-changes", [("reader", .of(reader)), ("next", next.map { .of($0) } ?? .null)])
         case .changes(let page): ("changes", page.members)
@@ -101,6 +108,7 @@ extension AgentMessage {
             var found = FoundRecords()
             (found.packets, found.next) = (Array(rest), object["next"]?.hash)
             found.isComplete = object["complete"] == .bool(true)
+            found.hasFlagBits = object["bits"] == .bool(true)
             return .found(found)
         case "ask-changes":
             guard let reader = object["reader"]?.int32 else { throw .malformed }

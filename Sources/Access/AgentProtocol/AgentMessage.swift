@@ -74,9 +74,8 @@ package struct RecordSearch: Hashable, Sendable {
 
 /// The answer to a ``RecordSearch``.
 package struct FoundRecords: Hashable, Sendable {
-    /// The release whose layouts the packets have, whatever the servers run (AG-14).
-    package static let release = Release(4, 0, 1)
-
+    /// Whether the contacts have their branch flags as bits, as on servers before 3.6.
+    package var hasFlagBits = false
     /// The records as the packets of a sync.
     package var packets: [UInt8] = []
     /// The position of the last record, if more may follow.
@@ -86,9 +85,12 @@ package struct FoundRecords: Hashable, Sendable {
 
     package init() {}
 
+    /// The release whose layouts the packets have (AG-14).
+    package var release: Release { hasFlagBits ? Release(3, 5, 0) : Release(4, 0, 1) }
+
     /// Decodes the packets as a sync from `node`. Returns nil if they are damaged.
     package func replica(of node: Int32) -> Replica? {
-        var (copy, splitter, position) = (ExactCopy(release: Self.release), StreamSplitter(), 0)
+        var (copy, splitter, position) = (ExactCopy(release: release), StreamSplitter(), 0)
         let bytes = packets.span.bytes
         while position < bytes.byteCount {
             guard let frame = try? splitter.next(in: bytes, at: &position), let start = frame.chunkOffset else {

@@ -63,6 +63,25 @@ import Testing
         try await body(try #require(try await AgentSource(call, view: view)))
     }
 
+    @Test(arguments: [Release(3, 4, 18), Release(3, 6, 8)])
+    func `a page has all contacts, and the flags in the form of their server`(release: Release) throws {
+        var (copy, bits) = (ExactCopy(release: release), BranchFlags())
+        bits.bits = 6
+        let names = BranchFlags(names: ["NAT"])
+        for (user, flags) in ["bits": bits, "names": names] {
+            var contact = Contact(AddressOfRecord(user), uri: "sip:\(user)", expires: 0)
+            contact.branchFlags = flags
+            copy.insert(.contact(contact))
+        }
+        let node = ClusterData.Node(id: 1, name: "", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)
+        let found = try ClusterData([node], at: .now).page(RecordSearch(.contact, text: "", limit: 9), of: release)
+        let message = AgentMessage(.found(found), number: 1, node: 1)
+        #expect(try AgentMessage(decoding: message.encoded()) == message)
+        let store = try #require(found.replica(of: 1)).contacts
+        let flags = store.registered(at: 0).compactMap(store.copy).map(\.branchFlags)
+        #expect(found.isComplete && flags.count == 2 && flags.contains(release < Release(3, 6, 0) ? bits : names))
+    }
+
     @Test func `only current copies are read, and the others are named`() async throws {
         try await withSource { source in
             let nodes = source.namedNodes(for: .contact)

@@ -114,11 +114,7 @@ extension Outlet {
         var packets: [[UInt8]] = []
         for (action, var contact) in steps {
             // Only a guest can lack the form of the flags here, because the contacts were checked for each server.
-            if contact.record.branchFlagNames.isEmpty != (contact.record.branchFlags == 0),
-                contact.record.branchFlagNames.isEmpty == hasFlagNames
-            {
-                contact.branchFlags = BranchFlags()
-            }
+            contact.fitBranchFlags(toNames: hasFlagNames)
             try publisher.append(action, contact, to: &packets)
             if packets.count >= 80 { try await body(exchange(&packets, with: [])) }
         }

@@ -5,6 +5,7 @@ import BINMessages
 import BINReplica
 import BINWire
 import ManagementProtocol
+import OpenSIPSBIN
 
 // The records of one node in the forms in which agents exchange them.
 
@@ -29,18 +30,22 @@ extension ClusterData {
     private static let pageBytes = AgentMessage.sizeLimit - 5000
 
     /// Returns a page of the matching records of the only node.
-    func page(_ search: RecordSearch) throws -> FoundRecords {
-        guard let node = nodes.first else { return FoundRecords() }
-        let (release, isContact) = (FoundRecords.release, search.kind == .contact)
+    /// - Parameter server: the release of that node, if it is known.
+    func page(_ search: RecordSearch, of server: Release? = nil) throws -> FoundRecords {
+        var found = FoundRecords()
+        guard let node = nodes.first else { return found }
+        let isContact = search.kind == .contact
+        found.hasFlagBits = isContact && ReplicationLayouts(server ?? .newest).contact?.hasFlagNames == false
+        let (release, hasFlagNames) = (found.release, !found.hasFlagBits)
         var contents = try ChunkContents(for: release)
         var packer = try SyncPacker(
             search.kind.capability, dataVersion: (isContact ? contents.contactVersion : contents.dialogVersion) ?? 0,
             for: release, routing: Routing(cluster: 1, source: node.id, destination: .max))
-        var (found, bytes, count, last) = (FoundRecords(), 0, 0, UInt64?.none)
+        var (bytes, count, last) = (0, 0, UInt64?.none)
         var chunks: [[UInt8]] = []
         found.isComplete = true
         forEachMatch(search, on: node) { position, records in
-            let own = records.flatMap { contents.chunks(of: $0) }
+            let own = records.flatMap { contents.chunks(of: $0, hasFlagNames: hasFlagNames) }
             let size = own.reduce(0) { $0 + ($1?.count ?? 0) + 8 }
             if let last, position != last, count >= search.limit || bytes + size > Self.pageBytes {
                 found.next = last
@@ -88,16 +93,20 @@ extension ClusterData {
 
 extension ChunkContents {
     /// Returns the chunks of a record; nil for one that cannot be written.
-    fileprivate mutating func chunks(of record: ClusterRecord) -> [[UInt8]?] {
+    fileprivate mutating func chunks(of record: ClusterRecord, hasFlagNames: Bool) -> [[UInt8]?] {
         switch record {
-        case .contact(let contact):
-            [try? content(of: AoRRecord(contact.aor, label: contact.sentID.recordLabel)), try? content(of: contact)]
+        case .contact(var contact):
+            // A peer with another release sends the flags in the other form.
+            contact.fitBranchFlags(toNames: hasFlagNames)
+            return [
+                try? content(of: AoRRecord(contact.aor, label: contact.sentID.recordLabel)), try? content(of: contact),
+            ]
         case .dialog(let dialog):
-            [
+            return [
                 try? content(
                     of: dialog.state, texts: dialog.texts, variables: dialog.variables, profiles: dialog.profileRecords)
             ]
-        case .profile, .pipe: []
+        case .profile, .pipe: return []
         }
     }
 }

@@ -173,7 +173,7 @@ final class OwnHost: SourceObserver {
         // A search that waits holds no copy, and finds the latest records.
         try await NIOThreadPool.searches.runIfActive { [self] in
             let isCurrent = doubt(about: search.kind) == nil
-            var found = try console.latest.only([node]).page(search)
+            var found = try console.latest.only([node]).page(search, of: server?.release)
             found.isComplete = found.isComplete && isCurrent
             return found
         }
