@@ -149,7 +149,9 @@ public struct ClusterObserver: CollectingSink, Sendable {
         }
         guard let packet = try? OpenedPacket(bytes, header) else { return }
         if !packet.belongsToCluster {
-            note(.server, of: node)
+            if roles[node] != .server, !isSignalToGuest(by: node, from: origin.source.address) {
+                note(.server, of: node)
+            }
             links.change(route) { $0?.data.add(origin.time) }
         }
         let context = Context(
@@ -214,6 +216,14 @@ public struct ClusterObserver: CollectingSink, Sendable {
         }
     }
 
+    private func isServer(_ node: Int32) -> Bool { roles[node] == .server && !standbys.contains(node) }
+
+    /// Returns whether the latest change is forwarded to a guest. Agents that publish send those, too (GU-6).
+    private func isSignalToGuest(by sender: Int32, from address: IPAddress) -> Bool {
+        guard let receiver = capture.description.routing?.destination else { return false }
+        return !isServer(receiver) && node(at: address) ?? sender != sender
+    }
+
     // MARK: Links
 
     /// Returns whether a PING goes to another port of the host than the data do. A failover node listens there, and
@@ -253,7 +263,12 @@ public struct ClusterObserver: CollectingSink, Sendable {
         let pair = NodePair(routing.source, routing.destination)
         guard detours[pair] != nil || detours.count < ClusterObserver.limit else { return }
         var attempts = detours[pair] ?? nil
-        if let next, next != routing.destination { attempts.add(time) } else { attempts = nil }
+        // Guests forward nothing (GU-1), but can have the address of a server.
+        if let next, next != routing.destination, roles[next] == nil || isServer(next) {
+            attempts.add(time)
+        } else {
+            attempts = nil
+        }
         detours[pair] = .some(attempts)
     }
 
