@@ -31,7 +31,11 @@ extension Healer {
         }
         // A server hangs for good if it has kept about 2,000 packets during a sync (CL-92).
         if queue.count > 500, serverSyncs.values.contains(.receiving) { return "the server has not ended its own sync" }
-        guard hasLearned else { return "the agent must read its server after a gap in a log" }
+        guard hasLearned else {
+            let isUnsynced = serverSyncs.values.contains { $0 != .complete }
+            return "the agent must read its server after a gap in a log"
+                + (isUnsynced ? ", but that server waits for a sync of its own" : "")
+        }
         let learning = firstPeer { $0.page?.hasLearned == false && isCurrent($0) }
         return learning.map { "the agent of node \($0) must read its server after a gap in a log" }
     }

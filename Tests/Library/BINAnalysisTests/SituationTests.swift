@@ -71,6 +71,13 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(try observed(situation("agent-repairs")).findings().filter { $0.severity > .notice } == [])
     }
 
+    @Test func `a server that waits for its sync needs it beside agents, too`() throws {
+        var cluster = try observed(situation("joining-drops-calls"))
+        cluster.isHealed = true
+        let finding = try #require(cluster.findings().first { $0.rule == "not-synced" })
+        #expect(!finding.remedy.contains("the agents heal"))
+    }
+
     @Test func `beside an agent that heals, no sync is advised`() throws {
         var cluster = try observed(situation("tag-active-twice"))
         #expect(cluster.findings().flatMap(\.commands).contains { $0.contains("cluster_sync") })

@@ -86,7 +86,10 @@ extension ObservedCluster {
     private func complete(_ finding: inout Finding, of rule: DiagnosticRule, after earlier: [Finding]) {
         if rule.needsRestart { finding.addToRemedy("A restart loses the phones and calls that no other node has.") }
         finding.evidence.sort { $0.time < $1.time }
-        if isHealed, finding.dropSyncs(because: "the agents heal the servers, if one runs on each host and is ready.") {
+        // Agents cannot read a server that still waits for its own sync.
+        if isHealed, finding.rule != "not-synced",
+            finding.dropSyncs(because: "the agents heal the servers, if one runs on each host and is ready.")
+        {
             finding.commands.append("opensips-bin status")
         }
         let obstacle = earlier.first { [place = finding.place] cause in
