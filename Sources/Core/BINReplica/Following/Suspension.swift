@@ -8,7 +8,7 @@ package struct Suspension: Sendable {
     private let aftermath: Duration
 
     /// - Parameters:
-    ///   - limit: the longest time between two ticks that is no pause.
+    ///   - limit: a longer time between two ticks counts as a pause.
     ///   - aftermath: how long a pause counts as recent. ``Backlog`` notices a delay within the default.
     package init(longerThan limit: Duration = .seconds(3), recentFor aftermath: Duration = .seconds(3)) {
         (self.limit, self.aftermath) = (limit, aftermath)

@@ -2,9 +2,11 @@ package import BINMessages
 import BINWire
 
 extension Contact {
+    var hasOnlyFlagNames: Bool { !record.branchFlagNames.isEmpty && record.branchFlags == 0 }
+    var hasOnlyFlagBits: Bool { record.branchFlagNames.isEmpty && record.branchFlags != 0 }
+
     /// Drops the branch flags if they lack the form that a layout needs: names, or else bits.
     package mutating func fitBranchFlags(toNames needsNames: Bool) {
-        let (hasNames, hasBits) = (!record.branchFlagNames.isEmpty, record.branchFlags != 0)
-        if hasNames != hasBits, hasNames != needsNames { branchFlags = BranchFlags() }
+        if needsNames ? hasOnlyFlagBits : hasOnlyFlagNames { branchFlags = BranchFlags() }
     }
 }

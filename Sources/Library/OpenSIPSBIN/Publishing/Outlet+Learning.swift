@@ -50,8 +50,3 @@ extension Outlet {
             "the servers name phones \(form), and will not find '\(aor.printable)': write the AoR as sip:USER@DOMAIN")
     }
 }
-
-extension Contact {
-    var hasOnlyFlagNames: Bool { !record.branchFlagNames.isEmpty && record.branchFlags == 0 }
-    var hasOnlyFlagBits: Bool { record.branchFlagNames.isEmpty && record.branchFlags != 0 }
-}

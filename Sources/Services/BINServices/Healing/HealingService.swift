@@ -223,7 +223,7 @@ final class HealingService: Sendable {
                 await member.abandonTransfer(to: place.node)
                 try await thread.act { healer, _ in healer.noteDifference() }
             }
-            // A protected call is already in the copy. Otherwise each new call would cost the server a sync.
+            // Noting a repair costs the server a sync. Protected calls need none, because the copy has them.
             if repairs.contains(where: { $0.reason != .protected }) { own.logs.noteRepairs() }
             notices.note(repairs, at: thread.clock.now)
         }
