@@ -47,6 +47,7 @@ extension AgentMessage {
                 [
                     ("kind", .string(search.kind.rawValue)), ("text", .string(search.text)),
                     ("user", .bool(search.isUser)), ("after", .of(hash: search.after)), ("limit", .of(search.limit)),
+                    ("bits", .bool(search.readsFlagBits)),
                 ]
             )
         case .found(let found):
@@ -98,12 +99,12 @@ extension AgentMessage {
             guard let limit = object["limit"]?.int32.map(Int.init), RecordSearch.limits.contains(limit) else {
                 throw .malformed
             }
-            return kind.map {
-                .search(
-                    RecordSearch(
-                        $0, text: object.text(of: "text"), isUser: object["user"] == .bool(true),
-                        after: object["after"]?.hash, limit: limit))
-            }
+            guard let kind else { return nil }
+            var search = RecordSearch(
+                kind, text: object.text(of: "text"), isUser: object["user"] == .bool(true),
+                after: object["after"]?.hash, limit: limit)
+            search.readsFlagBits = object["bits"] == .bool(true)
+            return .search(search)
         case "found":
             var found = FoundRecords()
             (found.packets, found.next) = (Array(rest), object["next"]?.hash)

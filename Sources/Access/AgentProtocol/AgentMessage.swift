@@ -64,6 +64,8 @@ package struct RecordSearch: Hashable, Sendable {
     package var after: UInt64?
     /// The largest number of addresses of record or Call-IDs.
     package var limit: Int
+    /// Whether the caller can read contacts with branch flags as bits. Earlier versions cannot.
+    package var readsFlagBits = true
 
     package static let limits = 1...1000
 

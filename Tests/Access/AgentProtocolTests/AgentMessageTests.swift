@@ -24,9 +24,11 @@ import Testing
         #expect(
             try decode(#""type":"compared","ranges":[null,{"records":[["1f","alice"]]}]"#)
                 == .compared([.equal, .entries([.init(hash: 31, name: "alice")])]))
-        #expect(
-            try decode(#""type":"search","kind":"dialog","text":"a","user":false,"after":"10","limit":5"#)
-                == .search(RecordSearch(.dialog, text: "a", after: 16, limit: 5)))
+        var search = RecordSearch(.dialog, text: "a", after: 16, limit: 5)
+        let members = #""type":"search","kind":"dialog","text":"a","user":false,"after":"10","limit":5"#
+        #expect(try decode(members + #","bits":true"#) == .search(search))
+        search.readsFlagBits = false
+        #expect(try decode(members) == .search(search))
         var found = FoundRecords()
         (found.packets, found.next, found.isComplete) = ([10, 80], 16, true)
         #expect(try decode(#""type":"found","next":"10","complete":true"#, then: "\nP") == .found(found))

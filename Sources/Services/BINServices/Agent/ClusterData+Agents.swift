@@ -35,7 +35,8 @@ extension ClusterData {
         var found = FoundRecords()
         guard let node = nodes.first else { return found }
         let isContact = search.kind == .contact
-        found.hasFlagBits = isContact && ReplicationLayouts(server ?? .newest).contact?.hasFlagNames == false
+        found.hasFlagBits =
+            isContact && search.readsFlagBits && ReplicationLayouts(server ?? .newest).contact?.hasFlagNames == false
         let (release, hasFlagNames) = (found.release, !found.hasFlagBits)
         var contents = try ChunkContents(for: release)
         var packer = try SyncPacker(
