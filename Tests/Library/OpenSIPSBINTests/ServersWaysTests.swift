@@ -43,8 +43,12 @@ import Testing
         (named.branchFlags, numbered.branchFlags) = (BranchFlags(names: ["NAT"]), BranchFlags(bits: 4))
         try await TestCluster.run(servers: 2, release: release) { [named, numbered] servers in
             try await servers.join(options: patient) { cluster in
-                let isAccepted = (try? await cluster.publish(named)) != nil
-                #expect(isAccepted == (release >= Release(3, 6, 0)))
+                let isAccepted = release >= Release(3, 6, 0)
+                if isAccepted {
+                    try await cluster.publish(named)
+                } else {
+                    await #expect(throws: ClusterError.self) { try await cluster.publish(named) }
+                }
                 for server: Int32 in [1, 2] where isAccepted {
                     guard case .contact(let stored)? = servers.records(of: .contact, on: server).first else {
                         return #expect(Bool(false), "server \(server) lacks the contact")
@@ -53,6 +57,24 @@ import Testing
                 }
                 try await cluster.publish(numbered)
                 #expect(servers.contacts(of: "numbered").count == 1)
+            }
+        }
+    }
+
+    @Test func `the first contact with branch flags waits for a broken link`() async throws {
+        var named = phone("named")
+        named.branchFlags = BranchFlags(names: ["NAT"])
+        try await TestCluster.run(release: Release(3, 6, 8)) { [named] servers in
+            try await servers.join(options: patient) { cluster in
+                // This reads the empty server, which does not show its release.
+                try await cluster.remove(phone("nobody"))
+                await servers.setReachable(false)
+                async let published: Void = cluster.publish(named)
+                // The program needs this long to give up the link and the first sync.
+                try await Task.sleep(for: .seconds(16))
+                await servers.setReachable(true)
+                try await published
+                #expect(servers.contacts(of: "named").map(\.branchFlags.names) == [["NAT"]])
             }
         }
     }

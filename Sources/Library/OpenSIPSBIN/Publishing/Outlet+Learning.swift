@@ -16,16 +16,25 @@ extension Outlet {
     /// Finds out which servers take branch flags by name, if a contact has only names (UL-52).
     func learnReleases(for contacts: [Contact]) async {
         guard let contact = contacts.first(where: \.hasOnlyFlagNames) else { return }
-        for receiver in receivers(of: .contact) where receiver.peer.isServer && receiver.peer.isLinked {
-            _ = try? await within(options.timeout) { try await self.learnRelease(of: receiver, with: contact) }
+        let unknown = receivers(of: .contact).filter { $0.peer.isServer && !knowsFlagForm(of: $0.peer.id) }
+        // Like the change itself, this waits for a link that is broken for a moment.
+        try? await deliver(to: unknown, skipsDown: true) { receiver in
+            _ = try await within(self.options.timeout) {
+                while (try? await self.learnRelease(of: receiver, with: contact)) == nil {
+                    try await Task.sleep(for: .milliseconds(500))
+                }
+            }
         }
+    }
+
+    private func knowsFlagForm(of id: Int32) -> Bool {
+        let possible = follower.act { $0.releases.possible(on: id).releases }
+        return Set(possible.map { ReplicationLayouts($0).contact?.hasFlagNames == true }).count <= 1
     }
 
     private func learnRelease(of receiver: Receiver, with contact: Contact) async throws {
         let id = receiver.peer.id
-        for attempt in 0..<4 {
-            let possible = follower.act { $0.releases.possible(on: id).releases }
-            guard Set(possible.map { ReplicationLayouts($0).contact?.hasFlagNames == true }).count > 1 else { return }
+        for attempt in 0..<4 where !knowsFlagForm(of: id) {
             if attempt == 1 {
                 // The sync of a server without records has no version. Its timer removes an AoR that stays empty.
                 let contact = contact.spellings(usesDomains: follower.act { $0.aorForms?.usesDomains })[0]
