@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Tests agents that heal. The arguments are those of busy.py. Run it as root in a network of its own, with nft.
+"""Tests agents that heal. The arguments are those of busy.py. Run it as root in a network of its own.
 
-The servers also need dispatcher, drouting, load_balancer and db_sqlite.
+It needs nft and tcpdump. The servers also need dispatcher, drouting, load_balancer and db_sqlite.
 """
 
 import contextlib
@@ -16,6 +16,7 @@ import sqlite3
 import struct
 import subprocess
 import sys
+import tempfile
 import time
 import unittest.mock
 import urllib.request
@@ -386,7 +387,16 @@ def a_large_server_completes_its_sync(cluster):
     restarted = cluster.servers[2]
     restarted.kill()
     restarted.start(seed=False)
-    wait("the server is synced", restarted.is_synced, 120)
+    # The agent must not request a list meanwhile: that would block the interface, which its repair needs.
+    command = ["tcpdump", "-i", "lo", "-nA", f"dst host {address(3)} and tcp dst port 8888"]
+    with tempfile.TemporaryFile() as output:
+        with subprocess.Popen(command, stdout=output, stderr=subprocess.DEVNULL) as capture:
+            time.sleep(25)
+            capture.terminate()
+        output.seek(0)
+        methods = set(re.findall(rb'"method":"([^"]*)"', output.read()))
+    assert methods and not methods & {b"ul_dump", b"usrloc:dump"}, methods
+    wait("the server is synced", restarted.is_synced, 95)
     wait("it has all phones", lambda: restarted.contact_count() >= count, 30)
 
 

@@ -13,6 +13,10 @@ import Testing
         #expect(isSafe ? obstacle == nil : obstacle?.contains("net.core.rmem_max=600000000") == true)
     }
 
+    @Test func `only a list of many contacts is long`() {
+        #expect([0, 2000, 2001, .max].map { SyncSize(contacts: $0).hasLongList } == [false, false, true, true])
+    }
+
     @Test func `only the callers of a very large server wait for each other`() {
         let waits = [0, 199_999, 200_000, 1_000_000, .max].map { SyncSize(contacts: $0).effort.components.seconds }
         #expect(waits == [0, 0, 2, 10, 10])

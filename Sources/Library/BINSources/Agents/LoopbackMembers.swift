@@ -64,8 +64,9 @@ package final class LoopbackMembers: SourceObserver {
     private let answers = AsyncStream.makeStream(of: Server.self, bufferingPolicy: .bufferingNewest(1))
     private let start = ContinuousClock.now
 
-    /// How long a list is put off for a sync.
-    private static let patience = Duration.seconds(15)
+    /// How long a list is put off for a sync. A server gives up its own sync after 15 seconds, and the healing then
+    /// completes that (HE-23). It needs the management interface for this, which a long list would block.
+    private static let patience = (short: Duration.seconds(15), long: Duration.seconds(60))
 
     package init(_ choice: LoopbackRow.Choice, tap: Tap? = nil, prepare: @escaping Preparation) {
         (self.choice, self.tap, self.prepare) = (choice, tap, prepare)
@@ -127,7 +128,9 @@ package final class LoopbackMembers: SourceObserver {
         guard let (cluster, seat) = seat(sharing: kind), seat.failure == nil else { return .list }
         if kind == .contact, let reason = seat.member?.source.syncObstacle { return .wait(ClusterGap(reason)) }
         if canSync(kind) { return .sync }
-        guard uptime - (seat.settledAt[kind] ?? .zero) < Self.patience else { return .list }
+        let delaysHealing = kind == .contact && tap != nil && state.act { $0.size.hasLongList }
+        let patience = delaysHealing ? Self.patience.long : Self.patience.short
+        guard uptime - (seat.settledAt[kind] ?? .zero) < patience else { return .list }
         return .wait(ClusterGap(obstacle(in: cluster) ?? "the server has not synced its \(kind)s"))
     }
 

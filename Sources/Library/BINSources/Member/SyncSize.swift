@@ -6,6 +6,8 @@ struct SyncSize: Sendable {
     let effort: Duration
     /// Why the sync could break the links of the server, as a phrase after "because"; nil if it is safe.
     let obstacle: String?
+    /// Whether a list of the contacts would block the management interface for a noticeable time.
+    let hasLongList: Bool
 
     /// The bytes of a usual contact with its address of record, and those that the queue of a server and the sockets hold by default.
     private static let bytes = (contact: 300, held: 42_000_000)
@@ -15,6 +17,7 @@ struct SyncSize: Sendable {
     ///   - buffer: the bytes that the kernel can hold. Evaluated only for a large server, because that opens a socket.
     init(contacts: Int = 0, buffer: @autoclosure () -> Int = ReceiveBuffer.available) {
         effort = .seconds(min(contacts / 200_000 * 2, 10))
+        hasLongList = contacts > 2000
         let safe = Self.bytes.held / Self.bytes.contact
         let isSafe = contacts <= safe || contacts <= safe + buffer() / Self.bytes.contact
         let reason =
