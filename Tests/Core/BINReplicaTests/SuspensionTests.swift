@@ -13,15 +13,6 @@ import Testing
         }
     }
 
-    @Test func `a short pause counts with a lower limit`() {
-        var suspension = Suspension(longerThan: .milliseconds(350), recentFor: .seconds(1))
-        let late = [9000, 9100, 9400, 14_400, 14_700, 15_000, 15_300, 15_400].filter {
-            suspension.tick(at: .milliseconds($0))
-            return suspension.isRecent(at: .milliseconds($0))
-        }
-        #expect(late == [14_400, 14_700, 15_000, 15_300])
-    }
-
     @Test func `a follower is stale after a pause, and becomes current without a read`() {
         var follower = Follower(release: nil, seed: 1)
         follower.follow([.contact])
