@@ -331,11 +331,15 @@ def a_file_restores_servers_without_a_seed(cluster):
 
 
 def a_request_that_crosses_the_end_of_an_offer_is_served(cluster):
-    assert any(cross_the_end_of_an_offer(cluster) for _ in range(3)), "the request was always delayed for too long"
+    assert any(cross_the_end_of_an_offer(cluster) for _ in range(3)), "the request never came at the right time"
 
 
 def cross_the_end_of_an_offer(cluster):
-    """Returns False if the delay has broken the link, because the first server started slowly."""
+    """Returns False if a server started so slowly that the offer ended first, or that the delay broke the link."""
+    def second_has_asked():
+        request = f"Sent sync request for capability '{CAPABILITY}' to node {MEMBER}".encode()
+        return request in Path(second.log.name).read_bytes()[start:]
+
     def link_broke():
         events = map(json.loads, mirror.text(mirror.output).split("\n")[:-1])
         states = [e["state"] for e in events if e["event"] == "link" and e["node"] == 2 and e["time"] > began]
@@ -363,12 +367,16 @@ def cross_the_end_of_an_offer(cluster):
         second.start(seed=False)
         time.sleep(0.2)
         first.start(seed=False)
-        request = f"Sent sync request for capability '{CAPABILITY}' to node {MEMBER}".encode()
-        wait("the second server asks the mirror", lambda: request in Path(second.log.name).read_bytes()[start:])
+        wait("a server asks the mirror", lambda: second_has_asked() or first.is_synced())
+        if not second_has_asked():
+            return False
+        requested = time.time()
         # After three seconds, the mirror would give up the connection with the delayed request.
         wait("the first server is synced", first.is_synced)
         time.sleep(0.3)
-    wait("the second server is synced", lambda: second.is_synced() or link_broke(), 30)
+    # After 1.4 seconds, TCP repeats the request too late. The log shows it with some delay.
+    was_slow = time.time() - requested > 1
+    wait("the second server is synced", lambda: second.is_synced() or was_slow and link_broke(), 30)
     is_served = second.is_synced()
     assert not is_served or second.contacts() == expected
     cluster.kill()
