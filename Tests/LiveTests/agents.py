@@ -106,8 +106,8 @@ def prepare(cluster, settings="", edit=lambda text: text):
     cluster.settle_syncs()
     cluster.phones = Phones()
     Path(cluster.directory, "key").write_text(os.urandom(32).hex())
-    library.traffic(cluster.phones, random.Random(1), 2, NODES)
     free_second_cluster(cluster)
+    library.traffic(cluster.phones, random.Random(1), 2, NODES)
     agents = [start(cluster, node, settings if node == 1 else "") for node in NODES]
     wait_for_health(cluster)
     return agents
