@@ -237,11 +237,17 @@ def a_vanished_server_is_not_called_up(cluster):
 
 def a_sync_between_servers_reaches_the_copies(cluster):
     phones = cluster.begin()
+    start = Path(cluster.servers[1].log.name).stat().st_size
     with library.firewall(address(2), "reject with tcp reset", node=1):
         phones.register(2, "missed")
         time.sleep(1)
     library.free_links(cluster)
     tools = [cluster.watch(), cluster.watch(*NAMED)]
+    wait("the member is current", lambda: None in marks(tools[1]), 30)
+    # If its first request gets lost, the member reads the other server, which has the phone.
+    if f"'{live.CAPABILITY}' from node {MEMBER}".encode() in Path(cluster.servers[1].log.name).read_bytes()[start:]:
+        tools.pop().stop()
+        tools.append(cluster.watch(*NAMED))
     for tool in tools:
         expect(tool, set())
     time.sleep(3)
