@@ -374,7 +374,7 @@ def cross_the_end_of_an_offer(cluster):
         # After three seconds, the mirror would give up the connection with the delayed request.
         wait("the first server is synced", first.is_synced)
         time.sleep(0.3)
-    # After 1.4 seconds, TCP repeats the request too late. The log shows it with some delay.
+    # TCP repeats a request too late if it is held for 1.4 seconds. The limit is lower, because `requested` lags.
     was_slow = time.time() - requested > 1
     wait("the second server is synced", lambda: second.is_synced() or was_slow and link_broke(), 30)
     is_served = second.is_synced()
