@@ -16,7 +16,6 @@ import sqlite3
 import struct
 import subprocess
 import sys
-import tempfile
 import time
 import unittest.mock
 import urllib.request
@@ -388,13 +387,9 @@ def a_large_server_completes_its_sync(cluster):
     restarted.kill()
     restarted.start(seed=False)
     # The agent must not request a list meanwhile: that would block the interface, which its repair needs.
-    command = ["tcpdump", "-i", "lo", "-nA", f"dst host {address(3)} and tcp dst port 8888"]
-    with tempfile.TemporaryFile() as output:
-        with subprocess.Popen(command, stdout=output, stderr=subprocess.DEVNULL) as capture:
-            time.sleep(25)
-            capture.terminate()
-        output.seek(0)
-        methods = set(re.findall(rb'"method":"([^"]*)"', output.read()))
+    with library.capture(cluster, f"dst host {address(3)} and tcp dst port 8888") as file:
+        time.sleep(25)
+    methods = set(re.findall(rb'"method":"([^"]*)"', Path(file).read_bytes()))
     assert methods and not methods & {b"ul_dump", b"usrloc:dump"}, methods
     wait("the server is synced", restarted.is_synced, 95)
     wait("it has all phones", lambda: restarted.contact_count() >= count, 30)

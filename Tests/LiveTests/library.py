@@ -104,6 +104,19 @@ def filtered(rules):
         subprocess.run(["nft", "delete table ip live"], check=True)
 
 
+@contextlib.contextmanager
+def capture(cluster, frames="port 5555"):
+    """Yields the file into which tcpdump records."""
+    file = f"{cluster.directory}/{cluster.user()}.pcap"
+    command = ["tcpdump", "-i", "lo", "-Z", "root", "-U", "--immediate-mode", "-w", file, frames]
+    with subprocess.Popen(command, stderr=subprocess.PIPE) as recorder:
+        try:
+            recorder.stderr.readline()
+            yield file
+        finally:
+            recorder.terminate()
+
+
 def restart(cluster, dice, server):
     other = cluster.servers[2 - server.node]
     time.sleep(0.5)

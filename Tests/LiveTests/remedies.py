@@ -70,18 +70,6 @@ class Cluster(busy.Cluster):
                 assert done.returncode == 0 and "ERROR" not in done.stdout + done.stderr, f"{command}: {done}"
 
 
-@contextlib.contextmanager
-def capture(cluster):
-    file = f"{cluster.directory}/{cluster.user()}.pcap"
-    command = ["tcpdump", "-i", "lo", "-Z", "root", "-U", "--immediate-mode", "-w", file, "port 5555"]
-    with subprocess.Popen(command, stderr=subprocess.PIPE) as recorder:
-        try:
-            recorder.stderr.readline()
-            yield file
-        finally:
-            recorder.terminate()
-
-
 def a_tag_without_owner_gets_one(cluster):
     cluster.begin('modparam("clusterer", "sharing_tag", "it\'s/1=backup")')
     cluster.cure("tag-active-nowhere", 2)
@@ -101,7 +89,7 @@ def a_node_gets_the_phones_that_it_missed(cluster):
 def a_disabled_capability_is_enabled(cluster):
     phones = cluster.begin()
     time.sleep(6)
-    with capture(cluster) as file:
+    with library.capture(cluster) as file:
         cluster.servers[1].ask("clusterer_set_cap_status", cluster_id=1, capability=CAPABILITY, status=0)
         phones.register(1, cluster.user())
         time.sleep(10)
@@ -111,7 +99,7 @@ def a_disabled_capability_is_enabled(cluster):
 
 def recorded(cluster, seconds):
     """Returns a capture in which node 1 gets new phones all the time."""
-    with capture(cluster) as file:
+    with library.capture(cluster) as file:
         for _ in range(seconds * 2):
             cluster.phones.register(1, cluster.user())
             time.sleep(0.5)
@@ -120,7 +108,7 @@ def recorded(cluster, seconds):
 
 def a_disabled_node_is_enabled(cluster):
     phones = cluster.begin()
-    with capture(cluster) as file:
+    with library.capture(cluster) as file:
         phones.register(2, cluster.user())
         cluster.servers[1].ask("clusterer_set_status", cluster_id=1, status=0)
         recorded(cluster, 24)
@@ -159,7 +147,7 @@ def a_missing_row_is_added(cluster):
     cluster.servers[0].ask("clusterer_reload")
     assert "ADDRESS" not in cluster.findings(*busy.BOTH, "--seconds", "12")["half-configured-node"]["remedy"]
     cluster.servers[1].kill()
-    with capture(cluster) as file:
+    with library.capture(cluster) as file:
         cluster.servers[1].start()
         time.sleep(8)
     cluster.cure("half-configured-node", 1, file, ending=lambda: [*busy.BOTH, "--seconds", "12"])
@@ -168,7 +156,7 @@ def a_missing_row_is_added(cluster):
 
 
 def a_node_that_left_for_good_is_removed(cluster):
-    with capture(cluster) as file:
+    with library.capture(cluster) as file:
         cluster.begin('modparam("clusterer", "node_timeout", 2)')
         time.sleep(8)
     assert cluster.servers[0].link(MEMBER)
