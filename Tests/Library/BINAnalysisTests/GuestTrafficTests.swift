@@ -29,6 +29,23 @@ import Testing
         #expect(observer.roles[1] == .server && (observer.roles[9] == .server) == (receiver == 2))
     }
 
+    @Test(arguments: [IPAddress(127, 0, 0, 1), IPAddress(192, 0, 2, 3)])
+    mutating func `the PONG with which an agent frees a link claims no node id`(sender: IPAddress) throws {
+        var pong = Pong()
+        (pong.origin.cluster, pong.origin.source) = (1, 2)
+        let layout = try #require(ReplicationLayouts(.newest).sync)
+        let routing = Routing(cluster: 1, source: 2, destination: 1)
+        let packet = try #require(pong.packet(in: layout, texts: [], routing: routing))
+        let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        for (step, source) in try [host(2), sender, host(2)].enumerated() {
+            let origin = try PacketOrigin(
+                time: CaptureTime.now.adding(seconds: Double(4 * step)), transport: .tcp,
+                source: IPEndpoint(source, port: UInt16(40000 + step)), destination: IPEndpoint(host(1), port: 5555))
+            observer.receive(packet.span.bytes, header, from: origin)
+        }
+        #expect(observer.claims.shared.map(\.node) == (sender.isLoopback ? [] : [2]))
+    }
+
     @Test(arguments: [ObservedCluster.Role.observer, .server])
     mutating func `a guest at the address of a server is no detour`(role: ObservedCluster.Role) throws {
         observer.located[try host(1)] = 7

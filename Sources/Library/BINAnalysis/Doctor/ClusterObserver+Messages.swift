@@ -66,7 +66,10 @@ extension ClusterObserver {
         if located[context.origin.source.address] == nil, located.count < ClusterObserver.limit {
             located[context.origin.source.address] = context.node
         }
-        claims.note(context.node, in: context.cluster, isPing: kind == .ping, context.origin)
+        // An agent frees a stuck link with a PONG in the name of the peer (HE-29).
+        if kind == .ping || !context.origin.mayBeFromAgent {
+            claims.note(context.node, in: context.cluster, isPing: kind == .ping, context.origin)
+        }
         if kind == .ping {
             let (source, destination) = (context.origin.source, context.origin.destination)
             if context.origin.transport == .tcp, ports.count < 64 { ports.insert(destination.port) }
