@@ -152,7 +152,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
             if roles[node] != .server, !isSignalToGuest(by: node, from: origin.source.address) {
                 note(.server, of: node)
             }
-            links.change(route) { $0?.data.add(origin.time) }
+            links.change(route) { $0?.noteData(at: origin.time) }
         }
         let context = Context(
             cluster: cluster, node: node, candidate: message, origin: origin, destination: destination)
@@ -290,6 +290,11 @@ public struct ClusterObserver: CollectingSink, Sendable {
 }
 
 extension ObservedLink {
+    fileprivate mutating func noteData(at time: CaptureTime) {
+        if !hasFlow(at: time) { flowStart = time }
+        data.add(time)
+    }
+
     /// Notes the port to which data go.
     fileprivate mutating func notePort(_ number: UInt16) {
         if data != nil { port = number }

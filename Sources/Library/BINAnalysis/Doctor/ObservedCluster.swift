@@ -275,12 +275,17 @@ public struct ObservedLink: Sendable {
     /// The packets of modules, and the port to which the latest one went.
     var data: Attempts?
     var port: UInt16?
+    /// The first packet of a module since the latest time without a flow.
+    var flowStart: CaptureTime?
     /// Whether the capture has frames in the opposite direction of a connection, such as acknowledgements.
     var hasReturnFrames = false
     var packets = 0
 
     /// The PINGs without a PONG, if they are more than a restart or a lost packet explains.
     var lastingUnanswered: Attempts? { unanswered.flatMap { $0.count > 2 && $0.duration > 1.5 ? $0 : nil } }
+
+    /// Returns whether a module has sent a packet within the ten seconds before `time`.
+    func hasFlow(at time: CaptureTime) -> Bool { data.map { time.seconds(since: $0.last) < 10 } ?? false }
 
     /// Returns whether a PONG is overdue. A sender whose data flow on has not missed it.
     func missesPong(at end: CaptureTime) -> Bool {

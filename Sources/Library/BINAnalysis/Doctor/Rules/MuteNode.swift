@@ -14,7 +14,7 @@ extension DiagnosticRule {
             The node drops the changes of the others, and they do not get its own. Enable it, and then sync the contacts.
             """
     ) { cluster in
-        let all = cluster.silentDirections
+        let all = cluster.silentDirections.filter { cluster.hasLastingFlow($0.pair.reversed, in: $0.cluster) }
         let silences = all.filter { one in
             cluster.wouldShow(one.pair) || all.contains { $0.pair.from == one.pair.from && $0.pair.to != one.pair.to }
         }
@@ -40,6 +40,9 @@ extension DiagnosticRule {
 }
 
 extension ObservedCluster {
+    /// In seconds.
+    private static let silenceLimit = 20.0
+
     /// The directions without a packet for 20 seconds, in which the opposite direction delivered data.
     var silentDirections: [(cluster: Int32, pair: NodePair, since: CaptureTime)] {
         allLinks.compactMap { number, pair, link in
@@ -49,9 +52,15 @@ extension ObservedCluster {
             else { return nil }
             let signs = [lastPacket(back), (detours[back] ?? nil)?.last, coverage.lastHoles[back.from]]
             let since = signs.compactMap { $0 }.reduce(data.first, max)
-            return data.last.seconds(since: since) > 20 && end.seconds(since: data.last) < 10
+            return data.last.seconds(since: since) > Self.silenceLimit && link.hasFlow(at: end)
                 ? (number, back, since) : nil
         }
+    }
+
+    /// Returns whether the receiver has had time to answer. After a cut or a restart, one direction returns first.
+    fileprivate func hasLastingFlow(_ pair: NodePair, in cluster: Int32) -> Bool {
+        guard let link = links[cluster]?[pair], let start = link.flowStart, let data = link.data else { return false }
+        return data.last.seconds(since: start) > Self.silenceLimit
     }
 
     /// Returns whether the filter of the capture passes a direction. Nodes can listen on different ports.
