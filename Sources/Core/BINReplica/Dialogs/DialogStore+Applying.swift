@@ -56,7 +56,14 @@ extension DialogStore {
     }
 
     private func serial(callID: Text, hashID: Int32, _ message: borrowing DialogMessage) -> UInt64? {
-        serialsByID[UInt64(bucket(message.bytes(callID))) << 32 | UInt64(UInt32(bitPattern: hashID))]
+        let found = serialsByID[UInt64(bucket(message.bytes(callID))) << 32 | UInt64(UInt32(bitPattern: hashID))]
+        guard keepsTwins else { return found }
+        return serialsByCallID[message.array(callID)]?.last { dialogs[$0]?.state.hashID == hashID } ?? found
+    }
+
+    /// Returns whether a dialog that was found by its id belongs to another call, and may stay beside this one.
+    private func isTwin(_ serial: UInt64, of callID: Text, _ message: borrowing DialogMessage) -> Bool {
+        keepsTwins && serialsByCallID[message.array(callID)]?.contains(serial) != true
     }
 
     // MARK: Created and updated
@@ -68,7 +75,8 @@ extension DialogStore {
         removed.removeAll(keepingCapacity: true)
         let found = find(
             callID: state.callID, state.fromTag, state.toTag, hashID: state.hashID, message)
-        if let found {
+        // A server drops the change that would create a twin, but a sync shows what it really has.
+        if let found, !(isChunk && isTwin(found, of: state.callID, message)) {
             if !isChunk, dialogs[found]?.listing != nil { return apply(updated: state, message, &changes) }
             if isChunk { dialogs[found]?.isSynced = true }
             return changes.ignore(.dialog(DialogHandle(serial: found)), .knownDialog)

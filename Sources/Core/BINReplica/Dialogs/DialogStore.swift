@@ -6,6 +6,8 @@ public struct DialogStore: Sendable {
     public let rules: DialogRules
     public let limits: DialogLimits
     let sockets: NodeSockets
+    /// See ``ReplicaConfiguration/keepsDialogTwins``.
+    var keepsTwins = false
 
     var dialogs: [UInt64: Dialog] = [:]
     var serialsByCallID: [[UInt8]: [UInt64]] = [:]
@@ -81,7 +83,8 @@ public struct DialogStore: Sendable {
         let callID = Array(dialog.bytes(dialog.state.callID))
         serialsByCallID[callID]?.removeAll { $0 == serial }
         if serialsByCallID[callID]?.isEmpty == true { serialsByCallID[callID] = nil }
-        if serialsByID[dialog.id] == serial { serialsByID[dialog.id] = nil }
+        // A repeated packet about this dialog must not hit its twin.
+        if keepsTwins || serialsByID[dialog.id] == serial { serialsByID[dialog.id] = nil }
         bytes -= dialog.size
         count(dialog.links, by: -1)
         removed[serial] = dialog

@@ -39,6 +39,7 @@ extension ReplicaConfiguration {
     package static func exact(_ release: Release) -> ReplicaConfiguration {
         var rules = ReplicaConfiguration(release: release, seed: commonSeed)
         rules.hasStrictContacts = true
+        rules.keepsDialogTwins = true
         rules.refusesOtherVersions = false
         return rules
     }

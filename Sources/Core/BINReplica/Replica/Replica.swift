@@ -12,6 +12,8 @@ public struct ReplicaConfiguration: Sendable {
     /// Whether a later change restores a deleted contact in strict mode, even without a higher CSeq. Servers do that, too.
     /// If true, the changes of each sender must arrive in order.
     package var restoresContacts = false
+    /// Whether a sync may have several dialogs with one id, as that of a repaired server can (DL-40, HE-14).
+    package var keepsDialogTwins = false
     /// The source of contact ids; nil to follow the rule of the release.
     public var contactIDs: ContactRules.ContactIDs?
     /// How the node finds the contact of a packet (parameter `matching_mode`).
@@ -92,6 +94,7 @@ public struct Replica: Sendable {
         dialogs = DialogStore(
             DialogRules(release, buckets: configuration.dialogBuckets), limits: configuration.dialogLimits,
             sockets: configuration.sockets)
+        dialogs.keepsTwins = configuration.keepsDialogTwins
         profiles = ProfileStore(
             configuration.profiles, release: release, limits: configuration.profileLimits, seed: configuration.seed)
         pipes = PipeStore(release: release, parameters: configuration.pipeParameters, seed: configuration.seed)
