@@ -12,7 +12,7 @@ public struct ReplicaConfiguration: Sendable {
     /// Whether a later change restores a deleted contact in strict mode, even without a higher CSeq. Servers do that, too.
     /// If true, the changes of each sender must arrive in order.
     package var restoresContacts = false
-    /// Whether a sync may have several dialogs with one id, as that of a repaired server can (DL-40, HE-14).
+    /// Whether to keep twins from a sync: dialogs of different calls with one id. Repairs create them (DL-40, HE-14).
     package var keepsDialogTwins = false
     /// The source of contact ids; nil to follow the rule of the release.
     public var contactIDs: ContactRules.ContactIDs?

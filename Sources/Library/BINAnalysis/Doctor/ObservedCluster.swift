@@ -275,7 +275,7 @@ public struct ObservedLink: Sendable {
     /// The packets of modules, and the port to which the latest one went.
     var data: Attempts?
     var port: UInt16?
-    /// The first packet of a module since the latest time without a flow.
+    /// The time at which the packets of modules began, or resumed after a pause of at least ten seconds.
     var flowStart: CaptureTime?
     /// Whether the capture has frames in the opposite direction of a connection, such as acknowledgements.
     var hasReturnFrames = false

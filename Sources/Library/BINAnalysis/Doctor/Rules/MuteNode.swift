@@ -40,7 +40,7 @@ extension DiagnosticRule {
 }
 
 extension ObservedCluster {
-    /// In seconds.
+    /// The number of seconds for which a working node may send nothing.
     private static let silenceLimit = 20.0
 
     /// The directions without a packet for 20 seconds, in which the opposite direction delivered data.
