@@ -53,7 +53,7 @@ extension Healer {
         page.link.breaks &+= wrongRemovals
         page.tags = hasLearned && !memory.isRestoring ? sharedTags.sorted() : []
         page.takenTags = isListening && !isPaused ? takenTags : [:]
-        if request.run != run || request.announcement != announcement.number, let packet = announcement.packet {
+        if let packet = announcement.packet(after: request.run == run ? request.announcement : nil) {
             page.announcements = [packet]
         }
         let (start, sources) = request.run == run ? (request.next, request.heard) : (0, [])

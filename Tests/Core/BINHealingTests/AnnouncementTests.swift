@@ -23,12 +23,16 @@ import Testing
         pair.run(1)
     }
 
+    private func decode(_ packet: [UInt8]) throws -> CapabilityUpdate {
+        let bytes = packet.span.bytes
+        let body = try OpenedPacket(bytes, PacketHeader(datagram: bytes, framing: .v2_3)).body
+        return try CapabilityUpdate(decoding: bytes, range: body, in: layout)
+    }
+
     /// Returns the number, the time and the states of each update that has reached server 2.
     private func passed(_ pair: Pair) throws -> [String] {
         try pair.passed.map { packet in
-            let bytes = packet.span.bytes
-            let body = try OpenedPacket(bytes, PacketHeader(datagram: bytes, framing: .v2_3)).body
-            let update = try CapabilityUpdate(decoding: bytes, range: body, in: layout)
+            let update = try decode(packet)
             #expect(update.requiresReply == 1 && update.origin.source == 1 && update.nodes.map(\.node) == [1])
             let states = update.nodes.flatMap(\.capabilities).map {
                 "\(String(wire: Array(packet[$0.capability.range])))=\($0.state)"
@@ -46,16 +50,28 @@ import Testing
             try passed(pair) == ["0 500 calls=0 phones=0", "0 501 calls=0 phones=1", "0 502 calls=1 phones=1"])
     }
 
-    @Test(arguments: [(6, 1), (7, 26)])
-    func `many servers do not flood number 0`(peers: Int32, length: Int) throws {
+    @Test(arguments: [(6, [1, 2]), (7, [26, 26])] as [(Int32, [Int])])
+    func `the path marks repetitions, and keeps many servers from flooding`(peers: Int32, lengths: [Int]) throws {
         var pair = Pair()
-        let (links, now) = (Dictionary(uniqueKeysWithValues: (2...peers + 1).map { ($0, ServerLink(.none)) }), pair.now)
-        pair.agents[0]?.tick(links: links, serverStart: pair.starts[0], at: now)
-        try announce(0, ["phones": 0], in: &pair)
-        let bytes = try #require(pair.passed.first)
-        let body = try OpenedPacket(bytes.span.bytes, PacketHeader(datagram: bytes.span.bytes, framing: .v2_3)).body
-        let update = try CapabilityUpdate(decoding: bytes.span.bytes, range: body, in: layout)
-        #expect(update.path.nodes == Array(repeating: 1, count: length))
+        let links = Dictionary(uniqueKeysWithValues: (2...peers + 1).map { ($0, ServerLink(.none)) })
+        for number in Int32(0)...1 {
+            let now = pair.now
+            pair.agents[0]?.tick(links: links, serverStart: pair.starts[0], at: now)
+            try announce(number, ["phones": number], in: &pair)
+        }
+        #expect(try pair.passed.map { try decode($0).path.nodes } == lengths.map { Array(repeating: 1, count: $0) })
+    }
+
+    @Test func `a reader gets one unmarked update for each restart, even if it misses the first`() throws {
+        var pair = Pair()
+        for _ in 0..<2 {
+            pair.agentsAreLinked = false
+            try announce(0, ["phones": 0], in: &pair)
+            pair.agentsAreLinked = true
+            try announce(1, ["calls": 1], in: &pair)
+            try announce(2, ["phones": 1], in: &pair)
+        }
+        #expect(try pair.passed.map { try decode($0).path.nodes } == [[1], [1, 1], [1], [1, 1]])
     }
 
     @Test func `nothing is passed before number 0, which undoes no update that has overtaken it`() throws {
