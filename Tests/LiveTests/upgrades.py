@@ -141,6 +141,27 @@ def links_that_come_up_late_are_no_further_start(cluster):
     wait("the third start is a finding", loops, 30)
 
 
+def announcements_of_agents_are_no_further_start(cluster):
+    cluster.begin(settings="heal: on")
+    server = cluster.servers[1]
+    with library.capture(cluster) as file:
+        time.sleep(5)
+        for _ in range(3):
+            assert "restart-loop" not in [finding["rule"] for finding in status(cluster, 1)["findings"]]
+            # Inside the cut, only the agent gets the first update (HE-19).
+            with library.filtered(healing.CUT):
+                server.kill()
+                server.start(seed=False)
+                wait("the agent joins", lambda: server.link(members.ROW) == "Up", 60)
+                time.sleep(8)
+            cluster.settle()
+            cluster.settle_syncs()
+            time.sleep(10)
+    doctor = cluster.launch("doctor", file)
+    assert doctor.finish() == 3, doctor.text(doctor.errors)
+    assert "Node 2 starts again and again: 3 times" in doctor.text(doctor.output), doctor.text(doctor.output)
+
+
 def publish(cluster):
     contact = {"aor": cluster.user(), "contact": "sip:a@192.0.2.1", "lifetime": 600}
     url = f"http://{address(1)}:5580/v1/published"
@@ -231,4 +252,5 @@ if __name__ == "__main__":
     else:
         sys.exit(live.main(live.Cluster, [a_restore_counts_what_the_servers_keep]) | live.main(members.Cluster, [
             captures_follow_an_upgrade_and_a_rollback, members_publish_and_heal_after_an_upgrade_and_a_rollback,
-            a_slow_poll_lets_no_former_log_reach_an_upgraded_server, links_that_come_up_late_are_no_further_start]))
+            a_slow_poll_lets_no_former_log_reach_an_upgraded_server, links_that_come_up_late_are_no_further_start,
+            announcements_of_agents_are_no_further_start]))

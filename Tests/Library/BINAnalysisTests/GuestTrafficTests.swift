@@ -11,21 +11,11 @@ import Testing
 
     private func host(_ number: Int) throws -> IPAddress { try #require(IPAddress("192.0.2.\(number)")) }
 
-    private mutating func send(from source: Int32, to destination: Int32, hosts: (Int, Int)) throws {
-        var producer = try ReplicationProducer(
-            for: .newest, routing: Routing(cluster: 1, source: source, destination: destination))
-        let packet = try producer.insert(AoRRecord(AddressOfRecord("alice")))
-        let origin = try PacketOrigin(
-            time: .now, transport: .tcp, source: IPEndpoint(host(hosts.0), port: 40000),
-            destination: IPEndpoint(host(hosts.1), port: 5555))
-        try observer.receive(packet.span.bytes, PacketHeader(datagram: packet.span.bytes, framing: .v2_3), from: origin)
-    }
-
-    @Test(arguments: [Int32(2), 7])
-    mutating func `a change that is forwarded to a guest shows no server`(receiver: Int32) throws {
-        try send(from: 1, to: 2, hosts: (1, 2))
-        try send(from: 2, to: 1, hosts: (2, 1))
-        try send(from: 9, to: receiver, hosts: (1, Int(receiver)))
+    @Test(arguments: [UInt8(2), 7])
+    mutating func `a change that is forwarded to a guest shows no server`(receiver: UInt8) throws {
+        try observer.register(from: 1, to: 2, hosts: (1, 2))
+        try observer.register(from: 2, to: 1, hosts: (2, 1))
+        try observer.register(from: 9, to: receiver, hosts: (1, receiver))
         #expect(observer.roles[1] == .server && (observer.roles[9] == .server) == (receiver == 2))
     }
 
@@ -44,13 +34,25 @@ import Testing
             observer.receive(packet.span.bytes, header, from: origin)
         }
         #expect(observer.claims.shared.map(\.node) == (sender.isLoopback ? [] : [2]))
+        #expect(observer.node(at: sender) == (sender.isLoopback ? nil : 2))
+    }
+
+    @Test mutating func `the gossip of an agent is no sign of its server`() throws {
+        var sealed = GossipSealed()
+        (sealed.nonce, sealed.box) = (Text(0..<24), Text(24..<64))
+        let routing = Routing(cluster: 1, source: 1, destination: 2)
+        let packet = try #require(sealed.packet(in: .a, texts: Array(repeating: 7, count: 64), routing: routing))
+        try observer.register(from: 1, to: 2)
+        let sign = try #require(observer.cluster()?.nodes[1]?.lastSign)
+        try observer.receive(packet, hosts: (1, 2), at: 60)
+        #expect(observer.cluster()?.nodes[1]?.lastSign == sign)
     }
 
     @Test(arguments: [ObservedCluster.Role.observer, .server])
     mutating func `a guest at the address of a server is no detour`(role: ObservedCluster.Role) throws {
         observer.located[try host(1)] = 7
         observer.note(role, of: 7)
-        try send(from: 2, to: 1, hosts: (2, 1))
+        try observer.register(from: 2, to: 1, hosts: (2, 1))
         let detour = observer.detours[NodePair(2, 1)] ?? nil
         #expect((detour != nil) == (role == .server))
     }

@@ -31,6 +31,10 @@ import Testing
                 (topology.sequence, topology.timestamp) = (number, start + delay + number)
                 try receive(topology.packet(in: layout, texts: [], routing: routing), at: start + delay + 10 * index)
             }
+            // An agent repeats number 0, and node 2 floods it (HE-19).
+            var repeated = capabilities
+            (repeated.timestamp, repeated.path.nodes) = (start + 90, [1, 1, 2])
+            try receive(repeated.packet(in: layout, texts: [], routing: routing), at: start + 90)
         }
         #expect(observer.packets.nodes[1]?.starts == starts.map(time))
         #expect(observer.packets.nodes[1]?.updateCounters.count == 2)

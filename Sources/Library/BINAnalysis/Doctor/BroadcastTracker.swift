@@ -89,7 +89,7 @@ struct BroadcastTracker: Sendable {
 
     /// Records that a packet went directly from one node to another.
     mutating func noteContact(_ pair: NodePair, at time: CaptureTime) {
-        guard contacts[pair] != nil || contacts.count < ClusterObserver.limit else { return }
+        guard isWanted, contacts[pair] != nil || contacts.count < ClusterObserver.limit else { return }
         let previous = contacts[pair]?.latest ?? CaptureTime(nanosecondsSinceEpoch: .min)
         if previous < time.adding(seconds: -BroadcastTracker.shortestOutage) {
             if contacts[pair]?.pauses.count == 64 { contacts[pair]?.pauses.removeFirst() }

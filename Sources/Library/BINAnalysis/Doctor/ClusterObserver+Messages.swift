@@ -66,10 +66,7 @@ extension ClusterObserver {
         if located[context.origin.source.address] == nil, located.count < ClusterObserver.limit {
             located[context.origin.source.address] = context.node
         }
-        // An agent frees a stuck link with a PONG in the name of the peer (HE-29).
-        if kind == .ping || !context.origin.mayBeFromAgent {
-            claims.note(context.node, in: context.cluster, isPing: kind == .ping, context.origin)
-        }
+        claims.note(context.node, in: context.cluster, isPing: kind == .ping, context.origin)
         if kind == .ping {
             let (source, destination) = (context.origin.source, context.origin.destination)
             if context.origin.transport == .tcp, ports.count < 64 { ports.insert(destination.port) }
@@ -120,7 +117,10 @@ extension ClusterObserver {
         default:
             guard let update = decode(CapabilityUpdate.self, packet, context) else { return }
             (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
-            if timestamp > 0 { note(sequence: update.sequence, sentAt: timestamp, of: kind, context) }
+            // Agents repeat number 0 of a restarted server, and mark that in the path (HE-19).
+            if timestamp > 0, !update.path.nodes.starts(with: [context.node, context.node]) {
+                note(sequence: update.sequence, sentAt: timestamp, of: kind, context)
+            }
             readCapabilities(update, packet, context)
         }
         // A forwarded packet may be late.

@@ -117,6 +117,8 @@ public struct ClusterObserver: CollectingSink, Sendable {
     public init(release: Release? = nil) { capture = CaptureNodes(release: release) }
 
     mutating func apply(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        // Agents gossip with the ids of their servers, also while those are down.
+        guard !isGossip(bytes, header) else { return }
         guard !isRepair(bytes, header, from: origin) else { return hasRepairs = true }
         capture.receive(bytes, header, from: origin)
         noteSign(of: origin.source.address, at: origin.time)
@@ -143,7 +145,11 @@ public struct ClusterObserver: CollectingSink, Sendable {
         broadcasts.noteNode(node, in: cluster)
         let source = located[origin.source.address]
         let destination = located[origin.destination.address]
-        if let source, let destination { broadcasts.noteContact(NodePair(source, destination), at: origin.time) }
+        // A busy link has no PINGs to locate its nodes. Until it has, the packet itself names them.
+        let ends = capture.description.routing
+        if let from = source ?? ends?.source, let to = destination ?? ends?.destination {
+            broadcasts.noteContact(NodePair(from, to), at: origin.time)
+        }
         if let routing = capture.description.routing, source == nil || source == routing.source {
             noteRouting(routing, to: destination, at: origin.time)
         }
@@ -159,12 +165,22 @@ public struct ClusterObserver: CollectingSink, Sendable {
         read(packet, message.kind, context)
     }
 
+    private static let gossip = Array(GossipLayout.capability.utf8)
+
+    private func isGossip(_ bytes: RawSpan, _ header: PacketHeader) -> Bool {
+        guard let capability = try? header.capability.bytes(in: bytes) else { return false }
+        return capability.isEqual(Self.gossip)
+    }
+
     /// Returns whether an agent has written a packet to its server. Its layout and its sender tell nothing of a node (HE-14).
     private func isRepair(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) -> Bool {
-        guard origin.mayBeFromAgent,
-            let packet = try? OpenedPacket(bytes, header), !packet.belongsToCluster
+        guard origin.mayBeFromAgent, let packet = try? OpenedPacket(bytes, header) else { return false }
+        let sender = located[origin.source.address]
+        guard packet.belongsToCluster else { return sender.flatMap { roles[$0] } != .server }
+        // An agent frees a stuck link with a PONG in the name of the peer (HE-29).
+        guard packet.routing == nil, header.type == Pong.identity(in: .a)?.type, let node = packet.node, node != sender
         else { return false }
-        return located[origin.source.address].flatMap { roles[$0] } != .server
+        return isServer(node) || located.values.contains(node)
     }
 
     public mutating func ended(from origin: PacketOrigin) {

@@ -32,8 +32,8 @@ extension DiagnosticRule {
                 return counts.values.allSatisfy { $0.firstAboveZero == nil }
                     && cluster.servers.allSatisfy { counts[$0].map { $0.last.seconds(since: open) > 1 } == true }
             }
-            // An owner announces its tag when its links come up.
-            let sawStarts = cluster.servers.allSatisfy { id in
+            // An owner announces its tag when its links come up. A node that has fallen silent can be the owner.
+            let sawStarts = (cluster.silentDirections.map(\.pair.from) + cluster.servers).allSatisfy { id in
                 cluster.nodes[id]?.starts.last.map { !cluster.coverage.hasHole(from: id, after: $0) } == true
             }
             guard uncounted != nil || (sawStarts && cluster.servers.count > 1 && !cluster.coverage.isOneSided)
