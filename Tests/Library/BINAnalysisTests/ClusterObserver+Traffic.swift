@@ -3,12 +3,12 @@ import BINCapture
 import BINMessages
 import BINWire
 
-/// The host `n` has the address `192.0.2.n`.
+/// The host `n` has the address `192.0.2.n`. The sender 0 is an agent on loopback.
 extension ClusterObserver {
-    mutating func receive(_ packet: [UInt8], hosts: (UInt8, UInt8), at second: Int64) throws {
+    mutating func receive(_ packet: [UInt8], hosts: (UInt8, UInt8), port: UInt16 = 40000, at second: Int64) throws {
         let origin = PacketOrigin(
             time: CaptureTime(nanosecondsSinceEpoch: (1_800_000_000 + second) * 1_000_000_000), transport: .tcp,
-            source: IPEndpoint(IPAddress(192, 0, 2, hosts.0), port: 40000),
+            source: IPEndpoint(hosts.0 == 0 ? IPAddress(127, 0, 0, 1) : IPAddress(192, 0, 2, hosts.0), port: port),
             destination: IPEndpoint(IPAddress(192, 0, 2, hosts.1), port: 5555))
         try receive(packet.span.bytes, PacketHeader(datagram: packet.span.bytes, framing: .v2_3), from: origin)
     }

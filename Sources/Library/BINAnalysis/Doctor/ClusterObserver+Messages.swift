@@ -99,6 +99,7 @@ extension ClusterObserver {
             guard let update = decode(LinkStateUpdate.self, packet, context) else { return }
             (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
             mention(update.neighbour)
+            if update.state == 0 { endDetour(from: context.node, to: update.neighbour) }
             if update.state == 1, update.neighbour == context.destination, isDirect {
                 self.update(context.node) { $0.leftAt = context.time }
             }
@@ -108,6 +109,7 @@ extension ClusterObserver {
             if timestamp > 0 { note(sequence: update.sequence, sentAt: timestamp, of: kind, context) }
             for node in update.nodes {
                 mention(node.node, at: node.description.url.string(in: packet.bytes))
+                for peer in node.neighbours where node.node == context.node { endDetour(from: node.node, to: peer) }
                 // Nodes that have never run have the number -1 (CL-21). 2.3 has no time stamps, and no capabilities.
                 if timestamp > 0, node.sequence >= 0 || node.node == context.node { note(.observer, of: node.node) }
             }
@@ -116,8 +118,8 @@ extension ClusterObserver {
             mention(context.node, at: description.properties.url.string(in: packet.bytes))
         default:
             guard let update = decode(CapabilityUpdate.self, packet, context) else { return }
-            (timestamp, isDirect) = (update.timestamp, update.path.isDirect)
-            // Agents repeat number 0 of a restarted server, and mark that in the path (HE-19).
+            // Agents repeat number 0 of a restarted server with later times, and mark that in the path (HE-19).
+            (timestamp, isDirect) = (update.timestamp, update.path.isDirect && !context.origin.mayBeFromAgent)
             if timestamp > 0, !update.path.nodes.starts(with: [context.node, context.node]) {
                 note(sequence: update.sequence, sentAt: timestamp, of: kind, context)
             }
@@ -128,6 +130,23 @@ extension ClusterObserver {
         let offset = Double(timestamp) - Double(context.time.nanosecondsSinceEpoch) / 1e9
         // Packets can arrive late, but not early. So the greatest difference is the most accurate.
         update(context.node) { $0.clockOffset = max($0.clockOffset ?? offset, offset) }
+        // The connection of a server that has ended can still deliver old updates.
+        if offset > (nodes[context.node]?.clockOffset ?? offset) - 2 { noteRun(context) }
+    }
+
+    /// Notes that the sender of a fresh update has run for as long as it has used this connection.
+    private mutating func noteRun(_ context: Context) {
+        let route = Route(from: context.origin.source.address, to: context.origin.destination.address)
+        guard context.origin.source.port != 0, node(at: route.from) == context.node,
+            let since = links[ClusterRoute(cluster: context.cluster, route: route)]?.connection?.since
+        else { return }
+        update(context.node) { $0.runs.note(from: since, to: context.time) }
+    }
+
+    /// Ends a detour when its link is up again. A third host does not see the direct packets.
+    private mutating func endDetour(from node: Int32, to neighbour: Int32) {
+        let pair = NodePair(node, neighbour)
+        if detours.has(pair) { detours[pair] = .some(nil) }
     }
 
     /// Notes a start of the node if it counts its updates from 0 again.

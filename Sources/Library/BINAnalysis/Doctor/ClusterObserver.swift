@@ -326,8 +326,10 @@ extension ObservedLink {
         lastInitiative = origin.time
         onlyAnswers = nil
         idleSincePong = nil
-        if kind == .ping { unanswered.add(origin.time) }
+        guard kind != .ping else { return unanswered.add(origin.time) }
         if kind == .fullTopologyUpdate { lastTopology = origin.time }
+        let ports = (origin.source.port, origin.destination.port)
+        if ports.0 != 0, connection.map({ $0.ports != ports }) ?? true { connection = (ports, origin.time) }
     }
 }
 

@@ -61,6 +61,7 @@ public struct ObservedCluster: Sendable {
         var clusters: [Int32: Set<String>] = [:]
         /// The latest times at which a new run of the node sent its first update (CL-21).
         var starts: [CaptureTime] = []
+        var runs = UnbrokenRuns()
         /// The counters that the node has used since its latest start, with the time stamp of the first update seen.
         var updateCounters: [UpdateCounter: Int32] = [:]
         /// Whether the node has called its contacts incomplete since its latest start.
@@ -277,6 +278,8 @@ public struct ObservedLink: Sendable {
     var port: UInt16?
     /// The time at which the packets of modules began, or resumed after a pause of at least ten seconds.
     var flowStart: CaptureTime?
+    /// The latest connection that has carried more than PINGs and PONGs.
+    var connection: (ports: (UInt16, UInt16), since: CaptureTime)?
     /// Whether the capture has frames in the opposite direction of a connection, such as acknowledgements.
     var hasReturnFrames = false
     var packets = 0

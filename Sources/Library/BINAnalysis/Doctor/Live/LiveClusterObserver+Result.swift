@@ -88,7 +88,7 @@ extension LiveClusterObserver {
             (node.aors, node.dialogSockets, node.starts, node.sent) = (
                 seen.aors, seen.dialogSockets, seen.starts, seen.sent
             )
-            node.clockOffset = seen.likeliestClockOffset
+            (node.clockOffset, node.runs) = (seen.likeliestClockOffset, seen.runs)
             // A node without a management interface announces its capabilities when a link comes up.
             if live.isPassive, live.servers[id] == nil, !live.hasReported.contains(id) {
                 (node.capabilities, node.hasAnnouncedAll) = (seen.capabilities, seen.hasAnnouncedAll)

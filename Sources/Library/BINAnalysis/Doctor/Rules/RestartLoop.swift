@@ -14,8 +14,15 @@ extension DiagnosticRule {
     ) { cluster in
         cluster.ids.compactMap { id in
             guard cluster.roles[id] == .server, let node = cluster.nodes[id] else { return nil }
+            var runs = node.runs
+            if let server = cluster.live.examined[id], let start = server.start {
+                // The first link, and so the first update, can take a `node_timeout`.
+                runs.note(from: start.adding(seconds: 60), to: server.time.adding(seconds: -5))
+            }
             // The first start in a capture may be that of the whole cluster.
-            let announced = node.starts.filter { $0.seconds(since: node.firstSign ?? $0) > 4 }
+            let announced = node.starts.filter {
+                $0.seconds(since: node.firstSign ?? $0) > 4 && !runs.excludesStart(at: $0)
+            }
             let reported = cluster.live.restarts[id]?.times.filter { isClose($0, cluster.end) } ?? []
             let (starts, sign) =
                 reported.count > announced.count

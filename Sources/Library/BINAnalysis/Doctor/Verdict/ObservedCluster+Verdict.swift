@@ -107,7 +107,7 @@ extension ObservedCluster {
         // Other blind spots name the servers that were not asked, and the records that were not read.
         let isImplied = live.isPassive ? live.servers[node.id] == nil || isRecord : !isCaptured && isRecord
         guard node.capabilities[name]?.isSynced != false else {
-            return unchecked(.capability, place, "it has not synced them", isImplied: !isCaptured)
+            return unchecked(.capability, place, "they are not synced", isImplied: !isCaptured)
         }
         let list = live.lists.first { $0.data.capability == name }
         if live.compared[name]?.contains(node.id) == true || list?.equal.contains(node.id) == true {
