@@ -533,6 +533,8 @@ def main(make_cluster=Cluster, scenarios=SCENARIOS):
     parser.add_argument("--repeat", type=int, default=1, help="how often to run each scenario")
     parser.add_argument("directories", nargs="*", metavar="DIRECTORY")
     options = parser.parse_args()
+    # A background job ignores SIGINT. The programs that scenarios interrupt must not inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     if not options.directories:
         print("live tests skipped: name built OpenSIPS checkouts, as in 'make test-live OPENSIPS=../opensips'")
         return 0

@@ -130,6 +130,10 @@ def trial(tool, checkout, name, directory):
         if is_ready:
             break
         hosts[1].stop()
+        if name == "none":
+            # A stuck link of server 1 outlasts the restarts of its peer (CL-90).
+            hosts[0].stop()
+            hosts[0].start()
         hosts[1].start()
         is_ready = holds(lambda: all(host.is_ready() for host in hosts), 12)
     faults = traffic.faults(hosts)
