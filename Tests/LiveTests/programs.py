@@ -418,8 +418,9 @@ def programs_outlast_dead_servers(cluster):
             server.kill()
             cluster.servers[2].register(user := f"after{server.node}")
             until(lambda change, user=user: change.record and change.record.aor == user)
-            assert program.contacts(user)
-        assert [server.state for server in program.status().servers] == ["down", "down", "up"]
+            assert program.contacts(user), f"{user} is in the stream, but not in the answer"
+        states = [server.state for server in program.status().servers]
+        assert states == ["down", "down", "up"], states
         with contextlib.suppress(TimeoutError):
             while mark := signals.next(timeout=5):
                 pass
