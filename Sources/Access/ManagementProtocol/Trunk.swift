@@ -18,6 +18,8 @@ package struct Trunk: Hashable, Sendable {
         case registered
         /// The latest attempt has failed; the reason is a noun phrase.
         case failed(String)
+
+        static let unanswered = failed("no answer")
     }
 
     package let name: Name
@@ -43,7 +45,7 @@ package struct Trunk: Hashable, Sendable {
             switch item.text(of: "state") {
             case "NOT_REGISTERED_STATE": .idle
             case "REGISTERED_STATE": .registered
-            case "REGISTER_TIMEOUT_STATE": .failed("no answer")
+            case "REGISTER_TIMEOUT_STATE": .unanswered
             case "WRONG_CREDENTIALS_STATE": .failed("wrong credentials")
             case "REGISTRAR_ERROR_STATE": .failed("refused")
             case "INTERNAL_ERROR_STATE": .failed("error in the server")

@@ -19,6 +19,8 @@ package struct TrunkWatch: Sendable {
         var startedAt: Instant?
         /// Whether an attempt has ended during this ownership.
         var hasTried = false
+        /// Whether the latest reading showed neither a request nor a failure.
+        var wasAtRest = false
     }
 
     /// How long a provider may take to answer, and the least time between two actions for one trunk.
@@ -39,7 +41,13 @@ package struct TrunkWatch: Sendable {
         records = [:]
         for trunk in trunks where trunk.isEnabled && records[trunk.name] == nil {
             var record = former.removeValue(forKey: trunk.name) ?? Record(sentAt: trunk.sentAt, since: now)
-            if record.sentAt != trunk.sentAt { (record.sentAt, record.since) = (trunk.sentAt, now) }
+            if record.sentAt != trunk.sentAt {
+                (record.sentAt, record.since) = (trunk.sentAt, now)
+            } else if record.wasAtRest, trunk.state == .unanswered {
+                // A request of an earlier ownership has timed out.
+                (record.hasTried, record.startedAt) = (false, nil)
+            }
+            record.wasAtRest = trunk.state == .idle || trunk.state == .registered
             let action = ignoresTags ? nil : Self.action(for: trunk, &record, at: now)
             if let action {
                 actions.append(action)

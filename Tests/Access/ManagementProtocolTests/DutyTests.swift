@@ -7,11 +7,12 @@ import Testing
 private func moment(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000, unixSeconds: 0) }
 
 @Suite struct TrunkWatchTests {
-    private func trunk(_ user: String, _ state: String, isEnabled: Bool = true) throws -> Trunk {
+    private func trunk(_ user: String, _ state: String, isEnabled: Bool = true, sent: String = "") throws -> Trunk {
         try #require(
             Trunk([
                 "AOR": .string("sip:\(user)@example.com"), "shtag": "trunks", "cluster_id": 1, "expires": 60,
                 "state": .string(state + "_STATE"), "enabled": .string(isEnabled ? "yes" : "no"),
+                "last_register_sent": .string(sent),
             ]))
     }
 
@@ -25,8 +26,19 @@ private func moment(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds 
             watch.read([try trunk("b", "NOT_REGISTERED")], ignoresTags: false, at: moment(1)) == [
                 .register(failed.name)
             ])
-        #expect(watch.read([failed], ignoresTags: false, at: moment(40)) == [], "the server repeats it")
+        let failedAgain = try trunk("b", "REGISTER_TIMEOUT", sent: "later")
+        #expect(watch.read([failedAgain], ignoresTags: false, at: moment(40)) == [], "the server repeats it")
         #expect(watch.faults == "1 of 1 trunks: sip:b@example.com (no answer)" && watch.hasFailed == true)
+    }
+
+    @Test(arguments: ["NOT_REGISTERED", "REGISTERED"])
+    func `the timeout of an earlier request is no failure of this owner`(state: String) throws {
+        var watch = TrunkWatch()
+        let (idle, late) = (try trunk("a", "NOT_REGISTERED"), try trunk("a", "REGISTER_TIMEOUT"))
+        _ = watch.read([try trunk("a", state)], ignoresTags: false, at: moment(0))
+        #expect(watch.read([late], ignoresTags: false, at: moment(1)) == [.reload(late.name)])
+        #expect(watch.faults == nil)
+        #expect(watch.read([idle], ignoresTags: false, at: moment(2)) == [.register(idle.name)])
     }
 
     @Test(arguments: [("REGISTERING", 15), ("REGISTERED", 75)] as [(String, Int64)])
