@@ -19,22 +19,19 @@ import Testing
         #expect(observer.roles[1] == .server && (observer.roles[9] == .server) == (receiver == 2))
     }
 
-    @Test(arguments: [IPAddress(127, 0, 0, 1), IPAddress(192, 0, 2, 3)])
-    mutating func `the PONG with which an agent frees a link claims no node id`(sender: IPAddress) throws {
+    @Test(arguments: [UInt8(0), 3])
+    mutating func `the PONG with which an agent frees a link claims no node id`(sender: UInt8) throws {
         var pong = Pong()
         (pong.origin.cluster, pong.origin.source) = (1, 2)
         let layout = try #require(ReplicationLayouts(.newest).sync)
         let routing = Routing(cluster: 1, source: 2, destination: 1)
         let packet = try #require(pong.packet(in: layout, texts: [], routing: routing))
-        let header = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
-        for (step, source) in try [host(2), sender, host(2)].enumerated() {
-            let origin = try PacketOrigin(
-                time: CaptureTime.now.adding(seconds: Double(4 * step)), transport: .tcp,
-                source: IPEndpoint(source, port: UInt16(40000 + step)), destination: IPEndpoint(host(1), port: 5555))
-            observer.receive(packet.span.bytes, header, from: origin)
+        for (step, source) in [2, sender, 2].enumerated() {
+            try observer.receive(packet, hosts: (source, 1), port: UInt16(40000 + step), at: Int64(4 * step))
         }
-        #expect(observer.claims.shared.map(\.node) == (sender.isLoopback ? [] : [2]))
-        #expect(observer.node(at: sender) == (sender.isLoopback ? nil : 2))
+        #expect(observer.claims.shared.map(\.node) == (sender == 0 ? [] : [2]))
+        #expect(observer.node(at: IPAddress(127, 0, 0, 1)) == nil)
+        #expect(try observer.node(at: host(3)) == (sender == 0 ? nil : 2))
     }
 
     @Test mutating func `the gossip of an agent is no sign of its server`() throws {

@@ -186,6 +186,15 @@ func observed(_ file: String) throws -> ObservedCluster {
         #expect(commands(nil, lack).count == 2)
     }
 
+    @Test(arguments: [(CapabilityName.contacts, "opensips-bin diff"), (CapabilityName.dialogs, "opensips-bin dialogs")])
+    func `beside agents, no remedy makes a server list its records`(capability: String, command: String) {
+        let found = commands(nil) {
+            difference(capability, missing: [], surplus: ["alice"])(&$0)
+            $0.live.hasAgents = true
+        }
+        #expect(found == [command])
+    }
+
     @Test func `no remedy deletes what only one node has`() {
         let release = Release(3, 6, 0)
         let phone = difference(CapabilityName.contacts, missing: [], surplus: ["alice"])

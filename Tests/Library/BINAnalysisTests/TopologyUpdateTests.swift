@@ -1,6 +1,7 @@
 import BINCapture
 import BINMessages
 import BINWire
+import ManagementProtocol
 import Testing
 
 @testable import BINAnalysis
@@ -29,8 +30,21 @@ import Testing
         }
         // A stalled connection of the first run delivers at last.
         try observer.receive(update(7, at: 10), hosts: (1, 3), at: 61)
-        let findings = try #require(observer.cluster()).findings()
-        #expect(findings.contains { $0.rule == "restart-loop" } == reconnects)
+        let cluster = try #require(observer.cluster())
+        #expect(cluster.findings().contains { $0.rule == "restart-loop" } == reconnects)
+        #expect(cluster.nodes[1]?.hasStarted(after: cluster.end.adding(seconds: -50)) == reconnects)
+    }
+
+    @Test(arguments: [(Int32(20), true), (3600, false)])
+    mutating func `number 0 within the uptime is a reload`(uptime: Int32, isLoop: Bool) throws {
+        for node in UInt8(1)...3 { try observer.register(from: node, to: node % 3 + 1) }
+        for second in [Int64(20), 40, 60] {
+            try observer.receive(update(0, at: second), hosts: (1, 2), port: 40000 + UInt16(second), at: second)
+        }
+        var (cluster, examination) = (try #require(observer.cluster()), ServerExamination())
+        examination.age = uptime
+        cluster.live.examined[1] = ExaminedServer(examination, at: cluster.end.adding(seconds: 20))
+        #expect(cluster.findings().contains { $0.rule == "restart-loop" } == isLoop)
     }
 
     @Test mutating func `the announcement of an agent shows no clock`() throws {

@@ -136,7 +136,7 @@ extension ObservedCluster {
 
     /// Returns whether a node called its contacts complete from its start on, while other nodes had been running.
     private func startedWithoutSync(_ id: Int32) -> Bool {
-        guard let start = nodes[id]?.starts.last, let state = nodes[id]?.capabilities[CapabilityName.contacts] else {
+        guard let start = nodes[id]?.latestStart, let state = nodes[id]?.capabilities[CapabilityName.contacts] else {
             return false
         }
         return state.isSynced && nodes[id]?.restartedAt != nil && !(nodes[id]?.hasWaited ?? false)

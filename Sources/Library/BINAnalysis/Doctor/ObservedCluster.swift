@@ -77,7 +77,10 @@ public struct ObservedCluster: Sendable {
 
         public init(id: Int32) { self.id = id }
 
-        func hasStarted(after time: CaptureTime) -> Bool { starts.last.map { $0 > time } ?? false }
+        /// The latest start that is not known to be a reload.
+        var latestStart: CaptureTime? { starts.last { !runs.excludesStart(at: $0) } }
+
+        func hasStarted(after time: CaptureTime) -> Bool { latestStart.map { $0 > time } ?? false }
 
         /// Whether the node showed a sign of life in the last ten seconds before `time`.
         func isRunning(at time: CaptureTime) -> Bool { lastSign.map { time.seconds(since: $0) < 10 } ?? false }

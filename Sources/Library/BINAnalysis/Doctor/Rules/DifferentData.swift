@@ -81,6 +81,8 @@ extension DiagnosticRule {
         let isAboutCalls = capability == CapabilityName.dialogs
         // A sync of calls would delete those that only this node has. Any sync brings back what agents remove.
         let canSync = hasMissing && !(isAboutCalls && hasSurplus) && !cluster.isHealed
+        // The copies of the agents spare the server a list.
+        let usesAgents = !canSync && cluster.live.hasAgents
         let mending =
             cluster.isHealed
             ? "The agents heal what their logs have; 'opensips-bin agent check' on each host says if one has stopped. "
@@ -103,6 +105,7 @@ extension DiagnosticRule {
                     : "Delete nothing by hand: a record may be live, and have only one copy. "
                         + (isAboutCalls ? "Calls end or time out" : "Phones register again or expire")
                         + ", and that ends the difference. The command below shows them:"),
-            calls: [canSync ? .sync(capability) : isAboutCalls ? .listCalls : .listPhones])
+            commands: usesAgents ? [isAboutCalls ? "opensips-bin dialogs" : "opensips-bin diff"] : [],
+            calls: usesAgents ? [] : [canSync ? .sync(capability) : isAboutCalls ? .listCalls : .listPhones])
     }
 }

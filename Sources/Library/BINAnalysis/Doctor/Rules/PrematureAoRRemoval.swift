@@ -36,7 +36,8 @@ extension DiagnosticRule {
                 remedy:
                     "Let nothing call or message a phone through another node in the very moment in "
                     + "which it registers. Each phone is back with its next REGISTER. To see who is registered:",
-                calls: [.listPhones])
+                commands: cluster.live.hasAgents ? ["opensips-bin contacts"] : [],
+                calls: cluster.live.hasAgents ? [] : [.listPhones])
         ]
     }
 }

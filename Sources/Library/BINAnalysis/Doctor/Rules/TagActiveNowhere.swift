@@ -34,9 +34,7 @@ extension DiagnosticRule {
             }
             // An owner announces its tag when its links come up. A node that has fallen silent can be the owner.
             let sawStarts = (cluster.silentDirections.map(\.pair.from) + cluster.servers).allSatisfy { id in
-                guard let node = cluster.nodes[id] else { return false }
-                let start = node.starts.last { !node.runs.excludesStart(at: $0) }
-                return start.map { !cluster.coverage.hasHole(from: id, after: $0) } == true
+                cluster.nodes[id]?.latestStart.map { !cluster.coverage.hasHole(from: id, after: $0) } == true
             }
             guard uncounted != nil || (sawStarts && cluster.servers.count > 1 && !cluster.coverage.isOneSided)
             else { return nil }
