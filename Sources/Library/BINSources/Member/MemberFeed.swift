@@ -31,6 +31,7 @@ final class MemberFeed: LinkObserver {
         var reads: [String: Read] = [:]
         /// The pause for each donor whose latest large sync has failed.
         var rests: [Int32?: SyncRests] = [:]
+        var requests = OpenSyncRequests()
         var size = SyncSize()
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
@@ -104,6 +105,7 @@ final class MemberFeed: LinkObserver {
     func batchEnded() { observers.note(.pause) }
 
     func note(_ event: ClusterEvent) {
+        state.act { $0.requests.note(event, at: .now) }
         switch event {
         case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
         case .message(let message):
@@ -129,6 +131,7 @@ final class MemberFeed: LinkObserver {
     func noteBreak(_ cause: LinkBreak, of node: Int32) {
         let (observers, kinds): (SourceObservers, [Kind]) = state.act { state in
             (state.guards[node], state.epochs[node]) = (nil, nil)
+            state.requests.forget(node)
             if state.roster.peers.contains(where: { $0.id == node && $0.isServer }) {
                 return (state.observers, Kind.allCases)
             }

@@ -9,6 +9,8 @@ import ClusterProtocol
 extension MemberSource {
     /// The time after which a question gives up a sync that still goes on.
     package static let syncLimit = Duration.seconds(60)
+    /// A longer wait before a request would leave too little of the caller's time for the sync.
+    private static let longestWait = Duration.seconds(10)
 
     private struct BrokenSync: Error, CustomStringConvertible {
         let description: String
@@ -52,9 +54,8 @@ extension MemberSource {
         let kind = Kind(capability: capability)
         if kind == .contact, let syncObstacle { throw BrokenSync(description: syncObstacle) }
         if let rest = feed.state.act({ $0.rests[donor.id]?.rest(at: .now) }) {
-            // A longer wait would leave too little of the caller's time for the sync.
-            try await Task.sleep(for: min(rest, .seconds(10)))
-            guard rest <= .seconds(10) else { throw BrokenSync(description: "its latest sync has broken off") }
+            try await Task.sleep(for: min(rest, Self.longestWait))
+            guard rest <= Self.longestWait else { throw BrokenSync(description: "its latest sync has broken off") }
         }
         let backlog = SyncBacklog { [progress = ReadProgress.current] bytes, header in
             progress?.add(bytes: bytes.byteCount)
@@ -66,6 +67,7 @@ extension MemberSource {
         let failure = try await queue.read(from: donor.id, into: backlog, gathering: kind == .contact ? effort : .zero)
         {
             guard kind != nil, let id = donor.id else { return await fetch(capability, from: donor.id, into: $0) }
+            guard await mayRequest(capability, from: id) else { return "it is still busy with earlier requests" }
             await node.setBuffers(of: id, areLarge: true)
             let failure = await fetch(capability, from: id, into: $0)
             await node.setBuffers(of: id, areLarge: false)
@@ -74,6 +76,15 @@ extension MemberSource {
         if failure == nil, await isApplied { return }
         try Task.checkCancellation()
         throw BrokenSync(description: failure ?? "it sends them faster than they can be stored")
+    }
+
+    /// Waits for a donor that has too many open requests. Returns false if they stay open.
+    private func mayRequest(_ capability: String, from donor: Int32) async -> Bool {
+        let end = ContinuousClock.now + Self.longestWait
+        while !feed.state.act({ $0.requests.allows(WireName(capability), from: donor, at: .now) }) {
+            guard .now < end, (try? await Task.sleep(for: .milliseconds(500))) != nil else { return false }
+        }
+        return true
     }
 
     /// Returns why a sync has failed; nil if all its packets have arrived.
