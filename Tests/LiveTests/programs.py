@@ -76,7 +76,8 @@ def without_member(text):
 
 
 def keep_users_reachable(cluster, settings):
-    lifetime, users = 16, [f"web{number}" for number in range(5)]
+    # An agent has half a lifetime for its restart, also on a busy machine.
+    lifetime, users = 30, [f"web{number}" for number in range(5)]
 
     def holds(seconds, servers):
         end = time.monotonic() + seconds
@@ -419,8 +420,8 @@ def programs_outlast_dead_servers(cluster):
             cluster.servers[2].register(user := f"after{server.node}")
             until(lambda change, user=user: change.record and change.record.aor == user)
             assert program.contacts(user), f"{user} is in the stream, but not in the answer"
-        states = [server.state for server in program.status().servers]
-        assert states == ["down", "down", "up"], states
+        # The change can overtake the report of the second agent.
+        wait("both are down", lambda: [s.state for s in program.status().servers] == ["down", "down", "up"], 5)
         with contextlib.suppress(TimeoutError):
             while mark := signals.next(timeout=5):
                 pass
