@@ -13,9 +13,9 @@ struct RepairCommand: Joining {
         commandName: "repair",
         abstract: "Make servers equal again that had no agents during a split.",
         discussion: """
-            opensips-bin repair --id 9 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
-            opensips-bin repair --id 9 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --since 12:01 --apply
-            opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 9 --listen bin:10.0.0.1:5599 --restarted none
+            opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
+            opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --since 12:01 --apply
+            opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 10 --listen bin:10.0.0.1:5599 --restarted none
 
             Joins the cluster, reads each server twice, and prints what it would write. Only --apply writes that. The command \
             needs a row of its own, at an address of this machine that all servers reach. Without --from or configured nodes, \
