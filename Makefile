@@ -103,6 +103,7 @@ test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSI
 	@./Tests/LiveTests/stores.py $(OPENSIPS)
 	@./Tests/LiveTests/agents.py $(OPENSIPS)
 	@./Tests/LiveTests/members.py $(OPENSIPS)
+	@./Tests/LiveTests/large_servers.py $(OPENSIPS)
 	@./Tests/LiveTests/healing.py $(OPENSIPS)
 	@./Tests/LiveTests/healing_effects.py $(OPENSIPS)
 	@./Tests/LiveTests/healing_setups.py $(OPENSIPS)

@@ -68,3 +68,8 @@ extension HostAndPort {
         self = address
     }
 }
+
+extension Provisioning {
+    /// The row that the agent uses.
+    package var rowChoice: LoopbackRow.Choice { agent.row ?? .listed(except: node) }
+}

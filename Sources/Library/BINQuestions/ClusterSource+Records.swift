@@ -79,6 +79,21 @@ extension ClusterSource {
         return nil
     }
 
+    /// Returns the number of records that one of the nodes would have to list for a question, if that takes many seconds.
+    package func longList(for question: RecordQuestion, on nodes: [SourceNode]) async throws -> Int? {
+        switch question.part {
+        case .all, .replicated: return try await longList(of: question.kind, on: nodes)
+        case .user(let user) where !user.hasDomain:
+            // Failures are left to the look-up, which also waits for a busy server.
+            for node in nodes {
+                guard let count = try? await longList(of: question.kind, on: [node]) else { continue }
+                if (try? await (self as? ServerSource)?.needsList(for: user, on: node)) == true { return count }
+            }
+            return nil
+        case .user, .addresses, .names: return nil
+        }
+    }
+
     /// Compares the records of nodes, and reads those that differ once more.
     /// - Parameter first: the first reading, if the caller has one.
     package func survey(

@@ -52,6 +52,14 @@ package struct RecordLister: Sendable {
         return try await client.contacts(of: user, in: statistics.tables.keys.sorted(), within: group.listTimeout)
     }
 
+    /// Returns whether the server stores domains, and the name has none.
+    package func needsList(for user: EnteredUser) async throws(ManagementError) -> Bool {
+        guard !user.hasDomain else { return false }
+        let statistics = try await client.statistics(within: group.timeout)
+        guard statistics.contacts > 0, let table = statistics.tables.keys.min() else { return false }
+        return try await client.contacts(of: AddressOfRecord(user.user, domain: table), within: group.timeout) == nil
+    }
+
     private func requireMemory() async throws(ManagementError) {
         if let reason = try await server.obstacleToListingContacts(within: group.timeout) { throw .refused(reason) }
     }

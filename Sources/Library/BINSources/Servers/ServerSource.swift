@@ -4,7 +4,7 @@ import BINMember
 import BINMessages
 package import BINReplica
 import BINWire
-import ManagementProtocol
+package import ManagementProtocol
 
 /// Running servers: their management interfaces, and the traffic of the one on this machine. The cluster notices nothing.
 package final class ServerSource: ClusterSource {
@@ -166,6 +166,18 @@ package final class ServerSource: ClusterSource {
         guard node.isListed else { return nil }
         let statistics = try await server(node).ask { try await $0.statistics(within: group.timeout) }
         return kind == .contact ? statistics.contacts : statistics.dialogs
+    }
+
+    /// Returns whether a server must list the names of all users to find one.
+    package func needsList(for user: EnteredUser, on node: SourceNode) async throws -> Bool {
+        try await lister(of: node).needsList(for: user)
+    }
+
+    /// Returns whether an agent can get the records of a server by a sync.
+    package func hasRow(_ choice: LoopbackRow.Choice, for kind: ClusterRecord.Kind) -> Bool {
+        group.servers.contains { server in
+            server.cluster(sharing: kind).flatMap { server.clusters[$0] }.flatMap(choice.row(in:)) != nil
+        }
     }
 
     package func balancerDestinations(of node: SourceNode) async -> [Int: String] {

@@ -153,7 +153,7 @@ extension AgentService {
         guard let plan = seat(of: id, in: cluster, at: gossip).plan, let listing = server.clusters[cluster],
             plan.tags.contains(where: { $0.preference.contains(id) })
         else { return nil }
-        guard let row = rowChoice.row(in: listing), let url else {
+        guard let row = settings.rowChoice.row(in: listing), let url else {
             await PlanCommands(plan: plan, node: id, printer: output).endAll()
             return plan.tags.first { listing.tags["\($0.name)"] == true }.map {
                 "the server keeps the tag \($0.name), because it lists no row for the agents, or its address is unknown"

@@ -47,8 +47,6 @@ package struct AgentService: Sendable {
 
     package init(_ settings: Provisioning) { self.settings = settings }
 
-    var rowChoice: LoopbackRow.Choice { settings.agent.row ?? .listed(except: settings.node) }
-
     /// Returns the part of the agent. It serves its page at once, also while it waits for its server.
     /// - Parameter report: receives findings that appear or end, and what cannot be observed.
     package func part(
@@ -67,7 +65,7 @@ package struct AgentService: Sendable {
         let model = AgentConsole(
             AgentSteps(
                 hasKey: prepareGossip != nil, hasTags: !settings.failover.isEmpty, hasMirror: store != nil,
-                row: rowChoice))
+                row: settings.rowChoice))
         var services: [any Service] = []
         if let seat, seat.isWitness {
             model.state.act { $0 = .witness(seat.node) }
@@ -192,7 +190,7 @@ package struct AgentService: Sendable {
                 settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
                 idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
-            LoopbackMembers(rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node,
+            LoopbackMembers(settings.rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node,
             readers: Set(settings.heal.readers))
         let source =
             store == nil

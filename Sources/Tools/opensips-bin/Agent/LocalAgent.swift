@@ -8,6 +8,23 @@ import ManagementProtocol
 struct LocalAgent {
     /// The path of the configuration file, which can name the address and the token of the agent.
     let file: String?
+    let timeout: Duration?
+    /// Returns how long to wait for an agent that is not ready, before the server is asked.
+    let patience: @Sendable () async -> Duration
+
+    /// A failure that usually ends by itself.
+    fileprivate struct NotReady: Error, CustomStringConvertible {
+        let description: String
+
+        init(_ description: String) { self.description = description }
+    }
+
+    /// The timeout has ended the wait. A list would outlast it, too, and block the server for nothing.
+    private struct TimedOut: Error, CustomStringConvertible {
+        let cause: any Error
+
+        var description: String { "no answer in time, because \(cause)" }
+    }
 
     /// Returns the findings of the agent; nil if the command must look for itself.
     func diagnosis() async throws -> AgentState? { try await ask(hasOtherSource: true) { $0 } }
@@ -21,7 +38,7 @@ struct LocalAgent {
                 // The local server itself is a better source than the copies of the others, if it runs.
                 let (copies, isRunning) = (source.namedNodes(for: kind), source.servers.contains(source.node))
                 guard copies.contains(where: { $0.id == source.node || !isRunning }) else {
-                    throw CommandFailure("the agent has no current copy of the \(kind)s of node \(source.node)")
+                    throw NotReady("the agent has no current copy of the \(kind)s of node \(source.node)")
                 }
                 return source
             }
@@ -56,17 +73,37 @@ struct LocalAgent {
         -> Answer?
     {
         do {
-            let state = try await AgentArguments.usual(file: file).state()
-            guard state.view["node"]?.int32 != nil else { throw CommandFailure("the agent waits for its server") }
-            let answer = try await question(state)
+            let answer = try await askPatiently(question)
             Terminal.complain("asked the agent of this machine; --local looks at the server instead")
             return answer
         } catch {
             try Task.checkCancellation()
             guard !(error is NoAgent) else { return nil }
-            guard hasOtherSource else { throw error }
+            guard hasOtherSource, !(error is TimedOut) else { throw error }
             Terminal.complain("asking only the server of this machine, because \(error)")
             return nil
+        }
+    }
+
+    private func askPatiently<Answer>(_ question: (AgentState) async throws -> Answer) async throws -> Answer {
+        var wait: (end: ContinuousClock.Instant, isCutShort: Bool)?
+        while true {
+            do {
+                let state = try await AgentArguments.usual(file: file).state()
+                guard state.view["node"]?.int32 != nil else { throw NotReady("the agent waits for its server") }
+                return try await question(state)
+            } catch {
+                if wait == nil, error is NotReady, case let wanted = await patience(), wanted > .zero {
+                    let time = min(wanted, timeout ?? wanted)
+                    wait = (.now + time, time < wanted)
+                    Terminal.complain(
+                        "waiting up to \(time.components.seconds) s, because \(error); "
+                            + "--local asks the server, which blocks its management interface")
+                }
+                guard let wait else { throw error }
+                guard .now < wait.end else { throw wait.isCutShort ? TimedOut(cause: error) : error }
+                try await Task.sleep(for: .seconds(1))
+            }
         }
     }
 }
@@ -74,7 +111,7 @@ struct LocalAgent {
 extension AgentState {
     fileprivate func source() async throws -> AgentSource {
         guard let source = try await AgentSource(call, view: view) else {
-            throw CommandFailure("no server answers its agent; 'opensips-bin status' says why")
+            throw LocalAgent.NotReady("no server answers its agent; 'opensips-bin status' says why")
         }
         return source
     }

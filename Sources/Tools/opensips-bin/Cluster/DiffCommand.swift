@@ -59,7 +59,8 @@ struct DiffCommand: Joining {
         try await choice.ask { source in
             let nodes = try await source.namedNodes(for: .contact)
             guard nodes.count > 1 else { return }
-            try await source.warnOfLongList(of: .contact, on: nodes, instead: "contacts --aor USER@DOMAIN")
+            try await source.warnOfLongList(
+                for: RecordQuestion(.contact), on: nodes, instead: "contacts --aor USER@DOMAIN")
             // An agent knows the key/values only of contacts that have changed since its list.
             let unknown: [ContactComparison.Field] = source is AgentSource ? [.keyValues] : []
             let ignored = ignore + unknown + nodes.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }

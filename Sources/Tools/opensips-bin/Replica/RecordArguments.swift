@@ -53,7 +53,9 @@ struct RecordArguments: ParsableArguments {
         _ question: RecordQuestion, as table: RecordTable, json: Bool, narrowing: String,
         filter: RecordFilter
     ) async throws {
-        let (kind, choice) = (question.kind, try choice(question.kind))
+        let kind = question.kind
+        var choice = try choice(kind)
+        choice.question = question
         let isMerged = try choice.merges
         @Sendable func print(merges: Bool, _ forEach: ((ListedRecord) -> Bool) async throws -> Void) async throws {
             let columns = table.columns + (merges ? [("seen on", "on")] : [])
@@ -75,7 +77,7 @@ struct RecordArguments: ParsableArguments {
         }
         try await choice.ask { source in
             let nodes = try await source.namedNodes(for: kind)
-            if case .all = question.part { try await source.warnOfLongList(of: kind, on: nodes, instead: narrowing) }
+            try await source.warnOfLongList(for: question, on: nodes, instead: narrowing)
             let merges = isMerged || source is AgentSource
             try await source.run {
                 var failures: [String] = []
@@ -144,8 +146,9 @@ extension ListedRecord {
 
 extension ClusterSource {
     /// Warns if listing all records keeps a server busy.
-    func warnOfLongList(of kind: ClusterRecord.Kind, on nodes: [SourceNode], instead option: String) async throws {
-        guard let count = try await longList(of: kind, on: nodes) else { return }
+    func warnOfLongList(for question: RecordQuestion, on nodes: [SourceNode], instead option: String) async throws {
+        guard let count = try await longList(for: question, on: nodes) else { return }
+        let kind = question.kind
         Terminal.complain(
             "while a server lists \(count) \(kind)s, its management interface is blocked and some SIP requests are delayed; "
                 + "\(option) avoids that")

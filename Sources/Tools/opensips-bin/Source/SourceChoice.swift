@@ -45,6 +45,8 @@ struct SourceChoice: Sendable {
     private var skipped: [(node: Int32, reason: String)] = []
     /// The options that say which nodes of a capture to rebuild, and how.
     var capture: (arguments: CaptureArguments, counterExpiry: UInt64?)?
+    /// What the command will ask, if that can make a server list its records.
+    var question: RecordQuestion?
 
     /// - Parameter hasStore: whether the command line names a store, which the command reads by itself.
     init(
@@ -108,8 +110,20 @@ struct SourceChoice: Sendable {
             let file = try membership.provisioning()
             let isLocal = file.management.allSatisfy { $0.host.map { HostAndPort($0, 0).isLoopback } ?? true }
             guard file.management.count < 2, isLocal || file.agent != AgentSettings() else { return nil }
-            return LocalAgent(file: membership.path)
+            return LocalAgent(file: membership.path, timeout: timeout.map { .seconds($0) }) {
+                (try? await patienceWithAgent()) ?? .zero
+            }
         }
+    }
+
+    /// Returns about the time of the long list that the agent's copy would save. Without a row, it never has such a copy.
+    private func patienceWithAgent() async throws -> Duration {
+        guard let question else { return .zero }
+        let source = try await serverSource()
+        guard source.hasRow(try membership.provisioning().rowChoice, for: question.kind),
+            let count = try await source.longList(for: question, on: source.namedNodes(for: question.kind))
+        else { return .zero }
+        return .seconds(min(count / 500, 600))
     }
 
     /// Whether the source can send packets to the cluster.
