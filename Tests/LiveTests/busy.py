@@ -264,7 +264,8 @@ def a_server_syncs_beside_a_joined_doctor(cluster):
         time.sleep(1)
         server.start()
         time.sleep(3)
-        server.free_links([1])
+        for each in cluster.servers:
+            each.free_links((1, 2))
         wait("it syncs", lambda: server.users() == cluster.phones.users and server.calls() == cluster.phones.calls)
 
 
