@@ -4,6 +4,8 @@
 The arguments are those of live.py. The servers also need the modules in MODULES. Run it as root.
 """
 
+import collections
+import contextlib
 import functools
 import json
 import os
@@ -76,6 +78,71 @@ class Cluster(live.Cluster):
         Path(directory, "config.yaml").write_text(f"id: {MEMBER}\nlisten: {url(MEMBER)}\n")
         Path(directory, ".opensips-cli.cfg").write_text(f"[default]\nfifo_file: {self.servers[0].directory}/fifo\n")
         os.environ.update(HOME=directory, OPENSIPS_BIN_CONFIG=f"{directory}/config.yaml")
+        self.log_positions = collections.Counter()
+
+    def running(self):
+        return [server for server in self.servers if server.process]
+
+    def settle(self):
+        """Waits until the running servers are linked and synced."""
+        running = self.running()
+        nodes = [server.node for server in running]
+
+        def is_settled():
+            return all(one.is_synced() and all(one.link(n) == "Up" for n in nodes if n != one.node) for one in running)
+
+        for _ in range(8):
+            with contextlib.suppress(AssertionError):
+                # A seed becomes a donor after five to six seconds. Freeing links then can lose a sync request.
+                wait("linked", is_settled, 10)
+                break
+            self.repeat_misrouted_syncs()
+            if not [peer for server in running for peer in server.free_links(nodes)]:
+                # A server of 4.0 that has missed a quick restart tells the new run nothing, so that one finds no donor.
+                for server in running:
+                    server.restart_links(node for node in nodes if node != server.node)
+        wait("the servers are synced", lambda: all(server.is_synced() for server in self.running()), 60)
+        # A sync that was misrouted before this point must not excuse the loss of a later one.
+        self.read_logs()
+
+    def settle_syncs(self):
+        """Waits until new servers have synced all their data.
+
+        A seed announces each capability in an update of its own. A peer can miss one of them (CL-23).
+        A link that comes up makes the seed repeat them.
+        """
+        def are_synced():
+            return all(item["state"] == "Ok" for server in self.running()
+                       for cluster in server.ask("clusterer_list_cap")["Clusters"] if cluster["cluster_id"] == 1
+                       for item in cluster["Capabilities"])
+
+        try:
+            wait("all data are synced", are_synced, 10)
+        except AssertionError:
+            seed, *peers = self.running()
+            seed.restart_links(peer.node for peer in peers)
+            self.settle()
+            wait("all data are synced", are_synced, 10)
+
+    def read_logs(self):
+        """Returns what the servers have logged since the last call."""
+        text = b""
+        for server in self.servers:
+            with open(server.log.name, "rb") as log:
+                log.seek(self.log_positions[server.node])
+                text += log.read()
+                self.log_positions[server.node] = log.tell()
+        return text.decode(errors="replace")
+
+    def repeat_misrouted_syncs(self):
+        """A donor can send a sync through a server that has no link yet (CL-83). Servers ask once (CL-50)."""
+        logs = self.read_logs()
+        for server in self.running():
+            was_lost = re.search(rf"(?m)extra_packets: Failed to route .* id \[{server.node}\]$", logs)
+            if was_lost and not server.is_synced():
+                for command in ("ul_cluster_sync", "dlg_cluster_sync"):
+                    with contextlib.suppress(KeyError):
+                        server.ask(command)
 
     def load(self, auto_sync):
         if self.phones and Server.auto_sync == auto_sync:
@@ -83,8 +150,7 @@ class Cluster(live.Cluster):
         self.kill()
         Server.auto_sync = auto_sync
         self.prepare(0)
-        # The seed calls its dialogs synced after some seconds.
-        time.sleep(3)
+        self.settle_syncs()
         self.phones = Phones()
         self.phones.begin()
 
