@@ -377,11 +377,7 @@ def a_large_server_completes_its_sync(cluster):
     count = 100_000
     cluster.begin(settings="heal: on")
     for server in cluster.servers:
-        tool = cluster.launch(
-            "send", "contact", "--to", f"tcp:{address(server.node)}:5555", "--as-member", live.url(live.MEMBER), "--id",
-            str(live.MEMBER), "--to-node", str(server.node), "--release", cluster.release, "--aor", "many{n}",
-            "--contact", "sip:{n}@10.0.0.1", "--count", str(count))
-        assert tool.finish(120) == 0, tool.text(tool.errors)
+        cluster.send_phones(server, "many{n}", count)
     wait("the agent has read its server", lambda: get(3, "/v1/repairs?limit=1")["entries"] > count, 120)
     restarted = cluster.servers[2]
     restarted.kill()

@@ -13,17 +13,14 @@ from pathlib import Path
 
 import live
 import members
-from live import address, url, wait
+from live import url, wait
 
 
 def fill(cluster, count):
     """Returns the first server, which alone has the phones. The numbers of workers are the defaults."""
     cluster.start_servers(lambda text, _: re.sub(r"\w+_workers=\d+", "", text).replace('_domain", 0', '_domain", 1'))
     server, cluster.settings = cluster.servers[0], ""
-    route = ["--to", f"tcp:{address(1)}:5555", "--as-member", url(live.MEMBER), "--id", str(live.MEMBER)]
-    phones = ["--aor", "many{n}@test", "--contact", "sip:{n}@10.0.0.1", "--count", str(count)]
-    tool = cluster.launch("send", "contact", *route, "--to-node", "1", "--release", cluster.release, *phones)
-    assert tool.finish(120) == 0, tool.text(tool.errors)
+    cluster.send_phones(server, "many{n}@test", count)
     wait("the server has the phones", lambda: server.contact_count() >= count, 60)
     return server
 

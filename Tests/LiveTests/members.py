@@ -104,6 +104,14 @@ class Cluster(agents.Cluster):
         wait_for_health(self)
         return started
 
+    def send_phones(self, server, aor, count):
+        """Stores phones on one server alone. Each gets its number in place of the {n} in `aor`."""
+        route = ["--to", f"tcp:{address(server.node)}:5555", "--to-node", str(server.node), "--release", self.release]
+        member = ["--as-member", live.url(live.MEMBER), "--id", str(live.MEMBER)]
+        phones = ["--aor", aor, "--contact", "sip:{n}@10.0.0.1", "--count", str(count)]
+        tool = self.launch("send", "contact", *route, *member, *phones)
+        assert tool.finish(120) == 0, tool.text(tool.errors)
+
     def agent(self, node):
         # The first agent finds its row, and the others cannot tell theirs from a server of this machine.
         row = "" if node == 1 else f", row: '{ROW}={self.scheme}:127.0.0.1:{5610 + node}'"
