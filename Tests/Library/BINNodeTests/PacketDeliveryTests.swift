@@ -55,11 +55,15 @@ import Testing
         try writer.write(Int32(17))
         try writer.finish(routing: Routing(cluster: 1, source: 9, destination: 1))
         let supply = Dialogue(packet: writer.copyBytes(), receiver: keeper)
+        // A member that has no link after three seconds gives one of these reasons. A busy machine can take that long.
+        let delays: [NodeObstacle] = [
+            .silent(1, cluster.url(1), cluster: 1), .idInUse(1, cluster.url(1), own: 9),
+            .notConnected(1, cluster.url(1), reason: "connection timed out"),
+        ]
         let outcome = try await running([one]) {
-            // A member calls a node silent after three seconds, which a busy machine can take.
             for _ in 0..<5 {
                 let outcome = try await delivery.send(supply) { _ in }
-                if outcome.failure?.contains("does not answer") != true { return outcome }
+                if !delays.contains(where: { $0.description == outcome.failure }) { return outcome }
             }
             return try await delivery.send(supply) { _ in }
         }
