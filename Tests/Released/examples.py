@@ -10,7 +10,13 @@ from promise import HERE, finish
 from symbols import module_options
 
 faults = []
+compiled = set()
 for program in sorted(HERE.glob("examples/*/*")):
+    # Many programs are the same in several commits.
+    content = frozenset((file.relative_to(program), file.read_bytes()) for file in program.rglob("*.swift.txt"))
+    if content in compiled:
+        continue
+    compiled.add(content)
     with tempfile.TemporaryDirectory() as folder:
         # The ending .txt keeps formatters and renamings away from them.
         files = [shutil.copy(file, Path(folder, file.stem)) for file in program.glob("*.swift.txt")]
