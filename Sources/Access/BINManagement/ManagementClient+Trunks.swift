@@ -11,12 +11,12 @@ extension ManagementClient {
 
     /// Returns the trunks that have a sharing tag.
     package func trunks(within timeout: Duration) async throws(ManagementError) -> [Trunk] {
-        var trunks: [Trunk] = []
+        var list = TrunkList()
         try await result(of: .trunks, within: timeout) { element in
-            if let trunk = Trunk(element.value) { trunks.append(trunk) }
-            return trunks.count < Trunk.limit
+            list.append(element.value)
+            return !list.isFull
         }
-        return trunks
+        return list.trunks
     }
 
     /// Returns whether the configuration file of the server shows that it lacks `enable_clustering`.

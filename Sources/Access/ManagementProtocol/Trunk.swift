@@ -31,6 +31,8 @@ package struct Trunk: Hashable, Sendable {
     package let expires: Int32
     /// The time of the latest REGISTER, as the server's own text.
     package let sentAt: String
+    /// Whether a command with its name can change another record. ``TrunkList`` finds that out.
+    var isAmbiguous = false
 
     /// The largest number of trunks that are read.
     package static let limit = 20_000
@@ -38,7 +40,7 @@ package struct Trunk: Hashable, Sendable {
     /// Reads an element of `reg_list`; nil for a trunk without a tag.
     package init?(_ item: JSONValue) {
         guard let tag = item["shtag"]?.string, let cluster = item["cluster_id"]?.int32 else { return nil }
-        name = Name(aor: item.text(of: "AOR"), contact: item.text(of: "binding"), registrar: item.text(of: "registrar"))
+        name = Name(listed: item)
         (self.tag, self.cluster, isEnabled) = (tag, cluster, item.text(of: "enabled") != "no")
         (expires, sentAt) = (item["expires"]?.int32 ?? 0, item.text(of: "last_register_sent"))
         state =
@@ -81,6 +83,12 @@ package struct Trunk: Hashable, Sendable {
         Dictionary(grouping: trunks.filter(\.isEnabled)) { "\($0.tag)/\($0.cluster)" }.compactMapValues {
             summary(of: $0.map { ($0, $0.fault) })
         }
+    }
+}
+
+extension Trunk.Name {
+    init(listed item: JSONValue) {
+        self.init(aor: item.text(of: "AOR"), contact: item.text(of: "binding"), registrar: item.text(of: "registrar"))
     }
 }
 

@@ -50,6 +50,49 @@ private func moment(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds 
         }
     }
 
+    /// Lists records with one registrar. The user `untagged` has no tag.
+    private func list(_ rows: [(user: String, contact: String)], _ state: String, sent: String = "") -> [Trunk] {
+        var list = TrunkList()
+        for (user, contact) in rows {
+            let tag: JSONValue = user == "untagged" ? .null : .string("trunks")
+            list.append([
+                "AOR": .string(user), "binding": .string(contact), "shtag": tag, "cluster_id": 1,
+                "state": .string(state + "_STATE"), "last_register_sent": .string(sent),
+            ])
+        }
+        return list.trunks
+    }
+
+    @Test(arguments: ["NOT_REGISTERED", "REGISTER_TIMEOUT"])
+    func `a trunk gets no command that can hit another record`(state: String) {
+        var watch = TrunkWatch()
+        let trunks = list(
+            [("own", "1"), ("a", "2"), ("b", "2"), ("c", "3"), ("C", "4"), ("d", "5"), ("untagged", "5")], state)
+        let action: TrunkWatch.Action = state == "NOT_REGISTERED" ? .register(trunks[0].name) : .reload(trunks[0].name)
+        #expect(watch.read(trunks, ignoresTags: false, at: moment(0)) == [action])
+    }
+
+    @Test(arguments: ["NOT_REGISTERED", "REGISTER_TIMEOUT"])
+    func `the owner keeps its tag while trunks wait for the timer`(state: String) {
+        var watch = TrunkWatch()
+        let trunks = list([("a", "pbx"), ("b", "pbx")], state)
+        for second: Int64 in [0, 114] {
+            #expect(watch.read(trunks, ignoresTags: false, at: moment(second)) == [])
+            #expect(watch.faults == nil && watch.hasFailed == nil)
+        }
+        _ = watch.read(trunks, ignoresTags: false, at: moment(115))
+        #expect(watch.faults != nil)
+        #expect((watch.hasFailed == true) == (state == "REGISTER_TIMEOUT"))
+    }
+
+    @Test func `a failed attempt of the timer counts at once`() {
+        var watch = TrunkWatch()
+        let rows = [("a", "pbx"), ("b", "pbx")]
+        _ = watch.read(list(rows, "NOT_REGISTERED"), ignoresTags: false, at: moment(0))
+        _ = watch.read(list(rows, "WRONG_CREDENTIALS", sent: "later"), ignoresTags: false, at: moment(30))
+        #expect(watch.hasFailed == true)
+    }
+
     @Test func `the specimen of the file of trunks opens, and a later version does not`() throws {
         let path = #filePath.split(separator: "/Access/")[0] + "/Released/stored/failover.trunks"
         let bytes = try Array(Data(contentsOf: URL(fileURLWithPath: String(path))))
