@@ -20,6 +20,19 @@ import Testing
         }
     }
 
+    @Test func `a contact that is matched by parameters leaves a phone without them alone`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.join(options: patient) { cluster in
+                var app = Contact(aor: "alice", uri: "sip:app@192.0.2.2;pn-prid=1", expiresIn: nil)
+                app.matching = .parameters(["pn-prid"])
+                try await cluster.publish([phone("alice"), app])
+                #expect(servers.contacts(of: "alice").count == 2)
+                for _ in 0..<2 { try await cluster.remove(app) }
+                #expect(servers.contacts(of: "alice").map(\.uri) == [phone("alice").uri])
+            }
+        }
+    }
+
     @Test func `the scheme of an AoR may have capitals`() async throws {
         try await TestCluster.run { servers in
             try await servers.join(options: patient) { cluster in

@@ -38,9 +38,10 @@ extension ClusterNode {
 }
 
 extension ContactStore {
-    /// Returns the contacts whose URI the store lacks, in the order in which servers must get them.
+    /// Returns the contacts whose URI the store lacks, in the order and with the match modes that servers need.
     package func missing(_ contacts: [Contact]) -> [Contact] {
-        contacts.filter { contact in !siblings(of: contact).contains { $0.uri == contact.uri } }.sorted { left, right in
+        let absent = contacts.filter { contact in !siblings(of: contact).contains { $0.uri == contact.uri } }
+        return narrowing(absent, sparesEquivalents: true).sorted { left, right in
             // From 3.4.10 on, receivers replace a contact label that is lower than an earlier one (UL-8).
             (left.aor.domain, left.aor.name, left.sentID.contactLabel)
                 < (right.aor.domain, right.aor.name, right.sentID.contactLabel)

@@ -141,7 +141,7 @@ extension Outlet {
         var steps: [Step] = []
         var inserted = Set<ContactID>(minimumCapacity: contacts.count)
         steps.reserveCapacity(contacts.count)
-        for var contact in contacts {
+        for var contact in store.narrowing(contacts, sparesEquivalents: false) {
             guard tables.contains(contact.aor.domain) else {
                 throw Self.refusal(
                     contact, "the table '\(contact.aor.domain)' is unknown; name it in the option 'tables'")
