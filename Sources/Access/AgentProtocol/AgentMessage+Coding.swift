@@ -38,8 +38,14 @@ extension AgentMessage {
         case .askReport: ("ask-report", [])
         case .askReading: ("ask-reading", [])
         case .report(let report): ("report", report.members)
-        case .compare(let kind, let questions):
-            ("compare", [("kind", .string(kind.rawValue)), ("ranges", .array(questions.map(\.json)))])
+        case .compare(let kind, let questions, let routes):
+            (
+                "compare",
+                [
+                    ("kind", .string(kind.rawValue)), ("ranges", .array(questions.map(\.json))),
+                    ("routes", .bool(routes)),
+                ]
+            )
         case .compared(let answers): ("compared", [("ranges", .array(answers.map(\.json)))])
         case .search(let search):
             (
@@ -93,7 +99,7 @@ extension AgentMessage {
         case "report": return .report(HostReport(object))
         case "compare":
             let questions = try ranges.map(RecordDigest.Question.init)
-            return kind.map { .compare($0, questions) }
+            return kind.map { .compare($0, questions, routes: object["routes"] == .bool(true)) }
         case "compared": return .compared(try ranges.map(RecordDigest.Answer.init))
         case "search":
             guard let limit = object["limit"]?.int32.map(Int.init), RecordSearch.limits.contains(limit) else {
@@ -170,12 +176,27 @@ extension RecordDigest.Question {
     }
 }
 
+extension RecordDigest.Entry {
+    fileprivate var json: JSONValue {
+        route == nil ? [.of(hash: hash), .string(name)] : [.of(hash: hash), .string(name), .of(hash: route)]
+    }
+
+    fileprivate init(_ value: JSONValue) throws(AgentFault) {
+        let parts = value.array ?? []
+        let route = parts.count == 3 ? parts[2].hash : nil
+        guard parts.count == 2 || route != nil, let hash = parts[0].hash, let name = parts[1].string else {
+            throw .malformed
+        }
+        self.init(hash: hash, name: name, route: route)
+    }
+}
+
 extension RecordDigest.Answer {
     fileprivate var json: JSONValue {
         switch self {
         case .equal: .null
         case .parts(let sums): ["parts": .array(sums.map { .of(hash: $0) })]
-        case .entries(let entries): ["records": .array(entries.map { [.of(hash: $0.hash), .string($0.name)] })]
+        case .entries(let entries): ["records": .array(entries.map(\.json))]
         }
     }
 
@@ -185,13 +206,7 @@ extension RecordDigest.Answer {
         } else if let sums = value["parts"]?.array?.compactMap(\.hash), sums.count == 16 {
             self = .parts(sums)
         } else if let records = value["records"]?.array, records.count <= RecordDigest.entryLimit {
-            self = .entries(
-                try records.map { (record) throws(AgentFault) in
-                    guard let parts = record.array, parts.count == 2, let hash = parts[0].hash,
-                        let name = parts[1].string
-                    else { throw .malformed }
-                    return RecordDigest.Entry(hash: hash, name: name)
-                })
+            self = .entries(try records.map(RecordDigest.Entry.init))
         } else {
             throw .malformed
         }

@@ -10,7 +10,7 @@ package struct AgentMessage: Equatable, Sendable {
         /// A request to read the server again soon. The answer is a report.
         case askReading
         case report(HostReport)
-        case compare(ClusterRecord.Kind, [RecordDigest.Question])
+        case compare(ClusterRecord.Kind, [RecordDigest.Question], routes: Bool = false)
         case compared([RecordDigest.Answer])
         case search(RecordSearch)
         case found(FoundRecords)

@@ -3,11 +3,15 @@
 /// Send ``questions``, and pass the answers to ``take(_:comparing:)``, until no question is left. Each step may use a later
 /// digest (AG-12).
 package struct DigestWalk: Sendable {
-    /// A record that only one of the two nodes has.
+    /// A record, or a route of a contact, that only one of the two nodes has.
     package struct Difference: Hashable, Sendable {
         package let entry: RecordDigest.Entry
         /// Whether this node is the one that has it.
         package let isOwn: Bool
+
+        /// Whether both nodes have the contact. Each of its two routes is a difference, so a stale one lasts while the
+        /// other one changes.
+        package var isRoute: Bool { entry.route != nil }
     }
 
     /// The largest number of questions in a message.
@@ -46,13 +50,21 @@ package struct DigestWalk: Sendable {
                 open += zip(range.parts, sums).filter { own.sum(of: $0) != $1 }.map(\.0)
             case .entries(let others):
                 guard others.allSatisfy({ range.hashes.contains($0.hash) }) else { throw .malformed }
-                let (mine, theirs) = (own.entries(in: range, limit: Self.differenceLimit), Set(others.map(\.hash)))
-                differences += mine.filter { !theirs.contains($0.hash) }.map {
-                    Difference(entry: $0, isOwn: true)
+                for entry in own.entries(in: range, limit: Self.differenceLimit) {
+                    compare(entry, with: others.first { $0.hash == entry.hash }, isOwn: true)
                 }
-                differences += others.filter { !own.has($0.hash) }.map { Difference(entry: $0, isOwn: false) }
+                for entry in others { compare(entry, with: own.entry(entry.hash), isOwn: false) }
             }
             guard differences.count < Self.differenceLimit else { return }
+        }
+    }
+
+    private mutating func compare(_ entry: RecordDigest.Entry, with counterpart: RecordDigest.Entry?, isOwn: Bool) {
+        if counterpart == nil {
+            // A missing contact stays the same difference when its route changes.
+            differences.append(Difference(entry: .init(hash: entry.hash, name: entry.name), isOwn: isOwn))
+        } else if let route = entry.route, let other = counterpart?.route, route != other {
+            differences.append(Difference(entry: entry, isOwn: isOwn))
         }
     }
 }

@@ -19,6 +19,8 @@ package struct HostReport: Equatable, Sendable {
     package var failure = ""
     /// Whether nothing listens at its management interface.
     package var isStopped = false
+    /// Whether the agent can compare the routes of contacts (AG-22). Earlier versions cannot.
+    package var comparesRoutes = false
     /// The numbers of records in the agent's copy; nil while the copy is stale.
     package var contacts: Int?
     package var dialogs: Int?
@@ -58,12 +60,14 @@ package struct HostReport: Equatable, Sendable {
             ("otherClusters", .object(otherListings.sorted { $0.key < $1.key }.map { ("\($0)", Self.json($1)) })),
             ("findings", .array(findings)), ("examination", examination?.json ?? .null),
             ("reached", .array(reached.sorted().map { .of($0) })), ("stopped", .bool(isStopped)),
+            ("routes", .bool(comparesRoutes)),
         ]
     }
 
     init(_ object: JSONValue) {
         (host, site, failure) = (object.text(of: "host"), object.text(of: "site"), object.text(of: "failure"))
         isStopped = object["stopped"] == .bool(true)
+        comparesRoutes = object["routes"] == .bool(true)
         release = Release(object.text(of: "release"))
         if case .object? = object["cluster"] { listing = object["cluster"].map(Self.listing) }
         if case .object(let members)? = object["otherClusters"] {

@@ -6,12 +6,15 @@ package struct RecordDigest: Sendable {
         package let hash: UInt64
         /// The beginning of the address of record or Call-ID, for people.
         package let name: String
+        /// The hash of the fields by which a phone is reached; nil if they are not compared.
+        let route: UInt64?
 
         /// The longest name, in Unicode scalars.
         static let nameLimit = 96
 
-        init(hash: UInt64, name: String) {
+        init(hash: UInt64, name: String, route: UInt64? = nil) {
             self.hash = hash
+            self.route = route
             self.name = name.utf8.count <= Self.nameLimit ? name : String(name.unicodeScalars.prefix(Self.nameLimit))
         }
 
@@ -52,6 +55,7 @@ package struct RecordDigest: Sendable {
     /// The largest number of records in one ``Answer``.
     static let entryLimit = 16
 
+    private var hasRoutes = false
     private let hashes: RecordHashes
     /// The Unix time at which the records are valid.
     private let seconds: UInt64
@@ -70,12 +74,19 @@ package struct RecordDigest: Sendable {
         (hashes, self.seconds, name) = (contacts.hashes, seconds, { contacts.name(of: $0) })
     }
 
+    /// Returns a digest whose sums and entries cover the routes of contacts, or leave them out (AG-22).
+    package func covering(routes: Bool) -> RecordDigest {
+        var digest = self
+        digest.hasRoutes = routes
+        return digest
+    }
+
     /// Answers as many questions as fit into one message, and at least one.
     package func answers(to questions: [Question]) -> [Answer] {
         var (answers, bytes) = ([Answer](), 0)
         for question in questions {
             let total = hashes.total(in: question.range.hashes, at: seconds)
-            if total.sum == question.sum {
+            if comparedSum(total) == question.sum {
                 answers.append(.equal)
             } else if total.count > Self.entryLimit {
                 answers.append(.parts(question.range.parts.map(sum)))
@@ -83,21 +94,23 @@ package struct RecordDigest: Sendable {
                 let found = entries(in: question.range)
                 answers.append(.entries(found))
                 // JSON needs up to six bytes for a byte.
-                bytes += found.reduce(0) { $0 + 24 + 6 * min($1.name.utf8.count, 2 * Entry.nameLimit) }
+                bytes += found.reduce(0) { $0 + 44 + 6 * min($1.name.utf8.count, 2 * Entry.nameLimit) }
             }
             if bytes > 20_000 { break }
         }
         return answers
     }
 
-    func sum(of range: Range) -> UInt64 { hashes.total(in: range.hashes, at: seconds).sum }
+    func sum(of range: Range) -> UInt64 { comparedSum(hashes.total(in: range.hashes, at: seconds)) }
 
-    func has(_ hash: UInt64) -> Bool { hashes.total(in: hash...hash, at: seconds).count > 0 }
+    private func comparedSum(_ total: RecordHashes.Total) -> UInt64 { total.sum &+ (hasRoutes ? total.routes : 0) }
+
+    func entry(_ hash: UInt64) -> Entry? { entries(in: Range(first: hash, depth: 16)).first }
 
     /// Returns the first records in a range.
     func entries(in range: Range, limit: Int = entryLimit) -> [Entry] {
         hashes.items(in: range.hashes, at: seconds, limit: limit).prefix(limit).map {
-            Entry(hash: $0.hash, name: name($0))
+            Entry(hash: $0.hash, name: name($0), route: hasRoutes ? $0.route : nil)
         }
     }
 }

@@ -17,6 +17,7 @@ import Testing
         contact.expires =
             Int.random(in: 0..<9, using: &random) == 0 ? 0 : now + UInt64.random(in: 0...20, using: &random)
         contact.userAgent = String(repeating: "a", count: Int.random(in: 0...80, using: &random))
+        contact.received = "sip:192.0.2.9:\(Int.random(in: 1...3, using: &random))"
         contact.matchMode = Int32.random(in: -1...1, using: &random)
         switch Int.random(in: 0..<12, using: &random) {
         case 0: return try contact.deleteAoR(newest)
@@ -50,7 +51,11 @@ import Testing
             let items = store.hashes.items(in: 0 ... .max, at: now)
             try #require(items.map(\.hash) == names.keys.sorted())
             #expect(items.allSatisfy { store.name(of: $0) == names[$0.hash] })
-            #expect(store.hashes.total(at: now) == .init(sum: names.keys.reduce(0, &+), count: names.count))
+            var unkept = store
+            unkept.keptHashes = nil
+            let routes = unkept.hashes.items(in: 0 ... .max, at: now).map(\.route).reduce(0, &+)
+            let total = RecordHashes.Total(sum: names.keys.reduce(0, &+), count: names.count, routes: routes)
+            #expect(store.hashes.total(at: now) == total)
             most = max(most, names.count)
         }
         #expect(most > 5)
@@ -66,6 +71,19 @@ import Testing
         #expect([9, 10].map { hashes.total(at: $0).sum } == [15, 8])
         hashes.remove(twins[0])
         #expect(hashes.total(at: 0) == .init(sum: 8, count: 1))
+    }
+
+    @Test(arguments: [[3, 5], [5, 3]] as [[UInt32]])
+    func `of the records with one hash, the lowest route counts`(routes: [UInt32]) {
+        var hashes = RecordHashes()
+        for route in routes {
+            var item = RecordHashes.Item(hash: 7, place: route)
+            item.route = UInt64(route)
+            hashes.insert(item)
+        }
+        #expect(hashes.total(at: 0).routes == 3)
+        hashes.remove(.init(hash: 7, place: 3))
+        #expect(hashes.total(at: 0).routes == 5)
     }
 
     @Test func `bytes that are not UTF-8 count as their replacement`() {

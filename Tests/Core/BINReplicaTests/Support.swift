@@ -35,6 +35,7 @@ struct TestContact {
     var userAgent = "UA"
     var keyValues = ""
     var instance = ""
+    var received = ""
     var domain = "location"
     var matchMode: Int32 = -1
     var matchParameters: [String] = []
@@ -48,6 +49,7 @@ struct TestContact {
         record.callID = arena.text(callID)
         record.userAgent = arena.text(userAgent)
         record.instance = arena.text(instance)
+        record.received = arena.text(received)
         record.keyValues = arena.text(keyValues)
         record.cseq = cseq
         record.expires = expires

@@ -237,13 +237,13 @@ extension ContactStore {
         }
         let wasLive = marks(place).contains(.live)
         unlinkDue(place)
-        unlinkHash(place)
+        let formerHash = unlinkHash(place)
         if !keepsKeys { unlinkKeys(place) }
         unsafe write(numbers, texts, to: place, packet: packet, older: older.span.bytes)
         // This cannot fail, because the caller has checked that the indexes have space.
         if !keepsKeys { _ = linkKeys(place) }
         linkDue(place, due)
-        linkHash(place)
+        linkHash(place, known: keepsKeys ? formerHash : nil)
         let isLive = numbers.marks.contains(.live)
         if wasLive != isLive { count(of: aor, contacts: 0, live: isLive ? 1 : -1) }
         return place

@@ -15,17 +15,20 @@ extension ContactStore {
     }
 
     /// Call this after a record has got its fields.
-    mutating func linkHash(_ place: UInt32) {
+    /// - Parameter known: the hash of the contact, if URI and Call-ID have not changed since it was unlinked.
+    mutating func linkHash(_ place: UInt32, known: UInt64? = nil) {
         guard keptHashes != nil, marks(place).contains(.live) else { return }
-        let item = hashItem(place)
+        let item = hashItem(place, known: known)
         keptHashes?.insert(item)
     }
 
-    /// Call this before a record changes or goes.
-    mutating func unlinkHash(_ place: UInt32) {
-        guard keptHashes != nil, marks(place).contains(.live) else { return }
-        let item = hashItem(place)
+    /// Call this before a record changes or goes. Returns its hash, if one was kept.
+    @discardableResult
+    mutating func unlinkHash(_ place: UInt32) -> UInt64? {
+        guard keptHashes != nil, marks(place).contains(.live) else { return nil }
+        let item = RecordHashes.Item(hash: hash(ofContact: place), place: place, expires: view(at: place).expires)
         keptHashes?.remove(item)
+        return item.hash
     }
 
     mutating func linkPosition(_ aor: UInt32) {
@@ -59,11 +62,23 @@ extension ContactStore {
         return hash
     }
 
-    private func hashItem(_ place: UInt32) -> RecordHashes.Item {
+    private func hash(ofContact place: UInt32) -> UInt64 {
         let contact = view(at: place)
         var hash = hash(naming: arena.load32(place, ContactField.aor))
         hash.append(contact.uri)
         hash.append(contact.callID)
-        return RecordHashes.Item(hash: hash.value, place: place, expires: contact.expires)
+        return hash.value
+    }
+
+    private func hashItem(_ place: UInt32, known: UInt64? = nil) -> RecordHashes.Item {
+        let identity = known ?? hash(ofContact: place)
+        let contact = view(at: place)
+        var route = TextsHash()
+        route.append(contact.received)
+        route.append(contact.path)
+        var item = RecordHashes.Item(hash: identity, place: place, expires: contact.expires)
+        // Without the identity, two phones that swap their ports would leave the sum unchanged.
+        item.route = route.value(with: identity ^ UInt64(UInt32(bitPattern: contact.methods)))
+        return item
     }
 }

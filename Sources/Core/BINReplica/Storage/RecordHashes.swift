@@ -6,6 +6,8 @@ import BINWire
 package struct RecordHashes: Sendable {
     package struct Item: Sendable {
         package let hash: UInt64
+        /// The hash of the fields by which a phone is reached (AG-22); 0 for other records.
+        package var route: UInt64 = 0
         /// The number by which the owner finds the record.
         package let place: UInt32
         /// The last second in which the record is valid.
@@ -21,12 +23,14 @@ package struct RecordHashes: Sendable {
         /// The sum of the hashes, modulo 2⁶⁴.
         package var sum: UInt64 = 0
         package var count = 0
+        /// The sum of the routes, modulo 2⁶⁴.
+        package var routes: UInt64 = 0
     }
 
     /// The items whose hashes begin with the same three hexadecimal digits.
     private struct Bucket {
         var items: [Item] = []
-        /// The total of all items, and the last second in which all are valid.
+        /// The total of all items, and the last second in which all are valid. It has the routes of duplicates, too.
         var total = Total()
         var lastSecond = UInt32.max
 
@@ -37,6 +41,7 @@ package struct RecordHashes: Sendable {
             items.indices.contains(position) && items[position].hash == hash
         }
 
+        /// Passes the valid items. Of those with one hash, it passes the one with the lowest route.
         func forEach(in range: ClosedRange<UInt64>, at second: UInt32, _ body: (Item) -> Void) {
             var last: UInt64?
             for item in items[position(of: range.lowerBound)...] {
@@ -61,8 +66,12 @@ package struct RecordHashes: Sendable {
     package mutating func insert(_ item: Item) {
         change(item.hash) { bucket, position in
             if !bucket.has(item.hash, at: position) {
-                bucket.total = Total(sum: bucket.total.sum &+ item.hash, count: bucket.total.count + 1)
+                bucket.total.sum &+= item.hash
+                bucket.total.count += 1
             }
+            bucket.total.routes &+= item.route
+            var position = position
+            while bucket.has(item.hash, at: position), bucket.items[position].route < item.route { position += 1 }
             // Doubling the array would leave a third of all memory unused.
             if bucket.items.count == bucket.items.capacity {
                 bucket.items.reserveCapacity(bucket.items.count + bucket.items.count / 8 + 2)
@@ -73,13 +82,14 @@ package struct RecordHashes: Sendable {
         count += 1
     }
 
-    /// Removes an item that was inserted.
+    /// Removes an item that was inserted. Its route is ignored.
     mutating func remove(_ item: Item) {
         change(item.hash) { bucket, position in
             guard let index = bucket.items[position...].firstIndex(where: { $0.place == item.place }) else { return }
-            bucket.items.remove(at: index)
+            bucket.total.routes &-= bucket.items.remove(at: index).route
             if !bucket.has(item.hash, at: position) {
-                bucket.total = Total(sum: bucket.total.sum &- item.hash, count: bucket.total.count - 1)
+                bucket.total.sum &-= item.hash
+                bucket.total.count -= 1
             }
             guard item.lastSecond == bucket.lastSecond else { return }
             bucket.lastSecond = bucket.items.reduce(.max) { min($0, $1.lastSecond) }
@@ -100,11 +110,16 @@ package struct RecordHashes: Sendable {
         var (total, second) = (Total(), UInt32(clamping: seconds))
         for index in range.lowerBound >> Self.shift...range.upperBound >> Self.shift {
             let (bucket, first) = (buckets[Int(index)], index << Self.shift)
-            if bucket.lastSecond >= second, range.contains(first), range.contains(first | (1 << Self.shift - 1)) {
-                total = Total(sum: total.sum &+ bucket.total.sum, count: total.count + bucket.total.count)
+            let countsAll = bucket.lastSecond >= second && bucket.total.count == bucket.items.count
+            if countsAll, range.contains(first), range.contains(first | (1 << Self.shift - 1)) {
+                total.sum &+= bucket.total.sum
+                total.count += bucket.total.count
+                total.routes &+= bucket.total.routes
             } else {
                 bucket.forEach(in: range, at: second) {
-                    total = Total(sum: total.sum &+ $0.hash, count: total.count + 1)
+                    total.sum &+= $0.hash
+                    total.count += 1
+                    total.routes &+= $0.route
                 }
             }
         }

@@ -23,9 +23,13 @@ package struct TextsHash {
         hash.combine(byte: 0)
     }
 
-    package var value: UInt64 {
+    package var value: UInt64 { value(with: 0) }
+
+    /// Returns a hash that also depends on a number.
+    func value(with number: UInt64) -> UInt64 {
+        var value = hash.value ^ number
         // The last steps of SplitMix64 spread similar names over all ranges.
-        var value = (hash.value ^ hash.value >> 30) &* 0xBF58_476D_1CE4_E5B9
+        value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
         value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
         return value ^ value >> 31
     }

@@ -101,14 +101,25 @@ struct HostTable: Sendable {
         let others = hosts.compactMap { id, host in
             host.comparisons[kind].flatMap { $0.latest == nil ? nil : (id: id, report: host.report, comparison: $0) }
         }
-        let records = Set(others.flatMap(\.comparison.lasting)).map { difference in
-            (
-                difference.entry.name,
-                [difference.isOwn] + others.map { $0.comparison.has(difference) != difference.isOwn }
-            )
-        }
+        let lasting = Set(others.flatMap(\.comparison.lasting))
         let nodes = [own] + others.map { ($0.id, $0.report.count(of: kind) ?? 0) }
-        return LiveObservations.DataDifference.outliers(of: kind, among: nodes, records, at: time).map {
+        func outliers(inRoutes: Bool) -> [LiveObservations.DataDifference] {
+            let records = lasting.filter { $0.isRoute == inRoutes }.map { difference in
+                (
+                    difference.entry.name,
+                    [difference.isOwn] + others.map { $0.comparison.has(difference) != difference.isOwn }
+                )
+            }
+            return LiveObservations.DataDifference.outliers(of: kind, among: nodes, records, at: time)
+        }
+        var found = Dictionary(outliers(inRoutes: false).map { ($0.node, $0) }) { first, _ in first }
+        for var outlier in outliers(inRoutes: true) {
+            outlier.routedOtherwise = Set(outlier.missing + outlier.surplus).sorted()
+            outlier.missing = found[outlier.node]?.missing ?? []
+            outlier.surplus = found[outlier.node]?.surplus ?? []
+            found[outlier.node] = outlier
+        }
+        return found.values.sorted { $0.node < $1.node }.map {
             var difference = $0
             difference.isLasting = true
             return difference

@@ -208,14 +208,15 @@ final class OtherHosts: Sendable {
             let peer = AgentLink.Peer(node: id, url: host.url)
             let ownReading = own.report.readingAge.map { uptime - $0 }
             let otherReading = host.report.readingAge.flatMap { age in host.heard.map { $0 - age } }
-            var walk = DigestWalk(try await own.digest(of: kind))
+            let routes = kind == .contact && host.report.comparesRoutes
+            var walk = DigestWalk(try await own.digest(of: kind).covering(routes: routes))
             duration = uptime - start
             while case let questions = walk.questions, !questions.isEmpty {
                 guard
                     case .compared(let answers) = try await link.ask(
-                        peer, .compare(kind, questions), within: .seconds(5))
+                        peer, .compare(kind, questions, routes: routes), within: .seconds(5))
                 else { throw AgentFault.malformed }
-                try walk.take(answers, comparing: await own.digest(of: kind))
+                try walk.take(answers, comparing: await own.digest(of: kind).covering(routes: routes))
                 duration = uptime - start
             }
             let readAt = [ownReading, otherReading].compactMap(\.self).min()

@@ -51,6 +51,7 @@ final class OwnHost: SourceObserver {
         (self.logs, self.healing) = (logs, healing)
         var report = HostReport()
         (report.host, report.site) = (Self.name, site)
+        report.comparesRoutes = true
         (self.node, self.console, known) = (node, console, SharedValue(report))
     }
 
@@ -187,7 +188,8 @@ final class OwnHost: SourceObserver {
             case .askReading:
                 if logs.isUsed { console.requestCheck() }
                 return .report(report)
-            case .compare(let kind, let questions): return .compared(try await digest(of: kind).answers(to: questions))
+            case .compare(let kind, let questions, let routes):
+                return .compared(try await digest(of: kind).covering(routes: routes).answers(to: questions))
             case .search(let question): return .found(try await search(question))
             case .askChanges(let reader, let next): return logs.changes(for: reader, from: next)
             case .askLedger(let request):

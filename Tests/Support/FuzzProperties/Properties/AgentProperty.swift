@@ -10,8 +10,8 @@ extension FuzzProperty {
         let again = try? AgentMessage(decoding: message.encoded())
         try require(again == message, "the message changes when it is written again")
         switch message.content {
-        case .compare(_, let questions):
-            let answers = agentRecords.answers(to: questions)
+        case .compare(_, let questions, let routes):
+            let answers = agentRecords.covering(routes: routes).answers(to: questions)
             try require(
                 answers.isEmpty == questions.isEmpty && answers.count <= questions.count, "wrong number of answers")
             try require((try? AgentMessage(.compared(answers), number: 1, node: 1).encoded()) != nil, "too long")
@@ -40,6 +40,8 @@ extension FuzzProperty {
         #""type":"compare","kind":"contact","ranges":[["0",0,"1"],["a000000000000000",1,"ff"]]"#,
         #""type":"compared","ranges":[{"records":[["1f","alice"]]},null]"#,
         #""type":"compared","ranges":[{"parts":[\#(Array(repeating: #""1""#, count: 16).joined(separator: ","))]}]"#,
+        #""type":"compare","kind":"contact","routes":true,"ranges":[["a000000000000000",1,"ff"]]"#,
+        #""type":"compared","ranges":[{"records":[["1f","alice","2e"]]}]"#,
         #""type":"ask-changes","reader":1,"next":7"#,
         #""type":"changes","run":1,"first":2,"now":30,"more":true,"changes":[[20,0],[10,0]]"#,
         #""type":"ask-ledger","reader":1,"now":3,"run":5,"next":7,"announcement":1"#,

@@ -40,6 +40,8 @@ public struct LiveObservations: Sendable {
         public var count: Int
         /// Whether repeated comparisons have shown the difference.
         package var isLasting = false
+        /// The names of phones for which this node has another source address, Path or set of methods than others.
+        package var routedOtherwise: [String] = []
     }
 
     /// The links that the first node of a pair does not use, although the second runs.

@@ -24,17 +24,25 @@ extension DiagnosticRule {
             let keeps =
                 difference.surplus.isEmpty
                 ? nil : "has \(difference.surplus.count.counted(noun)) that most others do not have"
+            let routed = difference.routedOtherwise
+            let routes = routed.isEmpty ? nil : "has a different route to \(routed.count.counted("phone"))"
+            let routeEvidence = routed.isEmpty ? nil : "received, Path or methods differ: \(routed.listed(atMost: 3))"
             let evidence = [
                 difference.missing.isEmpty ? nil : "missing: \(difference.missing.listed(atMost: 3))",
                 difference.surplus.isEmpty ? nil : "only there: \(difference.surplus.listed(atMost: 3))",
+                routeEvidence,
             ].compactMap { $0 }
             var result = finding(
                 difference.node, difference.capability, at: difference.time,
-                "\([lacks, keeps].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty,
+                "\([lacks, keeps, routes].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty,
                 hasSurplus: !difference.surplus.isEmpty, evidence, in: cluster)
             guard difference.isLasting, difference.capability == CapabilityName.contacts else { return result }
             // Whichever side is right, one of them may fail to reach a registered phone.
             (result.severity, result.outlastsCause) = (.critical, true)
+            if lacks == nil, keeps == nil {
+                result.effect = "A node with an outdated route cannot reach these phones until they register again."
+                return result
+            }
             if !difference.missing.isEmpty {
                 result.effect += " If they have left instead, the other nodes missed that, and a sync brings them back."
             }
