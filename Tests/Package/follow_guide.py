@@ -73,6 +73,21 @@ def reloads(name):
     wait(f"{name} survives a reload", lambda: unit(name, "MainPID") == process != "0", 0)
 
 
+def check_order():
+    """Stops and starts both units together, as a reboot does."""
+    def moment(name, event):
+        return int(unit(name, f"{event}TimestampMonotonic"))
+
+    # systemd forgets the times of a stopped unit unless another unit refers to it, as the agent's does.
+    run("systemctl stop opensips opensips-bin")
+    wait("the agent stops after its server",
+         lambda: 0 < moment("opensips", "InactiveEnter") <= moment("opensips-bin", "ActiveExit"), 0)
+    run("systemctl start opensips-bin opensips")
+    wait("the agent starts before its server",
+         lambda: moment("opensips-bin", "ActiveEnter") <= moment("opensips", "InactiveExit"), 0)
+    wait("the agent finds its server again", lambda: step("server")["active"])
+
+
 def may_speak_as_agent(user):
     program = "import socket; socket.create_connection(('10.9.0.1', 5555), 5, ('127.0.0.1', 0)); print(1)"
     return bool(run(f'setpriv --reuid {user} /usr/bin/python3 -c "{program}"', None))
@@ -90,6 +105,7 @@ def follow_guide():
     wait("the agent waits for its server", lambda: "silent-server" in run("opensips-bin status", None))
     run("systemctl start opensips")
     wait("the agent finds its server", lambda: step("server")["active"])
+    check_order()
     assert run(f"ps -o uid= -p {unit('opensips-bin', 'MainPID')}").strip() != "0"
     reloads("opensips-bin")
     run("systemctl enable --now opensips-bin-console")
