@@ -86,7 +86,9 @@ let access = [
             "BINReplica", "BINFormats", "BINTransport", .sqlite,
             .target(name: "CHiredis", condition: .when(traits: ["Redis"])),
         ], embeds: ["Redis/put.lua", "Redis/delete.lua"]),
-    module("Access/BINProvisioning", ["ClusterProtocol", "BINGossip", "ManagementProtocol", "CYAML", .sqlite]),
+    module(
+        "Access/BINProvisioning",
+        ["ClusterProtocol", "BINGossip", "ManagementProtocol", "BINHealing", "CYAML", .sqlite]),
 ]
 
 let library = [

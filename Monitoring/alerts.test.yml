@@ -196,8 +196,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations:
-              summary: "a has stopped its repairs, because they would remove too many contacts."
-              description: "'opensips-bin diff' lists them. If these phones have left, run 'opensips-bin agent resume' there."
+              summary: "a holds back its removals, because they would take too many records."
+              description: "'opensips-bin agent repairs --held' lists them. If they have ended, run 'opensips-bin agent resume' there."
 
   - name: an agent that is behind
     interval: 15s

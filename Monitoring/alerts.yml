@@ -46,8 +46,8 @@ groups:
         expr: bin_agent_heal_stopped > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has stopped its repairs, because they would remove too many contacts."
-          description: "'opensips-bin diff' lists them. If these phones have left, run 'opensips-bin agent resume' there."
+          summary: "{{ $labels.instance }} holds back its removals, because they would take too many records."
+          description: "'opensips-bin agent repairs --held' lists them. If they have ended, run 'opensips-bin agent resume' there."
 
       - alert: BINPacketsRefused
         expr: sum by (instance, reason) (rate(bin_node_packets_refused_total[5m])) > 0

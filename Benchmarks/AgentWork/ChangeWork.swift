@@ -96,12 +96,12 @@ struct ChangeWork {
         for _ in 0..<30 {
             now = now.advanced(by: .milliseconds(200))
             healer.tick(links: [:], serverStart: "start", at: now)
-            if healer.beginReading(at: now) {
+            if !healer.beginReading(at: now).isEmpty {
                 healer.endReading(ServerRecords(syncs[count] ?? [], healer.packets, healer.ids), at: now)
             }
             if now.nanoseconds == 3_000_000_000 { healer.noteDifference() }
         }
-        return healer.isSettled ? healer.size.entries : 0
+        return healer.isSettled ? healer.status.size.entries : 0
     }
 
     private mutating func apply(_ packet: [UInt8]) -> Bool {

@@ -124,6 +124,9 @@ def phones_of_a_cut_heal_after_a_suspended_agent_resumes(cluster):
     try:
         wait("the server gives up its member", lambda: cluster.servers[1].link(members.ROW) == "Down", 40)
         with library.filtered(CUT):
+            # Until the outage shows, a phone could have reached the other server, and have left there without a log.
+            wait("the link is down", lambda: cluster.servers[0].link(2) != "Up", 30)
+            time.sleep(3)
             for server in cluster.servers[:2]:
                 server.register(f"apart{server.node}")
             time.sleep(5)
@@ -144,7 +147,7 @@ def a_report_writes_nothing(cluster):
 
 
 def all_hosts_restart_and_lose_nothing(cluster):
-    started = cluster.begin(settings="heal: on")
+    started = cluster.begin(settings="heal: {restore: all}")
     library.traffic(cluster.phones, random.Random(3), 3, [1])
     time.sleep(2)
     before = cluster.servers[0].users(), cluster.servers[0].calls()
@@ -157,6 +160,53 @@ def all_hosts_restart_and_lose_nothing(cluster):
     wait("all records are back",
          lambda: all((server.users(), server.calls()) == before for server in cluster.servers), 30)
     wait_for_health(cluster)
+
+
+def only_contacts_return_unless_the_cluster_is_to_start_empty(cluster):
+    cluster.begin(settings="heal: on")
+    library.traffic(cluster.phones, random.Random(3), 3, [1])
+    time.sleep(2)
+    users, forget = cluster.servers[0].users(), ["agent", "forget", "--http", f"{address(1)}:5580"]
+    assert users and cluster.servers[0].calls()
+    cluster.restart()
+    wait("the phones are back", lambda: all(server.users() == users for server in cluster.servers), 40)
+    wait("the agents heal", lambda: all(map(is_healing, NODES)), 60)
+    assert not any(server.calls() for server in cluster.servers)
+    assert "still runs" in cluster.look(*forget, status=1)
+    for server in cluster.servers:
+        server.kill()
+    wait("the agents notice that", lambda: all(get(node, "/v1/repairs")["obstacle"] for node in NODES))
+    time.sleep(1)
+    cluster.look(*forget)
+    cluster.restart()
+    wait("the agents heal", lambda: all(map(is_healing, NODES)), 60)
+    time.sleep(5)
+    assert not any(server.users() for server in cluster.servers)
+
+
+def the_operator_settles_what_no_log_explains(cluster):
+    started = cluster.begin(settings="heal: on")
+    first, second, _ = cluster.servers
+    for user in ("left", "gone"):
+        second.register(user)
+    time.sleep(3)
+    started[1].stop()
+    with library.filtered(CUT):
+        time.sleep(2)
+        for user in ("left", "gone"):
+            second.register(user, expires=0)
+        time.sleep(2)
+    cluster.settle()
+    cluster.agent(2)
+    agent = ["--http", f"{address(1)}:5580"]
+    wait("the agents heal", lambda: all(map(is_healing, NODES)), 60)
+    wait("the difference is listed", lambda: "may-have-ended" in cluster.look("agent", "repairs", *agent), 30)
+    assert "--apply writes" in cluster.look("repair", "--trust", "2", *agent, status=3)
+    assert {"left", "gone"} <= first.users() - second.users()
+    cluster.look("repair", "--trust", "3", "--aor", "left", "--apply", *agent)
+    cluster.look("repair", "--trust", "2", "--kind", "contact", "--apply", *agent)
+    assert all(server.users() & {"left", "gone"} == {"left"} for server in cluster.servers)
+    assert any(repair["justification"] == "operator" for repair in repairs(3)), repairs(3)
 
 
 def phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
@@ -535,6 +585,7 @@ if __name__ == "__main__":
             agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
             phones_of_a_cut_heal_after_a_suspended_agent_resumes,
             all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
+            only_contacts_return_unless_the_cluster_is_to_start_empty, the_operator_settles_what_no_log_explains,
             phones_that_leave_without_a_log_before_a_restart_stay_away,
             a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
             a_member_reads_a_repaired_server_again, a_newer_log_is_kept, counts_hold_inside_a_cut,

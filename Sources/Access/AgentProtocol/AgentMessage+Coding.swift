@@ -22,6 +22,7 @@ extension AgentMessage {
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
         if case .ledger(let page) = content { bytes += page.bytes }
+        if case .snapshot(let part) = content { bytes += part }
         if case .askSite(_, _, _, let body) = content { bytes += body }
         if case .site(_, let body) = content { bytes += body }
         guard bytes.count > Self.sizeLimit else { return bytes }
@@ -69,6 +70,8 @@ extension AgentMessage {
         case .changes(let page): ("changes", page.members)
         case .askLedger(let request): ("ask-ledger", request.members)
         case .ledger(let page): ("ledger", page.members)
+        case .askSnapshot(let request): ("ask-snapshot", request.members)
+        case .snapshot: ("snapshot", [])
         case .askSite(let method, let target, let type, _):
             ("ask-site", [("method", .string(method)), ("target", .string(target)), ("content", .string(type))])
         case .site(let status, _): ("site", [("status", .of(status))])
@@ -123,6 +126,8 @@ extension AgentMessage {
         case "changes": return .changes(try ChangePage(object, packets: rest))
         case "ask-ledger": return .askLedger(try LedgerRequest(object))
         case "ledger": return .ledger(try LedgerPage(object, bytes: rest))
+        case "ask-snapshot": return .askSnapshot(try SnapshotRequest(object))
+        case "snapshot": return .snapshot(Array(rest))
         case "ask-site":
             return .askSite(
                 method: object.text(of: "method"), target: object.text(of: "target"), type: object.text(of: "content"),

@@ -19,6 +19,8 @@ package struct AgentMessage: Equatable, Sendable {
         case changes(ChangePage)
         case askLedger(LedgerRequest)
         case ledger(LedgerPage)
+        case askSnapshot(SnapshotRequest)
+        case snapshot([UInt8])
         /// The request of a program, which another agent passes on (PG-12), and its answer.
         case askSite(method: String, target: String, type: String, body: [UInt8])
         case site(status: Int32, body: [UInt8])
@@ -29,8 +31,8 @@ package struct AgentMessage: Equatable, Sendable {
 
         package var isAnswer: Bool {
             switch self {
-            case .askReport, .askReading, .compare, .search, .askChanges, .askLedger, .askSite: false
-            case .report, .compared, .found, .changes, .ledger, .site, .refusal: true
+            case .askReport, .askReading, .compare, .search, .askChanges, .askLedger, .askSnapshot, .askSite: false
+            case .report, .compared, .found, .changes, .ledger, .snapshot, .site, .refusal: true
             case .unknown(let isAnswer): isAnswer
             }
         }

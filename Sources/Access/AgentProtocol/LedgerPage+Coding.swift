@@ -35,6 +35,7 @@ extension LedgerPage {
             ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
             ("stopped", .bool(isStopped)), ("listenedFor", .of(listenedFor)),
             ("taken", .array(takenTags.sorted { $0.key < $1.key }.map { .array([.string($0), .of($1)]) })),
+            ("testimony", testimony?.json ?? .null),
         ]
     }
 
@@ -60,6 +61,7 @@ extension LedgerPage {
             guard let tag = pair[0].string, let time = pair[1].integer, Self.numbers.contains(time) else { continue }
             takenTags[tag] = time
         }
+        if let value = object["testimony"], value != .null { testimony = try Testimony(value) }
         var rest = bytes
         announcements = try Self.packets(object["announcements"], atMost: 2, from: &rest)
         counts = try Self.packets(object["counts"], atMost: Self.countLimit, from: &rest)

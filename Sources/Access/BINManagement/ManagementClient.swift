@@ -62,14 +62,30 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         return release
     }
 
-    /// Returns the time at which the server started, as its own text.
-    package func start(within timeout: Duration) async throws(ManagementError) -> String? {
-        try await result(of: .uptime, within: timeout)["Up since"]?.string
+    /// Returns the time at which the server started, as its own text, and the seconds since.
+    package func start(within timeout: Duration) async throws(ManagementError) -> (text: String, age: Int32)? {
+        let uptime = try await result(of: .uptime, within: timeout)
+        return uptime["Up since"]?.string.map { ($0, Self.age(in: uptime) ?? .max) }
     }
+
+    private static func age(in uptime: JSONValue) -> Int32? { Int32(uptime.text(of: "Up time").prefix { $0.isNumber }) }
 
     /// Returns the seconds since the start of the server.
     package func age(within timeout: Duration) async throws(ManagementError) -> Int32? {
-        try await Int32(result(of: .uptime, within: timeout).text(of: "Up time").prefix { $0.isNumber })
+        Self.age(in: try await result(of: .uptime, within: timeout))
+    }
+
+    /// Returns the addresses at which the server takes SIP over UDP. Its processes have names such as `SIP receiver udp:192.0.2.1:5060`.
+    package func sipAddresses(within timeout: Duration) async throws(ManagementError) -> [IPAddress] {
+        let prefix = "SIP receiver udp:"
+        let names = try await resultIfAny(of: .processes, within: timeout)?["Processes"]?.array?.map {
+            $0.text(of: "Type")
+        }
+        return (names ?? []).filter { $0.hasPrefix(prefix) }.compactMap { name in
+            let socket = name.dropFirst(prefix.count).prefix { $0 != " " }
+            return IPAddress(
+                String(socket[..<(socket.lastIndex(of: ":") ?? socket.endIndex)].filter { !"[]".contains($0) }))
+        }
     }
 
     /// Returns the latest report about the server's own sync of a capability.

@@ -1,3 +1,5 @@
+package import BINHealing
+
 /// The key `heal` of a configuration file.
 package struct HealSettings: Hashable, Sendable {
     package enum Mode: Sendable {
@@ -8,8 +10,10 @@ package struct HealSettings: Hashable, Sendable {
     }
 
     package var mode = Mode.off
-    /// The share of the contacts that repairs may remove within ten minutes, in percent.
+    /// The share of the records of one kind that repairs may remove within ten minutes, in percent.
     package var removalLimit: Int32 = 20
+
+    package var restore = RestoreScope.contacts
 
     /// The ids of the members that change no records, such as mirrors. They need no agent.
     package var readers: [Int32] = []
@@ -21,7 +25,7 @@ package struct HealSettings: Hashable, Sendable {
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
         enum Key: String, CaseIterable {
-            case mode, readers
+            case mode, readers, restore
             case removalLimit = "removal-limit"
             case matchingMode = "matching-mode"
         }
@@ -35,6 +39,12 @@ package struct HealSettings: Hashable, Sendable {
             case .mode: mode = value.isNull ? .on : try Self.mode(value)
             case .readers:
                 readers = try value.list { (item) throws(ProvisioningError) in try item.number(1...Int32.max) }
+            case .restore where value.isNull: break
+            case .restore:
+                guard let scope = value.word.flatMap({ RestoreScope(rawValue: $0.lowercased()) }) else {
+                    throw value.error("restore needs none, contacts or all")
+                }
+                restore = scope
             case .matchingMode: matchingMode = try value.number(0...1)
             case .removalLimit: removalLimit = try value.number(0...100)
             }

@@ -1,144 +1,86 @@
 package import BINMessages
 
-/// Decides how to make one server equal to the logs of all agents (Spec/extensions/healing.md). It does no I/O and reads no clock.
+/// Heals one server from the logs of all agents (Spec/extensions/healing.md). It does no I/O and reads no clock.
 ///
 /// ```
-/// own server ── log ──────► ledger ◄── take ── pages of the other agents
-///     │                     │    │
-///     └─ sync ─► compare ◄──┘    └─ the link of a change is broken ─┐
-///                  │                                                 ▼
-///                  ├─ after a gap: log the missed changes          queue ─► repairs ─► own server
-///                  └─ otherwise: differences ────────────────────────▲
+/// own server ── packets ──► Ledger ◄── pages of the other agents ──► Evidence
+///     │                      │  └──► RepairTriggers ──┐                 │
+///     │                      ▼                        ▼                 ▼
+///     └──── snapshots ──► Reconciler ───────────► RepairQueue ───► WriteGate ──► own server
 /// ```
 ///
-/// A sync is due after each sign of trouble. So an undisturbed server gets no packet.
+/// A snapshot is due after each sign of trouble. So an undisturbed server gets no packet.
 package struct Healer: Sendable {
+    package typealias Kind = RecordVersion.Kind
+
     package struct Settings: Sendable {
         package var node: Int32
         /// The kinds of records that the server shares.
-        package var kinds: [RecordVersion.Kind] = [.contact, .dialog, .gateway]
-        /// The share of the contacts that repairs may remove, in percent.
+        package var kinds = Kind.allCases
+        /// The share of the records of one kind that repairs may remove, in percent.
         package var removalShare = 20
+        package var restore = RestoreScope.contacts
         /// Whether repairs reach the server. Otherwise they are only reported.
         package var writes = true
-        /// Whether the server has `matching_mode` 1; nil unless the operator has said so.
-        package var keepsTwins: Bool?
-        /// The number of records that one tick compares closely. A server with more phones counts as large.
+        /// The number of records that one call looks at closely. A server with more phones counts as large.
         package var slice = 20_000
+        /// A rule to leave out. Simulations use this to show that their checks need each rule.
+        package var ignoredRule: HealingRule?
 
         package init(node: Int32) { self.node = node }
     }
 
-    package let packets: RecordPackets
-    let settings: Settings
-    let run: Int32
-    var ledger: Ledger
-    var memory = HealerMemory()
-    var peers: [Int32: Peer] = [:]
-    var heard = HeardLogs()
-    var queue = RepairQueue()
-    var budget: RemovalBudget
-    var syncs = SyncSchedule()
-    var counts = CountLog()
-    var probing = Probing()
-    var heldTags: [String: HeldTag] = [:]
-    /// The uptimes at which contested records are written again, the latest first.
-    var repeatTimes: [Int64] = []
-    /// The uptime until which links may lose changes although they look right, because late packets have arrived.
-    var doubtsLinksUntil = Int64.min
-    /// The addresses of record that the server has just removed, each with the time.
-    private var removedAoRs: [(group: RecordVersion.Group, time: Int64)] = []
-    /// The number of times that such a packet has removed a live contact from the other servers.
-    private(set) var wrongRemovals: Int32 = 0
-    /// The sharing tags whose calls the ledger has shared, as of the latest comparison.
-    var sharedTags: Set<String> = []
-    /// The latest time at which the server may have got a sync of contacts.
-    private(set) var possibleSyncAt: Int64 = 0
-    /// Whether the server has a SIP address in its cluster, as the servers of a federation do.
-    private(set) var mayBeFederated = false
-    /// Whether a contact of `mid_registrar` has been seen.
-    var hasMidRegistrar = false
-    var serverSyncs: [RecordVersion.Kind: ServerSync] = [:]
-    /// The latest uptime at which one of them was incomplete.
-    private(set) var syncingAt: Int64?
-    /// The numbers of chunks of the failed syncs that the agent completes.
-    var unfinishedSyncs: [RecordVersion.Kind: Int32] = [:]
-    /// The number of chunks in each sync that the server has lately got, and when the last one ended.
-    var donations: [RecordVersion.Kind: (chunks: [Int32], endedAt: Int64)] = [:]
-
-    /// The milliseconds on the monotonic clock, and the Unix time, of the latest call.
-    private(set) var uptime: Int64
-    private(set) var unixSeconds: Int64
-    private var wall = WallOffset()
-    /// The common clock minus the uptime. It only grows.
-    var offset: Int64
-    /// The time at which this process began, until the common clock has been compared with that of each peer.
-    var provisionalSince: Int64?
-    /// The uptimes between which packets may have waited for this process.
-    private var pause: Range<Int64> = 0..<0
-    /// The Unix time at the start of that pause, and the uptime after which the next waiting packet was sent.
-    private var backlog = (unixSeconds: Int64(0), sentAfter: Int64(0))
-    /// The start of the latest series of pauses. A series ends after some seconds without one.
-    private var firstPause = (uptime: Int64(0), unixSeconds: Int64(0))
-    /// The end of the latest search for obsolete entries, and the hash of the group at which the running one goes on.
-    private var sweptAt: Int64
-    private var sweepsFrom: UInt32 = 0
-    private var blockedSince: Int64?
-    /// Whether the server may have ended a sync since the latest tick.
-    private var hasSynced = false
-
-    private(set) var isListening = false
-    /// The uptime since which the member has missed no packet.
-    private(set) var listeningSince: Int64 = 0
-    private(set) var gaps: Int32 = 0
-    /// The uptime of the server's restart, if the latest gap belongs to that. A server without records removes none.
-    private(set) var restartedAt: Int64?
-    /// The start of the own server's changes that the log may lack.
-    var gap: (time: Int64, unixSeconds: Int64)?
-    /// Whether the log of a peer has had a gap since the latest comparison.
-    var hasGapOfPeer = false
-    /// The uptime at which the latest gap in such a log ended.
-    var gapsOfPeersEnd: Int64 = 0
-    private(set) var announcement = Announcement()
-    private(set) var isFull = false
-
-    /// How long removals are remembered, in milliseconds. An agent that is blind for longer forgets all.
-    package static let lifetime: Int64 = 3_600_000
-    /// How long packets about a change may be on their way on working links, in milliseconds.
-    static let recent: Int64 = 5000
-    private static let entryLimit = 3_000_000
+    private(set) var ledger: Ledger
+    private(set) var evidence: Evidence
+    private var agenda = Agenda()
+    private var reconciler: Reconciler?
+    private var triggers = RepairTriggers()
+    private var writer = RepairWriter()
+    private var removals = OwnRemovals()
+    private var gateways = GatewayWatch()
+    private var contests = TagContests()
+    private var pages: PageWriter
+    private var upkeep: LedgerUpkeep
 
     /// - Parameter run: a random number other than 0.
     package init(_ settings: Settings, _ packets: RecordPackets, run: Int32, at now: Instant) {
-        (self.settings, self.packets, self.run) = (settings, packets, run)
-        (uptime, unixSeconds) = (now.nanoseconds / 1_000_000, now.unixSeconds)
-        (offset, sweptAt, provisionalSince) = (-uptime, uptime, 0)
+        evidence = Evidence(settings: settings, packets: packets, clock: ClusterClock(at: now))
         ledger = Ledger(packets, ids: RecordIDs(seed: UInt64(truncatingIfNeeded: run)))
-        budget = RemovalBudget(share: settings.removalShare)
+        pages = PageWriter(run: run)
+        upkeep = LedgerUpkeep(at: Uptime(now))
     }
 
-    /// The time on the common clock of the agents.
-    var clock: Int64 { min(uptime + offset, LedgerEntry.numbers.upperBound - 1) }
-    var isPaused: Bool { pause.contains(uptime) }
-    private var wasPaused: Bool { !pause.isEmpty && uptime - pause.upperBound < Self.recent }
+    package var packets: RecordPackets { evidence.packets }
+    /// Makes the ids for ``ServerRecords``.
+    package var ids: RecordIDs { ledger.ids }
+    /// The nodes whose logs are needed.
+    package var sources: [Int32] { evidence.peers.all.keys.sorted() }
+    /// The nodes whose logs cannot be read at present.
+    package var unreadSources: [Int32] { sources.filter { evidence.peers[$0]?.isRead(at: uptime) != true } }
+    /// Whether the agents of all other nodes have given their logs at some time.
+    package var knowsAllPeers: Bool { evidence.peers.knewAll }
+    /// Whether the connection of a peer can deliver old packets at any moment.
+    package var expectsLatePackets: Bool { evidence.firstPage { $1.link.holdsPackets } != nil }
+    /// Whether the end of a sync would drop the calls that begin at the server now.
+    package var awaitsDialogs: Bool { evidence.syncs[.dialog] != .complete }
+    /// Whether all snapshots are compared, and no repair is queued.
+    package var isSettled: Bool { obstacle == nil && agenda.snapshots.isSettled(kinds) && agenda.queue.count == 0 }
 
-    /// The present time, or the start of recent pauses. A server gives up a suspended member, which notices that only afterwards.
-    var heardUntil: (time: Int64, unixSeconds: Int64) {
-        guard wasPaused else { return (clock, unixSeconds) }
-        return (min(firstPause.uptime + offset, clock), min(firstPause.unixSeconds, unixSeconds))
+    package var status: HealingStatus {
+        HealingStatus(ledger, evidence, agenda, isFull: upkeep.isFull, stopped: writer.stopped.first)
     }
+
+    private var obstacle: HealingStatus.Obstacle? { .init(evidence, isFull: upkeep.isFull) }
+    private var kinds: [Kind] { evidence.settings.kinds }
+    private var uptime: Uptime { evidence.clock.uptime }
+    private var isLarge: Bool { ledger.liveCount(of: .contact) > evidence.settings.slice }
 
     /// Advances the clock. After more than a second without a call, the process counts as suspended.
     package mutating func advance(to now: Instant) {
-        let time = max(now.nanoseconds / 1_000_000, uptime)
-        if time - uptime > 1000 {
-            if !wasPaused { firstPause = (uptime, unixSeconds) }
-            if !isPaused { backlog = (unixSeconds, uptime) }
-            pause = (isPaused ? pause.lowerBound : uptime)..<time + 1000
-            syncs.discardReading()
-        }
-        (uptime, unixSeconds) = (time, now.unixSeconds)
-        wall.note(unixSeconds, at: uptime)
+        guard evidence.clock.advance(to: now) else { return }
+        reconciler = nil
+        gateways.forgetStates()
+        agenda.snapshots.request([.gateway], at: evidence.now)
     }
 
     // MARK: The own server
@@ -146,103 +88,121 @@ package struct Healer: Sendable {
     /// Takes a packet that the server has sent to the agent's member.
     package mutating func log(_ packet: [UInt8], at now: Instant) {
         advance(to: now)
-        if let update = packets.update(in: packet, by: settings.node) {
+        if let version = packets.version(in: packet) {
+            log(version, isWhole: true)
+        } else if packets.hasCounts(packet, of: evidence.node) {
+            pages.counts.append(packet, at: uptime.milliseconds)
+        } else if let update = packets.update(in: packet, by: evidence.node) {
             // The server sends one at the end of each sync, which adds and drops records.
-            syncs.request()
-            hasSynced = memory.disturbedSince != nil && memory.knewAllPeers
+            noteDifference()
+            if evidence.disturbance != nil, knowsAllPeers { triggers.noteEndOfSync() }
             // Among many servers, the flood of a number 0 can take minutes (CL-93).
-            return announcement.note(update, in: packet, packets, floods: !hasManyPeers)
-        }
-        if packets.hasCounts(packet, of: settings.node) { return counts.append(packet, at: uptime) }
-        if noteAnnouncedTag(in: packet) { return }
-        if let group = packets.group(removedBy: packet) { return removedAoRs.append((group, clock)) }
-        let whole = packets.version(in: packet)
-        let version =
-            whole
-            ?? packets.dialog(amendedBy: packet) { group in
-                ledger.entries(in: group) { $0.state == .live && $0.origin == settings.node }.map(\.version)
-            }
-        guard let version, !isFull else { return }
-        let (known, sent) = (ledger.outline(of: version.key), sendingTime(of: version))
-        let slack = sent.upperBound - sent.lowerBound
-        var entry = LedgerEntry(version, origin: settings.node, time: max(sent.lowerBound + offset, 0), slack: slack)
-        if let known, known.origin == settings.node { entry.time = max(entry.time, known.time + 1) }
-        entry.isFound = packet.count > LedgerEntry.packetLimit || whole == nil && known?.isFound == true
-        if version.kind == .contact, !version.isRemoval { judgeTwins(of: &entry, after: known) }
-        if withholds(version) { entry.state = .abandoned }
-        take(entry, carries: false)
-        if version.kind == .dialog, !version.isRemoval, known == nil, awaitsDialogs {
-            queue.add(ids.id(of: version.key), .init(reason: .protected), at: uptime)
+            pages.announcement.note(update, in: packet, evidence.packets, floods: !evidence.peers.areMany)
+        } else if let tag = packets.tag(announcedBy: packet) {
+            evidence.tags.noteAnnouncement(of: tag, at: uptime)
+        } else if let group = packets.group(removedBy: packet) {
+            removals.noteRemoval(of: group, at: evidence.now)
+        } else if let version = packets.dialog(amendedBy: packet, among: { ownDialogs(in: $0) }) {
+            log(version, isWhole: false)
         }
     }
 
-    /// Returns the uptimes between which the server has sent a packet.
-    private mutating func sendingTime(of version: RecordVersion) -> ClosedRange<Int64> {
-        guard isPaused else { return uptime...uptime }
-        let whole = backlog.sentAfter...uptime
-        let sent = wall.uptimes(of: version.modified, within: whole, since: (pause.lowerBound, backlog.unixSeconds))
-        backlog.sentAfter = sent.lowerBound
-        return sent
+    private func ownDialogs(in group: RecordVersion.Group) -> [RecordVersion] {
+        ledger.entries(in: group) { $0.state == .live && $0.origin == evidence.node }.map(\.version)
     }
 
-    /// Merges a change, and queues the records that the servers' own packets may not set right (HE-13).
-    mutating func take(_ entry: LedgerEntry, carries: Bool) {
-        guard settings.kinds.contains(entry.version.kind) else { return }
-        if entry.version.kind == .contact, !entry.isFound { memory.hearsContacts = true }
-        if entry.version.isOfMidRegistrar { hasMidRegistrar = true }
-        let before = ledger.entries(in: entry.key.group)
-        let changed = ledger.merge(entry, into: before.first { $0.key == entry.key })
-        guard !changed.isEmpty else { return }
-        if carries, entry.version.kind == .contact, entry.state == .live, before.isEmpty { budget.credit() }
-        let isConflict = before.contains { other in
-            // The server may still have an ended dialog with this id, and take the packet for that one.
-            guard entry.version.kind == .contact else { return other.key != entry.key }
-            let isClose = !other.isFound && abs(other.time - entry.time) < 2 * LedgerEntry.tolerance
-            return isClose && other.origin != entry.origin && !entry.isFound
-                && (other.key.name == entry.key.name || other.state == .removed || entry.state == .removed)
+    private mutating func log(_ version: RecordVersion, isWhole: Bool) {
+        guard accepts(version) else { return }
+        let id = ids.id(of: version.key)
+        let known = ledger.outline(of: id)
+        let sent = evidence.clock.sendingTime(of: version)
+        var entry = LedgerEntry(
+            version, origin: evidence.node, time: sent.lowerBound, slack: sent.upperBound - sent.lowerBound)
+        if let known, known.origin == evidence.node { entry.time = max(entry.time, known.time + 1) }
+        entry.isFound = version.packet.count > LedgerEntry.packetLimit || !isWhole && known?.isFound == true
+        if version.isRemoval {
+            guard let judged = removals.entry(for: entry, ledger, evidence) else { return }
+            entry = judged
         }
-        // Servers with a higher CSeq ignore this removal.
-        let isIgnored =
-            entry.version.kind == .contact && entry.state == .removed
-            && before.contains {
-                $0.key == entry.key && $0.state == .live && $0.version.sequence > entry.version.sequence
-            }
-        for id in changed {
-            // A repair may have overtaken this change.
-            let wasWritten = ledger.outline(of: id)?.writtenAt.map { uptime - $0 < Self.recent } ?? false
-            if carries || wasWritten || isIgnored {
-                queue.add(id, .init(reason: carries ? .carried : .conflict), at: uptime)
-            }
+        switch version.kind {
+        case .contact: TwinRules.judge(&entry, after: known, &ledger, &evidence)
+        case .gateway: gateways.judge(&entry, as: id, at: uptime)
+        case .dialog: if known == nil, awaitsDialogs { agenda.queue.urgent.append(id) }
         }
-        guard isConflict, !entry.isFound, clock - entry.latestTime < Self.recent else { return }
-        for other in ledger.entries(in: entry.key.group)
-        where other.state == .live || clock - other.latestTime < Self.recent {
-            queue.add(ids.id(of: other.key), .init(reason: .conflict), at: uptime)
-        }
-        // A server cannot create a dialog again while the ended one lingers.
-        if entry.version.kind == .dialog { syncs.noteDoubt() }
+        if entry.isOnTrial { agenda.snapshots.request([.contact], at: evidence.now) }
+        RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)
+    }
+
+    /// Notes what a logged change shows about the registrar, and returns whether the ledger takes the change.
+    private mutating func accepts(_ version: RecordVersion) -> Bool {
+        guard !upkeep.isFull, kinds.contains(version.kind) else { return false }
+        if version.kind == .contact { evidence.registrar.sendsContacts = true }
+        if version.isOfMidRegistrar { evidence.registrar.isMidRegistrar = true }
+        return true
     }
 
     /// Notes that the agent's member may have missed packets.
     package mutating func noteGap() {
-        guard isListening else { return }
-        gap = gap ?? (max(heardUntil.time - Self.recent, 0), heardUntil.unixSeconds - Self.recent / 1000)
-        restartedAt = restartedAt.flatMap { uptime - $0 < 30_000 ? $0 : nil }
-        if restartedAt != nil { memory.isRestoring = true }
-        (isListening, gaps) = (false, gaps &+ 1)
-        announcement.forget()
-        syncs.discardReading()
-        syncs.request()
+        guard evidence.own.isListening else { return }
+        evidence.own.stopListening(evidence.clock)
+        evidence.tags.noteGap(at: uptime)
+        pages.announcement.forget()
+        gateways.forgetStates()
+        reconciler = nil
     }
+
+    /// Takes the server's answer about its start.
+    /// - Parameter age: the seconds since then.
+    package mutating func noteRunning(start: String, age: Int32) {
+        if let gap = evidence.own.noteRunning(start: start, age: Int64(max(age, 0)) * 1000, evidence.clock) {
+            evidence.gaps.merge(gap)
+        }
+    }
+
+    /// Notes that the agent ends while its server works on.
+    package mutating func noteExit() { evidence.gaps.merge(evidence.own.noteBlindGap(evidence.clock)) }
+
+    package mutating func note(_ traits: ServerTraits) { evidence.traits = traits }
 
     /// Notes whether the server may belong to a federation. Otherwise its member gets all changes of contacts (UL-23).
     package mutating func note(mayBeFederated: Bool) {
-        self.mayBeFederated = mayBeFederated
-        if !mayBeFederated { memory.hearsContacts = true }
+        evidence.registrar.mayBeFederated = mayBeFederated
+        if !mayBeFederated { evidence.registrar.sendsContacts = true }
+    }
+
+    /// Takes the sharing tags that are active on the server.
+    package mutating func note(tags: Set<String>) {
+        guard evidence.own.isListening else { return }
+        let (hasGained, hasLost) = evidence.tags.note(tags, at: uptime)
+        if hasGained || hasLost { agenda.snapshots.requestSettled([.dialog, .gateway], after: evidence.now) }
+        if hasLost { gateways.noteLostTag(&ledger, evidence) }
+    }
+
+    /// Takes the state of the server's own sync of a kind (HE-23, HE-24).
+    package mutating func note(_ sync: ServerSync, of kind: Kind) {
+        guard evidence.syncs.note(sync, of: kind, at: uptime) else { return }
+        agenda.snapshots.request([kind], at: evidence.now)
+        if sync == .waiting, kind == .dialog {
+            agenda.queue.urgent += ledger.records { [evidence] in
+                $0.version.kind == .dialog && $0.origin == evidence.node && evidence.isFresh($0)
+            }
+        } else if case .timedOut(let chunks) = sync, evidence.registrar.hasBeenRead {
+            evidence.syncs.unfinished[kind] = chunks
+            RepairTriggers.queueAll(of: kind, ledger, &agenda.queue, at: evidence.clock.uptime)
+        }
+    }
+
+    /// Takes a packet from the traffic of the server that may be a SYNC_END.
+    package mutating func noteEndOfSync(_ packet: [UInt8], at now: Instant) {
+        advance(to: now)
+        guard let end = packets.endOfSync(in: packet, for: evidence.node), evidence.peers[end.donor] != nil else {
+            return
+        }
+        evidence.syncs.noteEnd(of: end.kind, chunks: end.chunks, at: uptime)
     }
 
     /// Notes that something else has shown a difference between the servers.
-    package mutating func noteDifference() { syncs.request() }
+    package mutating func noteDifference() { agenda.snapshots.request(at: evidence.now) }
 
     /// Takes the present state, several times a second.
     /// - Parameters:
@@ -250,80 +210,255 @@ package struct Healer: Sendable {
     ///   - serverStart: a text that changes with each start of the server; nil while the member may miss packets.
     package mutating func tick(links: [Int32: ServerLink], serverStart: String?, at now: Instant) {
         advance(to: now)
-        if let serverStart, !isFull { listen(to: serverStart) } else { noteGap() }
-        if mayGetSync || gap != nil { possibleSyncAt = clock }
-        if serverSyncs.values.contains(where: { $0 != .complete }) { syncingAt = uptime }
-        for id in peers.keys.filter({ links[$0] == nil }) { peers[id] = nil }
-        for (id, link) in links { note(link, to: id) }
-        updateHeardLogs()
-        if exchange(&hasSynced, with: false) { queueDialogsAtRisk() }
-        repeatIfDue()
-        checkRemovedAoRs()
-        releaseFailures()
-        compareIfReady()
-        syncs.noteWaiting(at: uptime)
-        sweep()
+        if serverStart != evidence.own.serverStart || upkeep.isFull { noteGap() }
+        if let serverStart, !upkeep.isFull { listen(to: serverStart) }
+        let mistakes = removals.mistakes
+        removals.tick(&ledger, evidence, &agenda)
+        if evidence.peers.note(links, evidence.clock) || removals.mistakes != mistakes { noteDisturbance() }
+        evidence.peers.updateHeardLogs(own: evidence.node, isLarge: isLarge, at: uptime)
+        triggers.tick(ledger, evidence, &agenda.queue)
+        gateways.tick(&ledger, evidence, &agenda.snapshots)
+        reconcile()
+        if !upkeep.sweep(&ledger, evidence) { forgetAll() }
     }
 
-    private mutating func listen(to serverStart: String) {
-        if !isListening { (isListening, listeningSince) = (true, uptime) }
-        guard let former = exchange(&memory.serverStart, with: serverStart), former != serverStart else { return }
-        (memory.isRestoring, restartedAt) = (true, uptime)
-        syncs.discardReading()
-        syncs.noteDoubt()
-        queueAll()
-    }
-
-    /// Notices when the server has removed an address of record with a contact that it lacked (UL-47).
-    private mutating func checkRemovedAoRs() {
-        // The removals of its contacts may follow the packet.
-        let due = removedAoRs.prefix { clock - $0.time >= 300 }
-        removedAoRs.removeFirst(due.count)
-        let hasHit = due.contains { group, time in
-            !ledger.entries(in: group) {
-                $0.state == .live && $0.time <= time && !$0.version.hasExpired(at: unixSeconds)
-            }.isEmpty
+    private mutating func listen(to start: String) {
+        let keepsRecords = evidence.traits.loadsContacts != false
+        // The new process may have another configuration.
+        if start != evidence.own.serverStart { evidence.traits.loadsContacts = nil }
+        guard let gap = evidence.own.listen(to: start, keepsRecords: keepsRecords, evidence.clock) else { return }
+        evidence.gaps.merge(gap)
+        agenda.queue = RepairQueue()
+        triggers.noteRestart()
+        for kind in evidence.syncs.unfinished.keys {
+            RepairTriggers.queueAll(of: kind, ledger, &agenda.queue, at: evidence.clock.uptime)
         }
-        guard hasHit else { return }
-        wrongRemovals &+= 1
-        noteDisturbance()
     }
 
-    mutating func queueAll() {
-        queue = RepairQueue()
-        for id in ledger.records(where: { $0.state == .live }) { queue.add(id, .init(reason: .restored), at: uptime) }
+    private mutating func noteDisturbance() {
+        let now = evidence.now
+        evidence.disturbance = min(evidence.disturbance?.lowerBound ?? now, max(now - Periods.transit, 0))...now
+        agenda.snapshots.request(at: now)
+        agenda.snapshots.requestSettled(after: now)
     }
 
-    mutating func noteDisturbance() {
-        // The state of a link shows a few seconds late.
-        memory.disturbedSince = memory.disturbedSince ?? max(clock - 4000, 0)
-        syncs.noteDoubt()
-    }
-
-    /// Forgets old removals and expired records, and all records if the logs have been incomplete for too long (HE-18).
-    private mutating func sweep() {
-        let isBlocked = !isListening || peers.values.contains { $0.unheardSince != nil }
-        blockedSince = isBlocked ? blockedSince ?? uptime : nil
-        if ledger.count > Self.entryLimit || ledger.hasOverflowed { isFull = true }
-        if isFull && ledger.count > 0 || uptime - (blockedSince ?? uptime) > Self.lifetime {
-            forgetAll()
-            blockedSince = nil
-        }
-        guard uptime - sweptAt > 60_000 else { return }
-        let rest = ledger.removeAll(from: sweepsFrom, among: 300) { [clock, unixSeconds] in
-            clock - $0.latestTime > Self.lifetime
-                && ($0.state != .live || $0.version.kind == .gateway || $0.version.hasExpired(at: unixSeconds))
-        }
-        (sweepsFrom, sweptAt) = (rest ?? 0, rest == nil ? uptime : sweptAt)
-    }
-
-    mutating func forgetAll() {
+    private mutating func forgetAll() {
         ledger.removeAll()
-        syncs.restartComparison()
-        (gap, memory.hasReadServer, unfinishedSyncs) = (nil, false, [:])
-        for id in peers.keys {
-            peers[id]?.page = nil
-            peers[id]?.readUntil = nil
+        evidence.forgetSnapshots()
+        evidence.peers.rewind()
+        agenda.queue = RepairQueue()
+        reconciler = nil
+    }
+
+    // MARK: Snapshots
+
+    /// Returns the kinds to read from the server now. Unless there are none, call ``endReading(_:at:)`` afterwards.
+    package mutating func beginReading(at now: Instant) -> [Kind] {
+        advance(to: now)
+        guard reconciler == nil, evidence.own.isListening, !evidence.clock.isPaused, evidence.unheardPeer == nil,
+            !agenda.queue.hasBulk || obstacle != nil
+        else { return [] }
+        let due = agenda.snapshots.dueKinds(among: kinds.filter { evidence.syncs[$0] == .complete }, evidence.clock)
+        if !due.isEmpty { reconciler = Reconciler(reading: due, evidence.clock) }
+        return due
+    }
+
+    /// - Parameter records: nil if the snapshot has failed.
+    package mutating func endReading(_ records: ServerRecords?, at now: Instant) {
+        advance(to: now)
+        reconciler?.take(records, at: evidence.clock.uptime)
+        guard records == nil, let failed = reconciler.take() else { return }
+        agenda.snapshots.noteEnd(of: failed.kinds, horizon: nil, cost: failed.cost, at: uptime)
+    }
+
+    private mutating func reconcile() {
+        if var running = reconciler.take(), !running.isOutdated(at: uptime) {
+            if let result = running.advance(&ledger, &evidence, &gateways, &agenda) {
+                writer.accept(result, ledger, evidence, &agenda)
+            } else {
+                reconciler = running
+            }
         }
+        for kind in kinds {
+            let needed = evidence.uncertainUntil(kind)
+            if evidence.checkedAt(kind) < needed { agenda.snapshots.requestSettled([kind], after: needed) }
+        }
+        if evidence.disturbance != nil, isSettled, !evidence.peers.all.values.contains(where: \.mayGetLatePackets) {
+            evidence.disturbance = nil
+        }
+    }
+
+    // MARK: The other agents
+
+    package func request(to node: Int32) -> LedgerRequest {
+        var request = evidence.peers.request(to: node, from: evidence.node, isLarge: isLarge)
+        request.now = evidence.now
+        return request
+    }
+
+    package mutating func page(for request: LedgerRequest, at now: Instant) -> LedgerPage {
+        advance(to: now)
+        // The reader must not get times that this agent corrects a moment later.
+        if evidence.peers[request.reader] != nil { followClock(request.now) }
+        var page = pages.page(for: request, ledger, evidence)
+        page.isStopped = !writer.stopped.isEmpty
+        page.link.breaks &+= removals.mistakes
+        return page
+    }
+
+    /// Takes the answer to ``request(to:)``.
+    /// - Returns: the packets to pass to the own server as they are.
+    package mutating func take(_ page: LedgerPage, of node: Int32, askedAt: Instant, at now: Instant) -> [[UInt8]] {
+        advance(to: now)
+        guard let former = evidence.peers[node].map(\.page), !upkeep.isFull else { return [] }
+        guard packets.accepts(page.release) else {
+            noteFailure("it runs \(page.release), whose packets differ from those of \(packets.release)", of: node)
+            return []
+        }
+        guard let entries = LedgerEntry.list(in: page.entries, packets), !entries.contains(where: \.isFound) else {
+            noteFailure("its agent has sent a log that cannot be read", of: node)
+            return []
+        }
+        followClock(page.now)
+        evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: Uptime(askedAt), evidence.clock))
+        if let former, former.link != page.link { noteDisturbance() }
+        if !Set(page.tags).isSubset(of: former?.tags ?? []) { agenda.snapshots.request([.dialog], at: evidence.now) }
+        for entry in entries where accepts(entry.version) {
+            // An agent without testimony logs timeouts like other removals.
+            let isUnjudged =
+                page.testimony == nil && entry.version.isRemoval
+                && evidence.wasCutOff(since: entry.time - Periods.probingRound)
+            guard let entry = isUnjudged ? OwnRemovals.doubted(entry, ledger, evidence) : entry else { continue }
+            triggers.take(entry, from: node, &ledger, &evidence, &agenda)
+        }
+        if let former, former.run == page.run, former.link.drains != page.link.drains {
+            triggers.noteLatePackets(ledger, evidence, &agenda.queue)
+        }
+        guard evidence.settings.writes else { return [] }
+        // Counts that have waited would replace newer ones.
+        let isFresh = uptime - Uptime(askedAt) < LedgerEntry.tolerance
+        return page.announcements.filter { packets.update(in: $0, by: node) != nil }
+            + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
+    }
+
+    /// - Parameter reason: why an agent gives no log, as a phrase after "because".
+    package mutating func noteFailure(_ reason: String, of node: Int32) { evidence.peers.noteFailure(reason, of: node) }
+
+    private mutating func followClock(_ time: ClusterTime) {
+        guard let step = evidence.followClock(time) else { return }
+        reconciler = nil
+        if step.length > Periods.retention, step.start > 0 {
+            ledger.removeAll { $0.latestTime < step.start }
+            evidence.forgetSnapshots()
+        }
+        LedgerUpkeep.correct(&ledger, by: step, own: evidence.node)
+    }
+
+    // MARK: Repairs
+
+    /// Returns the next repairs. Call this as often as the server can take them, and has confirmed the earlier ones.
+    package mutating func repairs(limit: Int, at now: Instant) -> [Repair] {
+        advance(to: now)
+        var repairs: [Repair?] = []
+        for id in exchange(&agenda.queue.urgent, with: [])
+        where ledger.outline(of: id)?.state == .live && evidence.own.isListening {
+            repairs.append(writer.repair(id, .init(.dialog, .protected), &ledger, evidence, &agenda))
+        }
+        for kind in kinds where !evidence.registrar.isMidRegistrar {
+            repairs.append(
+                evidence.syncs.takeDoubled(kind, at: uptime).map { packets.repair(completing: kind, chunks: $0) })
+        }
+        if evidence.registrar.isMidRegistrar { agenda.queue = RepairQueue() }
+        var written = repairs.compactMap(\.self)
+        guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime) else {
+            return written
+        }
+        written += contests.repairs(evidence)
+        // A server that counts as synced becomes a donor, so it must have got all records that it can get.
+        for kind in kinds where evidence.syncs.unfinished[kind] != nil && agenda.queue.hasRestored(kind) {
+            written.append(
+                packets.repair(completing: kind, chunks: evidence.syncs.unfinished.removeValue(forKey: kind) ?? 0))
+        }
+        for _ in 0..<max(evidence.settings.slice, limit) {
+            guard written.count < limit, let (id, item) = agenda.queue.next(at: uptime) else { break }
+            guard let repair = writer.repair(id, item, &ledger, evidence, &agenda) else { continue }
+            written.append(repair)
+            guard evidence.settings.writes else { continue }
+            evidence.syncs.noteRepair(of: item.kind)
+            if item.kind == .gateway, let state = ledger[id]?.version.gatewayState {
+                gateways.noteWrite(of: state, to: id)
+            }
+        }
+        return written
+    }
+
+    /// Returns the writes that the gate holds back, each with the reason.
+    package func leftAlone(limit: Int, where isWanted: (Repair.Subject, Restraint) -> Bool = { _, _ in true })
+        -> [(repair: Repair, restraint: Restraint)]
+    {
+        var found: [(Repair, Restraint)] = []
+        for (id, held) in agenda.queue.held where found.count < limit {
+            guard let entry = ledger[id], !entry.version.hasExpired(at: evidence.clock.unixSeconds) else { continue }
+            let repair = packets.repair(of: entry, held.item.reason)
+            if isWanted(repair.subject, held.restraint) { found.append((repair, held.restraint)) }
+        }
+        return found
+    }
+
+    // MARK: The operator
+
+    /// Lets the removals go on after they have stopped, without a limit for ten minutes.
+    package mutating func resume(at now: Instant) {
+        advance(to: now)
+        agenda.snapshots.request(writer.stopped, at: evidence.now)
+        writer.resume(at: uptime)
+    }
+
+    /// Keeps all agents from restoring the present records. Returns a node whose server still runs instead, if there is one.
+    package mutating func forget(at now: Instant) -> Int32? {
+        advance(to: now)
+        if let running = evidence.own.isListening ? evidence.node : evidence.firstPage(where: { _, _ in true }) {
+            return running
+        }
+        evidence.gaps.merge(LogGaps(blind: evidence.now + 1))
+        return nil
+    }
+
+    /// Leaves out of a plan what has changed since its snapshots began. With `applies`, it logs the rest for all agents.
+    package mutating func review(_ plan: inout TrustPlan, applies: Bool, at now: Instant) {
+        advance(to: now)
+        for entry in plan.entries(beside: ledger, evidence.clock) where applies {
+            RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)
+        }
+    }
+
+    // MARK: The file
+
+    /// Lets the next batches replace the whole file, because that has missed one.
+    package mutating func markAllUnsaved() { ledger.saving = LedgerSaving() }
+
+    /// Returns the changes since the latest call.
+    package mutating func takeUnsaved() -> (memory: HealerMemory, batch: LedgerBatch) {
+        let batch = ledger.takeUnsaved()
+        return (HealerMemory(evidence, stopped: writer.stopped, isPartial: ledger.saving.isPartial), batch)
+    }
+
+    /// Continues the log of an earlier process. Call this first. Returns false, and takes nothing, if the log is damaged.
+    /// - Parameter downtime: the milliseconds since it was saved, on a clock that is never set; nil after a boot.
+    package mutating func restore(_ saved: HealerMemory, batches: some Sequence<LedgerBatch>, downtime: Int64? = nil)
+        -> Bool
+    {
+        guard saved.isPlausible, LedgerEntry.numbers.contains(downtime ?? 0),
+            let (restored, hasMidRegistrar) = Ledger.read(batches, packets, ids: ids)
+        else { return false }
+        ledger = restored
+        writer = RepairWriter(stopped: saved.stopped)
+        saved.restore(&evidence, downtime: downtime)
+        evidence.registrar.isMidRegistrar = hasMidRegistrar
+        // The removals of that time may be forgotten. The wall clock decides no conflict here.
+        let away =
+            downtime == nil ? (evidence.clock.unixSeconds - saved.unixSeconds) * 1000 : evidence.now - saved.clock
+        if away > Periods.retention { forgetAll() }
+        return true
     }
 }

@@ -1,36 +1,87 @@
-import BINMessages
-
-/// The values of a ``Healer`` that outlive its process, apart from the entries.
+/// The values of a ``Healer`` that outlive its process, apart from the entries (HE-11).
 package struct HealerMemory: Hashable, Sendable {
     /// The common clock and the Unix time up to which the saved log is complete.
-    package var clock: Int64 = 0
-    package var unixSeconds: Int64 = 0
+    var clock: ClusterTime = 0
+    var unixSeconds: Int64 = 0
     /// The latest time on the common clock.
-    package var latestClock: Int64 = 0
-    package var serverStart: String?
-    /// The time from which packets of the servers may have been lost or late; nil once a sync has shown no difference.
-    package var disturbedSince: Int64?
+    var latestClock: ClusterTime = 0
+    var serverStart: String?
+    var restartedAt: ClusterTime = 0
+    var blindUntil: ClusterTime = 0
+    /// The peers that have been out of reach since before the latest snapshot of the contacts.
+    var absentPeers: Set<Int32> = []
+    var knewAllPeers = false
+    /// The kinds whose removals have stopped at their limit.
+    var stopped: [RecordVersion.Kind] = []
+    /// The end of the latest blind gap in any log.
+    private var anyBlindUntil: ClusterTime = 0
+    private var contactsCheckedAt: ClusterTime = 0
+    private var dialogsCheckedAt: ClusterTime = 0
+    private var disturbedSince: ClusterTime?
     /// The time from which the clock may be behind, because no peer has shown the common one; nil after one has.
-    package var aloneSince: Int64?
-    /// Whether the server has restarted, and has not been read since.
-    package var isRestoring = false
-    package var isStopped = false
-    /// Whether any log has had a change of a contact.
-    package var hearsContacts = false
-    package var knewAllPeers = false
-    /// Whether the ledger has all records of the server, because a sync has been compared with it.
-    package var hasReadServer = false
-    /// Whether the server keeps contacts that differ only in their Call-ID (`matching_mode` 1).
-    package var keepsTwins = false
+    private var aloneSince: ClusterTime?
+    private var registrar = RegistrarHabits()
 
     package init() {}
 
+    /// - Parameter isPartial: whether the file lacks entries.
+    init(_ evidence: Evidence, stopped: [RecordVersion.Kind], isPartial: Bool) {
+        let complete = evidence.own.unloggedSince ?? evidence.clock.heardUntil
+        clock = complete.time
+        unixSeconds = complete.unixSeconds
+        latestClock = evidence.now
+        serverStart = evidence.own.serverStart
+        restartedAt = min(evidence.own.restartedAt, Self.latest)
+        blindUntil = min(evidence.own.blindUntil, Self.latest)
+        anyBlindUntil = min(evidence.gaps.blind, Self.latest)
+        contactsCheckedAt = evidence.checkedAt(.contact)
+        dialogsCheckedAt = evidence.checkedAt(.dialog)
+        disturbedSince = evidence.disturbance?.lowerBound
+        knewAllPeers = evidence.peers.knewAll
+        self.stopped = stopped
+        aloneSince = evidence.clock.provisionalSince
+        for (node, peer) in evidence.peers.all {
+            if peer.reachedUntil <= contactsCheckedAt { absentPeers.insert(node) }
+            if peer.page != nil { aloneSince = nil }
+        }
+        registrar.sendsContacts = evidence.registrar.sendsContacts
+        registrar.keepsTwins = evidence.registrar.keepsTwins
+        registrar.hasBeenRead = evidence.registrar.hasBeenRead && !isPartial
+    }
+
+    func restore(_ evidence: inout Evidence, downtime: Int64?) {
+        // After a boot, only the wall clock tells the downtime. The estimate is low, because the common clock never goes back.
+        let seconds = min(max(evidence.clock.unixSeconds - unixSeconds - 2, 0), Periods.retention / 1000)
+        let estimate = seconds * 1000 < Periods.retention ? max(clock + seconds * 1000 - latestClock, 0) : 0
+        let start = min(latestClock + (downtime ?? estimate) + 1, Self.latest)
+        evidence.clock.resume(at: start, provisionalSince: downtime == nil ? start : aloneSince ?? start)
+        evidence.own = OwnLog(self)
+        evidence.peers = PeerLogs(self)
+        evidence.gaps = LogGaps(latest: start, blind: min(anyBlindUntil, start))
+        evidence.registrar = registrar
+        evidence.disturbance = disturbedSince.map { $0...$0 }
+        evidence.checks[.contact, default: SnapshotCheck()].time = min(contactsCheckedAt, latestClock)
+        evidence.checks[.dialog, default: SnapshotCheck()].time = min(dialogsCheckedAt, latestClock)
+    }
+
+    private static let latest = LedgerEntry.numbers.upperBound - 1
+
+    var isPlausible: Bool {
+        let numbers = [Self.numbers, Self.addedNumbers].flatMap(\.values).map { self[keyPath: $0] }
+        return (numbers + [disturbedSince ?? 0, aloneSince ?? 0]).allSatisfy(LedgerEntry.numbers.contains)
+    }
+
     /// The values by their names in the file.
     package var values: [String: String] {
-        var values = Self.numbers.mapValues { "\(self[keyPath: $0])" }
+        var values = Self.numbers.merging(Self.addedNumbers) { $1 }.mapValues { "\(self[keyPath: $0])" }
         for (name, flag) in Self.flags { values[name] = "\(self[keyPath: flag])" }
-        (values["server-start"], values["disturbed-since"]) = (serverStart, disturbedSince.map { "\($0)" })
+        for (kind, name) in Self.stops { values[name] = "\(stopped.contains(kind))" }
+        values["server-start"] = serverStart
+        values["disturbed-since"] = disturbedSince.map { "\($0)" }
         values["alone-since"] = aloneSince.map { "\($0)" }
+        values["absent-peers"] = absentPeers.sorted().map { "\($0)" }.joined(separator: " ")
+        // Earlier versions refuse a file without this value.
+        values["restoring"] = "false"
         return values
     }
 
@@ -44,70 +95,49 @@ package struct HealerMemory: Hashable, Sendable {
             guard let value = values[name].flatMap({ Bool($0) }) else { return nil }
             self[keyPath: flag] = value
         }
-        (serverStart, disturbedSince) = (values["server-start"], values["disturbed-since"].flatMap { Int64($0) })
+        // The files of earlier versions lack the added numbers.
+        contactsCheckedAt = registrar.hasBeenRead ? clock : 0
+        dialogsCheckedAt = contactsCheckedAt
+        restartedAt = values["restoring"] == "true" ? latestClock : 0
+        for (name, number) in Self.addedNumbers {
+            guard let value = values[name].map({ Int64($0) }) ?? self[keyPath: number] else { return nil }
+            self[keyPath: number] = value
+        }
+        stopped = Self.stops.filter { values[$1] == "true" }.map(\.0)
+        serverStart = values["server-start"]
+        disturbedSince = values["disturbed-since"].flatMap { Int64($0) }
         aloneSince = values["alone-since"].flatMap { Int64($0) }
+        absentPeers = Set(values["absent-peers", default: ""].split(separator: " ").compactMap { Int32($0) })
     }
+
+    private static let stops: [(RecordVersion.Kind, String)] = [
+        (.contact, "stopped"), (.dialog, "stopped-dialogs"), (.gateway, "stopped-gateways"),
+    ]
 
     private static var numbers: [String: WritableKeyPath<Self, Int64>] {
         ["clock": \.clock, "unix-time": \.unixSeconds, "latest-clock": \.latestClock]
     }
 
+    private static var addedNumbers: [String: WritableKeyPath<Self, Int64>] {
+        [
+            "restarted-at": \.restartedAt, "blind-until": \.blindUntil, "any-blind-until": \.anyBlindUntil,
+            "contacts-checked-at": \.contactsCheckedAt, "dialogs-checked-at": \.dialogsCheckedAt,
+        ]
+    }
+
     private static var flags: [String: WritableKeyPath<Self, Bool>] {
         [
-            "restoring": \.isRestoring, "stopped": \.isStopped, "hears-contacts": \.hearsContacts,
-            "knew-all-peers": \.knewAllPeers, "keeps-twins": \.keepsTwins, "read-server": \.hasReadServer,
+            "hears-contacts": \.registrar.sendsContacts, "knew-all-peers": \.knewAllPeers,
+            "keeps-twins": \.registrar.keepsTwins, "read-server": \.registrar.hasBeenRead,
         ]
     }
 
     /// Returns whether the values are worth saving. The passing of a few seconds alone is not.
     package func isAhead(of saved: HealerMemory) -> Bool {
         var same = self
-        (same.clock, same.unixSeconds, same.latestClock) = (saved.clock, saved.unixSeconds, saved.latestClock)
+        same.clock = saved.clock
+        same.unixSeconds = saved.unixSeconds
+        same.latestClock = saved.latestClock
         return same != saved || latestClock - saved.latestClock > 10_000
-    }
-}
-
-extension Healer {
-    /// Lets the next batches replace the whole file, because that has missed one.
-    package mutating func markAllUnsaved() { ledger.saving = LedgerSaving() }
-
-    /// Returns the changes since the latest call.
-    package mutating func takeUnsaved() -> (memory: HealerMemory, batch: LedgerBatch) {
-        var saved = memory
-        (saved.clock, saved.unixSeconds) = gap ?? heardUntil
-        saved.latestClock = clock
-        saved.aloneSince = peers.values.contains { $0.page != nil } ? nil : provisionalSince
-        let batch = ledger.takeUnsaved()
-        if ledger.saving.isPartial { saved.hasReadServer = false }
-        return (saved, batch)
-    }
-
-    /// Continues the log of an earlier process. Call this first. Returns false, and takes nothing, if the log is damaged.
-    /// - Parameter downtime: the milliseconds since it was saved, on a clock that is never set; nil after a boot.
-    package mutating func restore(_ saved: HealerMemory, batches: some Sequence<LedgerBatch>, downtime: Int64? = nil)
-        -> Bool
-    {
-        let times = [downtime ?? 0, saved.clock, saved.latestClock, saved.unixSeconds, saved.disturbedSince ?? 0]
-        guard (times + [saved.aloneSince ?? 0]).allSatisfy(LedgerEntry.numbers.contains) else { return false }
-        var (restored, count) = (Ledger(packets, ids: ids), 0)
-        for batch in batches {
-            guard let forgotten = LedgerEntry.list(in: batch.forgotten, packets),
-                let entries = LedgerEntry.list(in: batch.entries, packets)
-            else { return false }
-            for entry in forgotten { restored.remove(ids.id(of: entry.key)) }
-            for entry in entries { restored.put(entry) }
-            if entries.contains(where: \.version.isOfMidRegistrar) { hasMidRegistrar = true }
-            count += forgotten.count + entries.count
-        }
-        restored.saving = LedgerSaving(after: count)
-        (ledger, memory, gap) = (restored, saved, (saved.clock, saved.unixSeconds - 1))
-        let start = saved.latestClock + (downtime ?? 0) + 1
-        (offset, provisionalSince) = (start - uptime, downtime == nil ? start : saved.aloneSince ?? start)
-        // The removals of that time may be forgotten. The wall clock decides no conflict here.
-        if downtime.map({ _ in start - saved.clock }) ?? (unixSeconds - saved.unixSeconds) * 1000 > Self.lifetime {
-            forgetAll()
-        }
-        if memory.isRestoring { queueAll() }
-        return true
     }
 }

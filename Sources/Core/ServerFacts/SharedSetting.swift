@@ -172,6 +172,7 @@ package struct SharedSetting: Sendable {
         ]
         let further = [
             "usrloc.cluster_mode", "usrloc.restart_persistency", "proto_bin.bin_port", "proto_bins.bins_port",
+            "nathelper.remove_on_timeout_bflag",
         ]
         let timers = counterTimers.flatMap { [$0.interval, $0.expiry] }
         return Set([all.map(\.key), clusters, nodes.map { "clusterer.\($0)" }, further, timers].joined())

@@ -1,3 +1,4 @@
+import BINHealing
 import BINProvisioning
 import Testing
 
@@ -16,8 +17,16 @@ import Testing
     }
 
     @Test(arguments: [
+        ("on", RestoreScope.contacts), ("{restore: }", .contacts), ("{restore: None}", .none),
+        ("{restore: 'all'}", .all),
+    ])
+    func `only contacts are restored unless the file says otherwise`(text: String, scope: RestoreScope) throws {
+        #expect(try read("heal: \(text)").restore == scope)
+    }
+
+    @Test(arguments: [
         ("maybe", "on, off or report"), ("{removal-limit: 101}", "100"), ("{mod: on}", "'mode'"),
-        ("{matching-mode: 2}", "1"),
+        ("{matching-mode: 2}", "1"), ("{restore: calls}", "none, contacts or all"),
     ])
     func `a mistake is named`(text: String, words: String) {
         let error = #expect(throws: ProvisioningError.self) { try read("heal: \(text)") }

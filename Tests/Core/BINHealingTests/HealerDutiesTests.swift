@@ -9,25 +9,19 @@ import Testing
 @Suite struct HealerDutiesTests {
     private let routing = Routing(cluster: 1, source: 1, destination: 9)
 
-    private func gateway(_ name: String, flags: Int32) -> [UInt8] {
-        var update = GatewayStatusUpdate()
-        (update.gateway, update.statusFlags) = (Text(0..<name.utf8.count), flags)
-        return update.packet(in: .b, texts: Array(name.utf8), routing: routing) ?? []
-    }
-
     @Test(arguments: ["lost", "arrived", "taken back", "at once"])
     func `a server gives up a tag only if it has missed a later takeover`(packet: String) {
         var pair = Pair()
-        pair.agents[0]?.note(tags: packet == "at once" ? [] : ["vip", "own"])
-        pair.agents[1]?.note(tags: [])
+        pair.servers[0].tags = packet == "at once" ? [] : ["vip", "own"]
+        pair.servers[1].tags = []
         pair.run(10)
         pair.serversAreLinked = false
-        for index in 0...1 { pair.agents[index]?.note(tags: index == 0 ? ["vip", "own"] : ["vip"]) }
+        for index in 0...1 { pair.servers[index].tags = index == 0 ? ["vip", "own"] : ["vip"] }
         pair.run(20)
         #expect(pair.repairs.isEmpty)
         pair.link(true)
         pair.run(2)
-        if packet == "arrived" { pair.agents[0]?.note(tags: ["own"]) }
+        if packet == "arrived" { pair.servers[0].tags = ["own"] }
         if packet == "taken back" {
             var message = SharingTagActive()
             message.tag = Text(0..<3)
@@ -43,22 +37,22 @@ import Testing
                 == (packet == "lost" ? ["release vip 2 1"] : []))
     }
 
-    @Test func `phones heal while the server gives no calls, and calls afterwards`() {
+    @Test func `records heal while the servers give no snapshots of their calls`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)
-        pair.change(at: 0) { $0.invite("kept", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("kept")) }
         pair.run(10)
-        pair.givesDialogs = false
+        for index in 0...1 { pair.agents[index]?.note(.waiting, of: .dialog) }
         pair.link(false)
         pair.remove("alice", at: 0)
         pair.register(Pair.contact("bob"), at: 0)
-        pair.change(at: 0) { $0.invite("new", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("new")) }
         pair.run(20)
         pair.link(true)
         pair.run(6)
-        #expect(pair.phones == [["bob c 1"], ["bob c 1"]] && pair.repairs.allSatisfy { $0.subject.kind == .contact })
+        #expect(pair.phones == [["bob c 1"], ["bob c 1"]] && pair.calls[1] == ["kept", "new"])
         #expect(pair.agents.allSatisfy { $0?.isSettled == false })
-        pair.givesDialogs = true
+        for index in 0...1 { pair.agents[index]?.note(.complete, of: .dialog) }
         pair.run(8)
         #expect(pair.servers[1].dialogs.count == 2 && pair.agents.allSatisfy { $0?.isSettled == true })
     }
@@ -66,13 +60,13 @@ import Testing
     /// Returns two servers in a split, in which the first one has given its two gateways these flags.
     private func split(flags: [Int32], after seconds: Double = 6) -> Pair {
         var pair = Pair()
-        pair.gateways = Array(repeating: [gateway("a", flags: 0), gateway("b", flags: 0)], count: 2)
-        pair.agents[0]?.note(tags: ["vip"])
-        pair.agents[1]?.note(tags: [])
+        pair.servers[0].tags = ["vip"]
+        pair.servers[1].tags = []
         pair.link(false)
         pair.run(seconds)
-        pair.gateways[0] = [gateway("a", flags: flags[0]), gateway("b", flags: flags[1])]
-        for (packet, flag) in zip(pair.gateways[0], flags) where flag != 0 { pair.change(at: 0) { _ in [packet] } }
+        for (name, flag) in zip(["a", "b"], flags) where flag != 0 {
+            pair.change(at: 0) { $0.set(gateway: name, flags: flag) }
+        }
         pair.run(5)
         return pair
     }
@@ -100,8 +94,7 @@ import Testing
         var pair = split(flags: [0, 0])
         pair.agentsAreLinked = true
         pair.run(seconds)
-        pair.gateways[0] = [gateway("a", flags: 4), gateway("b", flags: 4)]
-        for packet in pair.gateways[0] { pair.change(at: 0) { _ in [packet] } }
+        for name in ["a", "b"] { pair.change(at: 0) { $0.set(gateway: name, flags: 4) } }
         pair.run(20)
         #expect(Set(pair.repairs.map(\.subject)).count == (arePassed ? 2 : 0))
         pair.run(25)
@@ -110,9 +103,9 @@ import Testing
 
     @Test func `gateways follow the server that has taken the tag`() {
         var pair = split(flags: [4, 4])
-        pair.agents[1]?.note(tags: ["vip"])
+        pair.servers[1].tags = ["vip"]
         pair.link(true)
-        pair.agents[0]?.note(tags: [])
+        pair.servers[0].tags = []
         pair.run(60)
         #expect(!pair.repairs.isEmpty && pair.repairs.allSatisfy { $0.action == .enable && $0.origin == 2 })
     }
@@ -120,17 +113,15 @@ import Testing
     @Test func `a probe that times out after its server has lost the tag is undone`() {
         var pair = split(flags: [4, 0])
         pair.link(true)
-        pair.gateways[1] = pair.gateways[0]
         pair.run(10)
-        pair.agents[0]?.note(tags: [])
-        pair.agents[1]?.note(tags: ["vip"])
-        let working = gateway("a", flags: 0)
-        pair.gateways[1][0] = working
-        pair.change(at: 1) { _ in [working] }
-        pair.run(6)
+        pair.servers[0].tags = []
+        pair.servers[1].tags = ["vip"]
+        pair.run(1)
+        pair.change(at: 1) { $0.set(gateway: "a", flags: 0) }
+        pair.run(10)
         pair.repairs = []
-        pair.agents[0]?.note(tags: [])
-        pair.run(2)
+        pair.servers[0].gateways["a"] = 4
+        pair.run(35)
         #expect(pair.repairs.first?.action == .enable && pair.repairs.first?.origin == 2)
     }
 
@@ -153,7 +144,7 @@ import Testing
     @Test func `a call that begins while its server waits for a sync is protected`() {
         var pair = Pair()
         pair.agents[0]?.note(.waiting, of: .dialog)
-        pair.change(at: 0) { $0.invite("call", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
         pair.run(0.2)
         #expect(pair.repairs.map(\.reason) == [.protected])
     }
@@ -172,7 +163,7 @@ import Testing
     func `a sync from two donors is ended with the sum of their chunks`(donors: [Int32], isStuck: Bool) throws {
         let pair = Pair()
         var agent = try #require(pair.agents[0])
-        agent.peers[3] = agent.peers[2]
+        agent.tick(links: [2: ServerLink(.direct), 3: ServerLink(.none)], serverStart: "a", at: pair.now)
         agent.note(isStuck ? .receiving : .complete, of: .contact)
         for donor in donors {
             let packets = RecordPackets(
@@ -187,14 +178,14 @@ import Testing
         #expect(counts == (isStuck && donors.count > 1 ? [UInt8(7 * donors.count)] : []))
     }
 
-    @Test(arguments: [nil, "Sync requested from node [2]", "Sync started from node [2]"])
-    func `a server that may be getting a sync gets no bulk of repairs`(report: String?) {
-        var pair = Pair()
+    @Test(arguments: [(nil, 500), ("Sync requested from node [2]", 500), ("Sync requested", 600)] as [(String?, Int)])
+    func `a server that may be getting a sync gets no bulk of repairs`(report: String?, count: Int) {
+        var pair = Pair(restore: .all)
         for number in 0..<600 { pair.register(Pair.contact("u\(number)"), at: 0) }
         pair.agents[0]?.note(ServerSync(report: report), of: .contact)
         pair.starts[0] = "b"
-        pair.run(2)
-        #expect(pair.repairs.isEmpty && pair.agents[0]?.obstacle == "the server has not ended its own sync")
+        pair.run(5)
+        #expect(pair.repairs.count == count)
     }
 
     @Test func `a phone comes back that a server without it has removed with its address of record`() {

@@ -23,7 +23,8 @@ import Testing
         pair.run(2)
         if !leavesBeforeGap { pair.remove("alice", at: 1) }
         pair.run(2)
-        for packet in pair.servers[0].sync { pair.servers[1].apply(packet) }
+        let donor = pair.servers[0]
+        pair.servers[1].syncContacts(from: donor)
         pair.agents[1]?.note(.complete, of: .contact)
         pair.givesSyncs = true
         pair.run(2)
@@ -36,7 +37,7 @@ import Testing
         var pair = Pair()
         pair.link(false)
         pair.run(4)
-        pair.change(at: 0) { $0.invite("call", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
         pair.register(Pair.contact("alice"), at: 0)
         pair.run(1)
         let isRestored = pair.restartAgent(0) {
@@ -92,6 +93,7 @@ import Testing
         let suspended = pair.agents[1].take()
         pair.run(15)
         pair.link(false)
+        pair.run(1)
         for (index, user) in ["bob", "carol"].enumerated() {
             var contact = Pair.contact(user)
             contact.lastModified = UInt64(pair.now.unixSeconds)

@@ -87,7 +87,7 @@ import Testing
         let isRestored = pair.restartAgent(1) { _ in }
         pair.run(10)
         #expect(isRestored && pair.repairs.isEmpty)
-        #expect(pair.agents.allSatisfy { $0?.obstacle?.contains("mid_registrar") == true })
+        #expect(pair.agents.allSatisfy { $0?.status.obstacle == .midRegistrar })
     }
 
     @Test func `a possible federation gets no repair until a change of contacts arrives`() {
@@ -95,9 +95,9 @@ import Testing
         for index in 0...1 { pair.agents[index]?.note(mayBeFederated: true) }
         pair.serversAreLinked = false
         pair.run(4)
-        pair.change(at: 0) { $0.invite("call", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
         pair.run(4)
-        #expect(pair.repairs.isEmpty && pair.agents[1]?.obstacle?.contains("federation") == true)
+        #expect(pair.repairs.isEmpty && pair.agents[1]?.status.obstacle == .possibleFederation)
         pair.register(Pair.contact("alice"), at: 0)
         pair.run(4)
         #expect(pair.servers[1].dialogs.count == 1 && pair.phones[1] == ["alice c 1"])

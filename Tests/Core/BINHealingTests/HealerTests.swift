@@ -1,9 +1,10 @@
-import BINHealing
 import BINMessages
 import BINReplica
 import BINSimulation
 import BINWire
 import Testing
+
+@testable import BINHealing
 
 @Suite struct HealerTests {
     @Test func `a late packet that the server applies after the first repeat is undone without a sync`() throws {
@@ -49,17 +50,19 @@ import Testing
         }
         pair.register(Pair.contact("alice"), at: 1)
         (pair.servers[0], pair.starts[0], pair.givesSyncs) = (ModelServer(1), "b", false)
+        pair.agents[0]?.note(.waiting, of: .contact)
+        pair.agents[1]?.note(.waiting, of: .contact)
         pair.run(5)
         pair.link(true)
         pair.run(2)
-        #expect(pair.agents[0]?.isStopped == false)
+        #expect(pair.agents[0]?.status.isStopped == false)
         #expect(pair.phones[0] == ["alice c 1"])
     }
 
     @Test func `an undisturbed server gets no packet`() {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 0)
-        pair.change(at: 1) { $0.invite("call", cseq: 1) }
+        pair.change(at: 1) { $0.invite(ModelCall("call")) }
         pair.run(3)
         pair.register(Pair.contact("alice", callID: "d"), at: 1)
         pair.run(3)
@@ -92,7 +95,7 @@ import Testing
         pair.serversAreLinked = false
         pair.run(6)
         pair.register(Pair.contact("alice"), at: 0)
-        pair.change(at: 0) { $0.invite("call", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
         pair.run(1)
         #expect(pair.phones[1] == ["alice c 1"] && pair.servers[1].dialogs.map(\.callID) == ["call"])
         #expect(pair.repairs.map(\.reason) == [.carried, .carried] && pair.repairs[0].origin == 1)
@@ -101,7 +104,7 @@ import Testing
     @Test func `two calls with one id both survive, and the right one ends`() {
         var pair = Pair()
         pair.link(false)
-        for index in 0...1 { pair.change(at: index) { $0.invite("call\(index)", cseq: 1) } }
+        for index in 0...1 { pair.change(at: index) { $0.invite(ModelCall("call\(index)")) } }
         pair.run(5)
         pair.link(true)
         pair.run(8)
@@ -118,14 +121,15 @@ import Testing
         for contact in [Pair.contact("alice"), brief] { pair.register(contact, at: 0) }
         pair.run(6)
         (pair.servers, pair.starts) = ([ModelServer(1), ModelServer(2)], ["b", "b"])
-        pair.run(3)
-        #expect(pair.phones == [["alice c 1"], ["alice c 1"]] && pair.repairs.allSatisfy { $0.reason == .restored })
+        pair.run(5)
+        #expect(
+            pair.phones == [["alice c 1"], ["alice c 1"]] && pair.repairs.allSatisfy { $0.justification == .restore })
     }
 
-    @Test func `calls that a server drops in its sync with a restarted one come back`() {
-        var pair = Pair()
+    @Test func `calls that a server drops in its sync with a restarted one come back if all is restored`() {
+        var pair = Pair(restore: .all)
         for index in 0...1 {
-            _ = pair.servers[index].invite("old", cseq: 1)
+            _ = pair.servers[index].invite(ModelCall("old"))
             pair.agents[index]?.noteDifference()
         }
         pair.run(8)
@@ -139,7 +143,7 @@ import Testing
     @Test func `a call that ends before an agent begins to heal is not revived`() {
         var pair = Pair()
         pair.link(false)
-        _ = pair.servers[0].invite("ended", cseq: 1)
+        _ = pair.servers[0].invite(ModelCall("ended"))
         pair.agents = [pair.agent(0), nil]
         pair.run(8)
         pair.link(true)
@@ -158,7 +162,7 @@ import Testing
         let isRestored = pair.restartAgent(0) {
             for user in ["alice", "bob"] { $0.remove(user, at: 0) }
             $0.run(10)
-            #expect($0.agents[1]?.obstacle?.hasPrefix("the changes of node 1 are not logged") == true)
+            #expect($0.agents[1]?.status.obstacle == .unloggedPeer(1, cause: "its agent answers late"))
         }
         pair.run(10)
         #expect(isRestored && pair.phones == [[], []] && pair.repairs.isEmpty)
@@ -172,7 +176,7 @@ import Testing
             $0.link(false)
             $0.run(1)
             $0.remove("alice", at: 1)
-            $0.skip(Double(Healer.lifetime) / 1000 + 100)
+            $0.skip(Double(Periods.retention) / 1000 + 100)
             $0.run(3)
             ($0.servers[0], $0.starts[0]) = (ModelServer(1), "b")
             $0.link(true)
@@ -217,15 +221,11 @@ import Testing
         pair.run(5)
         pair.link(true)
         pair.run(8)
-        #expect(pair.agents[1]?.isStopped == true && pair.servers[1].contacts.count == 150)
+        #expect(pair.agents[1]?.status.isStopped == true && pair.servers[1].contacts.count == 150)
         let isRestored = pair.restartAgent(1) { _ in }
         pair.run(5)
-        #expect(
-            isRestored
-                && pair.agents[1]?.obstacle == "it has stopped rather than remove more than 20 % of the contacts; "
-                    + "'opensips-bin agent resume' lets it go on"
-        )
-        #expect(pair.agents[0]?.stopOfPeer?.hasPrefix("the agent of node 2 has stopped") == true)
+        #expect(isRestored && pair.agents[1]?.status.doubt == .removalLimit(.contact, share: 20))
+        #expect(pair.agents[0]?.status.stoppedPeer == 2 && pair.restraints[1] == [.removalLimit])
         pair.agents[1]?.resume(at: pair.now)
         pair.run(8)
         #expect(pair.phones == [[], []])
@@ -233,16 +233,18 @@ import Testing
 
     @Test func `an agent that cannot read its server says so`() {
         var pair = Pair()
-        #expect(pair.agents[0]?.doubt == nil && pair.agents[0]?.stopOfPeer == nil)
+        #expect(pair.agents[0]?.status.doubt == nil && pair.agents[0]?.status.stoppedPeer == nil)
         pair.givesSyncs = false
         pair.agents[0]?.noteDifference()
-        pair.agents[1] = pair.agent(1)
         pair.run(62)
-        #expect(pair.agents[0]?.doubt?.contains("no sync has shown") == true)
-        #expect(pair.agents[1]?.doubt == "the agent has not read its server yet")
+        #expect(pair.agents[0]?.status.doubt == .unconfirmed(.contact))
+        pair.agents[1] = pair.agent(1)
+        pair.run(2)
+        #expect(pair.agents[0]?.status.doubt == .unread)
+        #expect(pair.agents[1]?.status.doubt == .unread)
         pair.givesSyncs = true
         pair.run(8)
-        #expect(pair.agents.allSatisfy { $0?.doubt == nil })
+        #expect(pair.agents.allSatisfy { $0?.status.doubt == nil })
     }
 
     @Test func `a report names a difference without repeating it for ever`() {
@@ -257,7 +259,7 @@ import Testing
     }
 
     @Test(arguments: [ContactMatching.uriAndCallID, .parameters(["pn-prid"])])
-    func `a server that matches otherwise keeps the contacts of one URI`(matching: ContactMatching) {
+    func `the match mode of a packet decides about the other contacts with its URI`(matching: ContactMatching) {
         var pair = Pair()
         pair.link(false)
         for index in 0...1 {
@@ -270,12 +272,12 @@ import Testing
         pair.run(8)
         let (first, second) = ("alice c0 1", "alice c1 1")
         #expect(
-            pair.phones == (matching == .uriAndCallID ? [[first, second], [first, second]] : [[first], [second]]))
+            pair.phones == (matching == .uriAndCallID ? [[first, second], [first, second]] : [[second], [second]]))
     }
 
     @Test func `a variable that is set during a split reaches the other server`() throws {
         var pair = Pair()
-        pair.change(at: 0) { $0.invite("call", cseq: 1) }
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
         pair.run(8)
         pair.link(false)
         var value = DialogValue()
@@ -290,7 +292,7 @@ import Testing
         pair.run(5)
         pair.link(true)
         pair.run(8)
-        #expect(pair.servers[1].dialogs.first?.variable("k") == Array("v".utf8))
+        #expect(pair.servers[1].dialogs.first?.variables["k"] == "v")
     }
 
     @Test func `the log of another release is refused with its cause`() throws {
@@ -299,7 +301,11 @@ import Testing
         pair.run(4)
         let passed = pair.agents[0]?.take(
             LedgerPage(release: Release(3, 4, 18)), of: 2, askedAt: pair.now, at: pair.now)
-        #expect(passed == [] && pair.agents[0]?.obstacle?.hasSuffix("whose packets differ from those of 3.6.8") == true)
+        #expect(
+            passed == []
+                && pair.agents[0]?.status.obstacle
+                    == .unloggedPeer(2, cause: "it runs 3.4.18, whose packets differ from those of 3.6.8")
+        )
         #expect(RecordPackets(Release(3, 3, 10), routing: Routing(cluster: 1, source: 9, destination: 1)) == nil)
     }
 
@@ -311,6 +317,6 @@ import Testing
         var next = pair.agent(0)
         let damaged = LedgerBatch(entries: saved.batch.entries.dropLast())
         let isRestored = next.restore(saved.memory, batches: [saved.batch, damaged])
-        #expect(!isRestored && next.size.entries == 0)
+        #expect(!isRestored && next.status.size.entries == 0)
     }
 }

@@ -38,6 +38,9 @@ import Testing
         (entry.state, entry.origin, entry.slack, entry.replacedTwinsAt) = (.abandoned, .min, 1 << 49, 3)
         (entry.highestSequence, entry.highestModified, entry.writtenAt) = (1 << 40, 5, -9)
         (entry.isMissing, entry.isOnTrial, entry.position) = (true, true, 1)
+        for flag in [\LedgerEntry.isTimeout, \.isOrdered, \.isAbsent, \.isRewritten] { entry[keyPath: flag] = true }
+        entry.attempts = 3
+        entry.seenAt = 77
         let id = ledger.put(entry)
         #expect(ledger[id] == entry)
         ledger.mark(id) { ($0.isContested, $0.writtenAt) = (true, 1 << 60) }
@@ -133,26 +136,28 @@ import Testing
     }
 
     @Test mutating func `no repair is written until the logs are read again`() throws {
+        pair.link(true)
+        pair.run(15)
         var agent = try #require(pair.agents[0])
-        let links: [Int32: ServerLink] = [2: ServerLink(.direct), 3: ServerLink(.none)]
-        func read(_ node: Int32) throws {
-            let page = pair.agents[1]?.page(for: agent.request(to: node), at: pair.now)
-            _ = agent.take(try #require(page), of: node, askedAt: pair.now, at: pair.now)
-        }
         func step(reading nodes: [Int32]) throws {
             pair.skip(0.2)
-            agent.tick(links: links, serverStart: "a", at: pair.now)
-            for node in nodes { try read(node) }
+            agent.tick(links: [2: ServerLink(.direct), 3: ServerLink(.none)], serverStart: "a", at: pair.now)
+            _ = pair.agents[1]?.take(
+                agent.page(for: LedgerRequest(reader: 2), at: pair.now), of: 1, askedAt: pair.now, at: pair.now)
+            for node in nodes {
+                let page = pair.agents[1]?.page(for: agent.request(to: node), at: pair.now)
+                _ = agent.take(try #require(page), of: node, askedAt: pair.now, at: pair.now)
+            }
         }
         for _ in 0..<5 { try step(reading: [2, 3]) }
-        agent.closeGapsOfPeers()
-        while agent.heard.nodes.contains(3) { try step(reading: [2]) }
-        agent.queueAll()
-        let early = agent.repairs(limit: 10, at: pair.now)
-        #expect(agent.obstacle == nil && early.isEmpty)
+        while agent.request(to: 2).heard.contains(3) { try step(reading: [2]) }
+        for packet in pair.servers[0].register(Pair.contact("late")) { agent.log(packet, at: pair.now) }
+        agent.note(.timedOut(chunks: 1), of: .contact)
+        let early = agent.repairs(limit: 100, at: pair.now)
+        #expect(agent.status.obstacle == nil && early.isEmpty)
         try step(reading: [2])
-        let later = agent.repairs(limit: 10, at: pair.now)
-        #expect(later.count == 10)
+        let later = agent.repairs(limit: 100, at: pair.now)
+        #expect(later.map(\.subject.aor) == ["late"])
     }
 
     @Test mutating func `a reader that is behind does not get its own entries back`() throws {
@@ -169,20 +174,15 @@ import Testing
         let page = other.page(for: request, at: pair.now)
         request.heard = []
         let whole = other.page(for: request, at: pair.now)
-        #expect(reader.unheardPeer == 2 && page.entries.isEmpty && !whole.entries.isEmpty)
+        #expect(reader.evidence.unheardPeer == 2 && page.entries.isEmpty && !whole.entries.isEmpty)
     }
 
     @Test func `a batch that ends with the last repair leaves nothing that puts off a sync`() {
         var queue = RepairQueue()
         let id = RecordID(group: 1, record: 1)
-        queue.add(id, .init(reason: .repeated), at: 0)
-        queue.add(id, .init(reason: .carried), at: 0)
-        let first = queue.next(at: 1000)
-        #expect(first?.key == id && queue.count == 0 && !queue.hasBulk)
-    }
-
-    @Test(arguments: 1...UInt64(10))
-    func `histories heal although each comparison takes several ticks`(seed: UInt64) {
-        #expect(HealingScenario(seed: seed, isLarge: true).run() == [])
+        queue.add(id, .init(.contact, .repeated), at: Uptime(milliseconds: 0))
+        queue.add(id, .init(.contact, .carried), at: Uptime(milliseconds: 0))
+        let first = queue.next(at: Uptime(milliseconds: 1000))
+        #expect(first?.id == id && queue.count == 0 && !queue.hasBulk)
     }
 }

@@ -21,31 +21,57 @@ struct Pair {
     var agentsAreLinked = true
     /// The number of times that the connections of the servers have delivered late packets.
     var drains: Int32 = 0
+    /// False for pages as earlier versions send them.
+    var sendsTestimony = true
     var givesSyncs = true
-    var givesDialogs = true
+    /// Whether the servers take repairs.
+    var takesRepairs = true
+    var snapshots = 0
     var repairs: [Repair] = []
     /// The packets of one server that an agent has passed to the other one.
     var passed: [[UInt8]] = []
-    /// The packets that each server adds to a sync.
-    var gateways: [[[UInt8]]] = [[], []]
+    var traits = [ServerTraits(), ServerTraits()]
     var now = Instant(nanoseconds: 0, unixSeconds: 0)
     private var milliseconds: Int64 = 0
-    private let writes: Bool
-    private let keepsTwins: Bool?
-    private let slice: Int?
+    private var settings = Healer.Settings(node: 0)
 
-    init(writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil) {
-        (self.writes, self.keepsTwins, self.slice) = (writes, keepsTwins, slice)
+    init(writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil, restore: RestoreScope = .contacts) {
+        settings.writes = writes
+        settings.restore = restore
+        settings.slice = slice ?? settings.slice
+        for index in 0...1 {
+            traits[index].keepsTwins = keepsTwins
+            traits[index].loadsContacts = false
+            traits[index].hasAddresses = true
+            traits[index].pingedContacts = .flagged("REMOVE")
+            servers[index].gateways = ["a": 0, "b": 0]
+        }
         run(0.2)
         agents = [agent(0), agent(1)]
         run(8)
     }
 
     func agent(_ index: Int) -> Healer {
-        var settings = Healer.Settings(node: Int32(index + 1))
-        (settings.writes, settings.keepsTwins) = (writes, keepsTwins)
-        settings.slice = slice ?? settings.slice
+        var settings = settings
+        settings.node = Int32(index + 1)
         return Healer(settings, Self.packets, run: Int32(milliseconds % 1_000_000 + 1), at: now)
+    }
+
+    /// The Call-IDs of the dialogs of each server.
+    var calls: [[String]] { servers.map { $0.dialogs.map(\.callID).sorted() } }
+
+    /// The reasons for which each agent leaves differences alone.
+    var restraints: [Set<Restraint>] { agents.map { Set($0?.leftAlone(limit: 1000).map(\.restraint) ?? []) } }
+
+    /// Cuts servers and agents apart while `body` runs, and lets them heal.
+    mutating func partition(_ body: (inout Pair) throws -> Void) rethrows {
+        run(3)
+        link(false)
+        run(5)
+        try body(&self)
+        run(6)
+        link(true)
+        run(15)
     }
 
     static func contact(_ user: String, callID: String = "c", cseq: Int32 = 1) -> Contact {
@@ -86,18 +112,19 @@ struct Pair {
                 var link = ServerLink(serversAreLinked ? .direct : .none)
                 link.drains = drains
                 agent.tick(links: [other: link], serverStart: deaf.contains(index) ? nil : starts[index], at: now)
-                if agentsAreLinked, let page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
+                agent.note(traits[index])
+                agent.note(tags: servers[index].tags)
+                if agentsAreLinked, var page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
+                    if !sendsTestimony { page.testimony = nil }
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
-                if givesSyncs, agent.beginReading(withDialogs: givesDialogs, at: now) {
-                    let sync = servers[index].syncPackets(withDialogs: givesDialogs)
-                    var records = ServerRecords(sync, Self.packets, agent.ids)
-                    for gateway in gateways[index].compactMap(Self.packets.version) { records?.add(gateway) }
-                    agent.endReading(records, at: now)
+                if givesSyncs, case let kinds = agent.beginReading(at: now), !kinds.isEmpty {
+                    agent.endReading(servers[index].snapshot(of: kinds, for: agent), at: now)
+                    snapshots += 1
                 }
                 for repair in agent.repairs(limit: 200, at: now) {
                     repairs.append(repair)
-                    if writes { for packet in repair.packets { servers[index].apply(packet) } }
+                    if settings.writes, takesRepairs { for packet in repair.packets { servers[index].apply(packet) } }
                 }
                 agents[index] = agent
             }
@@ -110,7 +137,9 @@ struct Pair {
         (serversAreLinked, deaf) = (false, former.union([index]))
         run(seconds)
         (servers[index], starts[index]) = (ModelServer(Int32(index + 1)), starts[index] + "a")
-        for packet in servers[1 - index].sync { servers[index].apply(packet) }
+        let donor = servers[1 - index]
+        servers[index].syncContacts(from: donor)
+        servers[index].syncDialogs(from: donor)
         (serversAreLinked, deaf) = (true, former)
     }
 

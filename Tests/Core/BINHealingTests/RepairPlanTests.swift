@@ -29,8 +29,10 @@ import Testing
         let servers = try pair.servers.indices.map { index in
             let routing = Routing(cluster: 1, source: 9, destination: Int32(index + 1))
             var server = RepairPlan.Server(try #require(RecordPackets(ModelServer.release, routing: routing)))
-            server.records = (pair.servers[index].sync + (index == 1 ? extra : [])).compactMap(
-                server.packets.version(in:))
+            server.records =
+                pair.servers[index].versions(Pair.packets)
+                + (index == 1 ? extra : []).compactMap(
+                    server.packets.version(in:))
             (server.earlier, server.start) = (server.records, start)
             server.activeTags = ["tag\(index + 1)"]
             return server
@@ -51,7 +53,7 @@ import Testing
         pair.remove("leaves", at: 0)
         write(plan.repairs, to: &pair)
         #expect(plan.origins.map(\.routing.destination) == [1] && pair.phones[1].count == 2)
-        let records = pair.servers[0].sync.compactMap(Pair.packets.version(in:))
+        let records = pair.servers[0].versions(Pair.packets)
         write(plan.withdrawCopies(of: 1, keeping: records), to: &pair)
         #expect(pair.phones == [["stays c 1"], ["stays c 1"]])
     }

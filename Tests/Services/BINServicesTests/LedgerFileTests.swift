@@ -27,7 +27,9 @@
 
         private func open(_ release: Release = Release(3, 6, 8)) throws -> Healer {
             let packets = try #require(RecordPackets(release, routing: Routing(cluster: 1, source: 9, destination: 1)))
-            var healer = Healer(.init(node: 1), packets, run: 1, at: now)
+            var settings = Healer.Settings(node: 1)
+            settings.restore = .all
+            var healer = Healer(settings, packets, run: 1, at: now)
             _ = try HealingService.open(path, for: &healer) { warnings.append($0) }
             return healer
         }
@@ -41,7 +43,7 @@
                 try file.write(file.read().values, batch: nil, keeps: nil)
             }
             var healer = try open()
-            #expect(healer.size.entries == 15)
+            #expect(healer.status.size.entries == 15)
             healer.tick(links: [:], serverStart: "later", at: now)
             let repairs = healer.repairs(limit: 100, at: now)
             #expect(
@@ -79,9 +81,9 @@
         }
 
         @Test func `the log begins anew after an upgrade to other packets`() throws {
-            #expect(try open(Release(4, 0, 1)).size.entries == 15)
+            #expect(try open(Release(4, 0, 1)).status.size.entries == 15)
             #expect(warnings.isEmpty)
-            #expect(try open(Release(3, 4, 18)).size.entries == 0)
+            #expect(try open(Release(3, 4, 18)).status.size.entries == 0)
             #expect(warnings.map { $0.contains("of 3.4.18 differ from those of 3.6.8") } == [true])
         }
 

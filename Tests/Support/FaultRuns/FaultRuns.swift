@@ -6,7 +6,9 @@ import LibC
 ///     fault-runs 2000            whole gossip clusters
 ///     fault-runs leases 1000000  only the leases of one flag; each second run has slow disks or distant nodes
 ///     fault-runs voters 1000000  the same, while the voters change
-///     fault-runs healing 100000  servers with agents that heal; each tenth run is repeated as for a million phones
+///     fault-runs healing 20000   histories of servers, each with agents that heal and without
+///     fault-runs traceless 2000  the same, with ends that leave no trace; it only counts the outcomes
+///     fault-runs story 17        all that happens in one of these histories
 ///     fault-runs agents 128      one split among that many agents, and their traffic
 ///
 /// `make test-long` builds this program with optimization, which would take many minutes for `bin-dev`. `bin-dev simulate
@@ -15,12 +17,14 @@ import LibC
     static func main() async {
         let arguments = CommandLine.arguments.dropFirst()
         if arguments.first == "agents" { return measureAgents(arguments.compactMap { Int($0) }) }
+        let runs = arguments.last.flatMap { UInt64($0) } ?? 2000
+        if arguments.first == "healing" { return await heal(runs, hidesEnds: false) }
+        if arguments.first == "traceless" { return await heal(runs, hidesEnds: true) }
+        if arguments.first == "story" { return tell(runs) }
         let changesVoters = arguments.first == "voters"
         let runsLeases = arguments.first == "leases" || changesVoters
-        let heals = arguments.first == "healing"
-        let runs = arguments.last.flatMap { UInt64($0) } ?? 2000
         // Short runs are grouped, because a task costs more than one of them.
-        let batch: UInt64 = runsLeases ? 500 : heals ? 20 : 1
+        let batch: UInt64 = runsLeases ? 500 : 1
         var starts = stride(from: 1, through: runs, by: UInt64.Stride(batch)).makeIterator()
         var broken = 0
         await withTaskGroup(of: [String].self) { group in
@@ -31,7 +35,7 @@ import LibC
                         let violations =
                             runsLeases
                             ? LeaseScenario(seed: seed, changesVoters: changesVoters, isSlow: seed % 2 == 0).run()
-                            : heals ? heal(seed) : GossipScenario(seed: seed).run().violations
+                            : GossipScenario(seed: seed).run().violations
                         return violations.isEmpty ? nil : "seed \(seed): \(violations.joined(separator: "; "))"
                     }
                 }
@@ -62,8 +66,34 @@ import LibC
         }
     }
 
-    private static func heal(_ seed: UInt64) -> [String] {
-        let large = seed.isMultiple(of: 10) ? HealingScenario(seed: seed, isLarge: true).run() : []
-        return HealingScenario(seed: seed).run() + large.map { "as a large cluster: \($0)" }
+    private static func heal(_ runs: UInt64, hidesEnds: Bool) async {
+        let results = await withTaskGroup { group in
+            for first in 1...UInt64(16) {
+                group.addTask {
+                    stride(from: first, through: runs, by: 16).map { seed in
+                        var scenario = HealingScenario(seed: seed)
+                        scenario.hidesEnds = hidesEnds
+                        return (seed, scenario.run())
+                    }
+                }
+            }
+            return await group.reduce([], +).sorted { $0.0 < $1.0 }
+        }
+        for (seed, result) in results {
+            if let text = result.violations.first { print("seed \(seed): \(text)") }
+            if let text = result.mishaps.first { print("seed \(seed), after true writes: \(text)") }
+        }
+        let broken = results.count { !$1.violations.isEmpty }
+        print("\(runs) runs, \(broken) broke a rule, \(results.count { !$1.mishaps.isEmpty }) had a mishap")
+        let wrong = results.map(\.1.wrong).reduce((0, 0)) { ($0.0 + $1.withAgents, $0.1 + $1.alone) }
+        print("wrong records: \(wrong.0) with agents, \(wrong.1) without")
+        if broken > 0, !hidesEnds { exit(1) }
+    }
+
+    private static func tell(_ seed: UInt64) {
+        var scenario = HealingScenario(seed: seed)
+        scenario.tellsStory = true
+        let result = scenario.run()
+        for line in result.story + result.violations + result.mishaps { print(line) }
     }
 }

@@ -105,6 +105,13 @@ package struct LocalTraffic: Sendable {
         await BlockingWork.run { _ in resolve(host).map(ownAddresses.contains) ?? false }
     }
 
+    /// Returns whether this machine has each of some addresses; nil if there are none, or one is a wildcard.
+    package static func hasAll(_ addresses: [IPAddress]) async -> Bool? {
+        guard !addresses.isEmpty, !addresses.contains(where: { $0 == IPAddress("0.0.0.0") || $0 == IPAddress("::") })
+        else { return nil }
+        return await BlockingWork.run { _ in Set(addresses).subtracting(ownAddresses).allSatisfy(\.isLoopback) }
+    }
+
     private static var ownAddresses: [IPAddress] {
         ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) }
     }

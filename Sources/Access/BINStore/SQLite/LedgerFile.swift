@@ -27,7 +27,8 @@ package final class LedgerFile: Sendable {
                 file = try SQLiteFile(path: path, .writing, patience: 1000)
                 let found = try file.read(Self.version(of:))
                 isFormer = Atomic(found == 1)
-                try file.use { try $0.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL") }
+                // Otherwise a power cut could take the removals and the gaps of the last half minute.
+                try file.use { try $0.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") }
                 lock = try WriterLock(file, against: "agent")
                 try file.use { try $0.execute("PRAGMA journal_size_limit = \(8 << 20)") }
                 guard found == 0 else { return }

@@ -30,9 +30,9 @@ package struct RepairNotices: Sendable {
             case .conflict, .protected, .stuck: continue
             // Members also get most carried changes. These continue while a link is broken, so the notice waits.
             case .carried:
-                afterPause[capability] = now.nanoseconds + Healer.recent * 1_000_000
+                afterPause[capability] = now.nanoseconds + Periods.transit * 1_000_000
                 delay = Self.delay.carried
-            case .missing, .outdated, .stale, .repeated, .restored: break
+            case .missing, .outdated, .stale, .repeated, .restored, .ordered: break
             }
             latest[capability] = min(latest[capability] ?? .max, now.nanoseconds + delay)
         }

@@ -50,6 +50,8 @@ package struct LedgerPage: Hashable, Sendable {
     /// The latest packets with counts while the server of the reader does not get them, and the position after them (HE-20).
     package var counts: [[UInt8]] = []
     package var nextCount: Int64 = 0
+    /// Nil for an agent of an earlier version.
+    package var testimony: Testimony?
     package var entries: [UInt8] = []
 
     /// The values of times and positions.

@@ -22,6 +22,8 @@ package struct Repair: Hashable, Sendable {
         case protected
         /// The server has missed the answer that brings a link up, and does not ask again.
         case stuck
+        /// The operator has named another server as right.
+        case ordered
     }
 
     package enum Action: String, Sendable {
@@ -56,6 +58,7 @@ package struct Repair: Hashable, Sendable {
     package let reason: Reason
     /// The node whose server has made the change; nil if it is unknown.
     package let origin: Int32?
+    package var justification = Justification.missedPacket
     package var packets: [[UInt8]] = []
 
     /// The number of repairs after which a writer checks that the server has begun no sync (CL-92).
@@ -93,26 +96,16 @@ extension RecordPackets {
         return repair
     }
 
-    /// - Parameter sequence: the highest CSeq with which the server may have the contact.
-    func repair(removing version: RecordVersion, upTo sequence: Int64, _ reason: Repair.Reason, origin: Int32?)
-        -> Repair
-    {
-        var repair = Repair(.remove, subject(of: version), reason, origin: origin)
-        repair.packets = packet(removing: version, upTo: sequence).map { [$0] } ?? []
-        return repair
-    }
-
-    /// - Parameter overwrites: whether a server that has the dialog takes its fields.
-    func repair(storing version: RecordVersion, overwrites: Bool, _ reason: Repair.Reason, origin: Int32?) -> Repair {
+    /// Returns the description of the write of an entry, without its packets.
+    func repair(of entry: LedgerEntry, _ reason: Repair.Reason) -> Repair {
         let action: Repair.Action =
-            switch version.gatewayState {
-            case nil: .store
+            switch entry.version.gatewayState {
+            case nil: entry.state == .live ? .store : .remove
             case .working?: .enable
             case .failed?: .probe
             case .off?: .disable
             }
-        var repair = Repair(action, subject(of: version), reason, origin: origin)
-        repair.packets = packets(storing: version, overwrites: overwrites)
-        return repair
+        let origin = entry.isFound || entry.origin == 0 ? nil : entry.origin
+        return Repair(action, subject(of: entry.version), reason, origin: origin)
     }
 }

@@ -1,49 +1,101 @@
-/// The records that wait to be written. Each waits once, and fresh changes overtake the results of a sync.
+/// The records that wait for the write gate, and those that it has held back. Fresh changes overtake the results of a snapshot.
 struct RepairQueue: Sendable {
     struct Item: Sendable {
+        let kind: RecordVersion.Kind
         let reason: Repair.Reason
-        /// Whether the server has the contact twice or with a higher CSeq, so that an insert would not replace it.
+        /// Whether the server may have the contact twice or with a higher CSeq, so that an insert would not replace it.
         var removesFirst = false
 
+        init(_ kind: RecordVersion.Kind, _ reason: Repair.Reason, removesFirst: Bool = false) {
+            self.kind = kind
+            self.reason = reason
+            self.removesFirst = removesFirst
+        }
+
         var isFresh: Bool { reason == .carried || reason == .conflict }
+        /// Whether a snapshot has shown the difference.
         var isShown: Bool { reason == .missing || reason == .outdated || reason == .stale }
     }
 
     private var items: [RecordID: Item] = [:]
-    private var fresh: ArraySlice<(key: RecordID, due: Int64)> = []
+    private var fresh: ArraySlice<(id: RecordID, due: Uptime)> = []
     private var bulk: [RecordID] = []
     /// The calls to protect. They wait for nothing.
     var urgent: [RecordID] = []
+    private(set) var held: [RecordID: (item: Item, restraint: Restraint)] = [:]
+    /// The held records that the gate judges again in this round, and the time at which it last judged one.
+    private var review: [RecordID] = []
+    private var reviewedAt = Uptime.distantPast
 
     /// The time for which a fresh change waits, in milliseconds. The packets of the servers come first.
     private static let delay: Int64 = 300
 
     var count: Int { items.count }
-    /// Whether writing all would take long enough to outdate a sync.
+    /// Whether writing all would take long enough to outdate a snapshot.
     var hasBulk: Bool { !bulk.isEmpty || count > 5 * Repair.batch }
 
-    mutating func add(_ key: RecordID, _ item: Item, at uptime: Int64) {
-        guard item.reason != .protected else { return urgent.append(key) }
-        if let waiting = items[key] {
-            // A sync knows more than the reasons for which a record is written unseen.
-            if item.isShown, !waiting.isShown { items[key] = item }
-            guard item.isFresh, !waiting.isFresh else { return }
-        } else {
-            items[key] = item
-        }
-        if item.isFresh { fresh.append((key, uptime + Self.delay)) } else { bulk.append(key) }
+    /// Returns whether no record of a kind still waits to be restored.
+    func hasRestored(_ kind: RecordVersion.Kind) -> Bool {
+        !hasBulk
+            && !held.values.contains { item, restraint in
+                item.kind == kind && item.reason == .restored && restraint != .ownerLacks
+            }
     }
 
-    mutating func next(at uptime: Int64) -> (key: RecordID, item: Item)? {
+    mutating func add(_ id: RecordID, _ item: Item, at uptime: Uptime) {
+        if let waiting = items[id] {
+            // A snapshot knows more than the reasons for which a record is written unseen.
+            if item.isShown && !waiting.isShown || item.reason == .ordered { items[id] = item }
+            guard item.isFresh, !waiting.isFresh else { return }
+        } else {
+            items[id] = item
+        }
+        if item.isFresh { fresh.append((id, uptime + Self.delay)) } else { bulk.append(id) }
+    }
+
+    mutating func next(at uptime: Uptime) -> (id: RecordID, item: Item)? {
         while true {
             let isDue = fresh.first.map { $0.due <= uptime } ?? false
-            guard let key = isDue ? fresh.popFirst()?.key : bulk.popLast() else { return nil }
+            guard let id = isDue ? fresh.popFirst()?.id : bulk.popLast() else { return nextHeld(at: uptime) }
             // A slice keeps the memory of the items that have left it.
             if isDue, fresh.startIndex > fresh.count + 1000 { fresh = ArraySlice(Array(fresh)) }
-            guard let item = items.removeValue(forKey: key) else { continue }
-            // A record that became fresh is in both lists. Its second key would count as bulk, and put off each sync.
-            if items.isEmpty { (items, fresh, bulk) = ([:], [], []) }
-            return (key, item)
+            guard let item = items.removeValue(forKey: id) else { continue }
+            // A record that became fresh is in both lists. Its second id would count as bulk, and put off each snapshot.
+            if items.isEmpty {
+                items = [:]
+                fresh = []
+                bulk = []
+            }
+            let earlier = release(id)
+            return (id, earlier.flatMap { $0.isShown && !item.isShown ? $0 : nil } ?? item)
         }
+    }
+
+    private mutating func nextHeld(at uptime: Uptime) -> (id: RecordID, item: Item)? {
+        // The pause grows with the work of a round.
+        if review.isEmpty, !held.isEmpty, uptime - reviewedAt >= max(200, Int64(held.count / 20)) {
+            review = held.compactMap { $1.restraint.isTransient ? $0 : nil }.sorted()
+            reviewedAt = uptime
+        }
+        while let id = review.popLast() {
+            reviewedAt = uptime
+            if let item = release(id) { return (id, item) }
+        }
+        return nil
+    }
+
+    mutating func hold(_ id: RecordID, _ item: Item, because restraint: Restraint) { held[id] = (item, restraint) }
+
+    /// Ends the hold on a record, and returns its item.
+    @discardableResult
+    mutating func release(_ id: RecordID) -> Item? {
+        guard !held.isEmpty, let item = held.removeValue(forKey: id)?.item else { return nil }
+        if held.isEmpty { held = [:] }
+        return item
+    }
+
+    /// Drops the held records that a new snapshot has judged. It has skipped the fresh ones.
+    mutating func releaseAll(of kinds: [RecordVersion.Kind]) {
+        held = held.filter { !kinds.contains($1.item.kind) || $1.item.isFresh && $1.restraint.isTransient }
     }
 }

@@ -10,7 +10,12 @@ struct Ledger: Sendable {
     private var log = LedgerLog()
     var saving = LedgerSaving()
     private(set) var count = 0
-    private(set) var liveContacts = 0
+    /// The number of live entries of each kind.
+    private var liveCounts = SIMD4<Int>()
+    /// The number of entries that are ``LedgerEntry/isUnsettled``.
+    private var unsettledCount = 0
+    /// The number of dialogs for each hash of Call-ID and tags.
+    private var passages: [UInt64: Int32] = [:]
     /// Whether an entry was lost for lack of memory.
     private(set) var hasOverflowed = false
 
@@ -44,6 +49,17 @@ struct Ledger: Sendable {
         return entries(in: key.group, id.group) { entries.id(at: $0) != id }
     }
 
+    /// Returns the other contacts of the same phone (HE-8).
+    func twins(of version: RecordVersion) -> [LedgerEntry] {
+        let others = siblings(of: version.key)
+        return others.isEmpty ? [] : others.filter { entries.packets.areTwins($0.version, version) }
+    }
+
+    /// Returns whether another dialog has the Call-ID and the tags of a stored one.
+    func hasOtherPassage(of key: RecordVersion.Key) -> Bool { passages[ids.hash(ofNames: key)] ?? 0 > 1 }
+
+    func liveCount(of kind: RecordVersion.Kind) -> Int { liveCounts[Int(kind.rawValue)] }
+
     private func entries(in group: Group, _ hash: UInt32, _ isWanted: (PackedEntries.Place) -> Bool) -> [LedgerEntry] {
         var found: [LedgerEntry] = []
         entries.forEach(in: hash) { place in
@@ -66,6 +82,11 @@ struct Ledger: Sendable {
         var found: [RecordID] = []
         entries.forEach { if isWanted(entries.outline(at: $0)) { found.append(entries.id(at: $0)) } }
         return found
+    }
+
+    /// Returns the unsettled records that meet a condition. Usually there are none, which spares a search.
+    func unsettled(where isWanted: Condition) -> [RecordID] {
+        unsettledCount == 0 ? [] : records { $0.isUnsettled && isWanted($0) }
     }
 
     /// Passes the entries from a position on until `body` refuses one, and returns the position of that one.
@@ -92,24 +113,29 @@ struct Ledger: Sendable {
     mutating func merge(_ change: LedgerEntry, into known: LedgerEntry?) -> [RecordID] {
         var entry = known?.merged(with: change) ?? change
         if let known {
-            (entry.position, entry.writtenAt, entry.isMissing) = (known.position, known.writtenAt, known.isMissing)
-            (entry.isContested, entry.isOnTrial) = (known.isContested, known.isOnTrial || change.isOnTrial)
-            entry.source = known.source
+            let isOnTrial = known.isOnTrial || change.isOnTrial || known.version.isOtherPassage(than: change.version)
+            entry.keepOwnValues(of: known)
             let isContested = known.isContested || !known.isFound && known.origin != change.origin
             guard entry != known else {
                 // The change that has lost can still reach the server in a late packet.
                 if isContested, !known.isContested { mark(ids.id(of: change.key)) { $0.isContested = true } }
+                if isOnTrial, !known.isOnTrial { mark(ids.id(of: change.key)) { $0.isOnTrial = true } }
                 return []
             }
             entry.isContested = isContested
-            entry.isMissing = change.isMissing
+            entry.isOnTrial = isOnTrial
+            entry.isMissing = change.isMissing || known.isMissing && entry.time != change.time
+            entry.seenAt = min(known.seenAt, entry.isMissing ? 1 : 0)
+            entry.attempts = 0
         }
+        let wasAbsent = known.map { $0.isAbsent || $0.state == .removed && !$0.isMissing } ?? true
+        entry.isAbsent = wasAbsent && (entry.isMissing || entry.state != .live)
         return [put(entry, from: entry.isShared(as: change) ? change.source : 0)] + removeTwins(of: entry)
     }
 
     /// Removes the contacts that a later one with the same URI has replaced (HE-8).
     private mutating func removeTwins(of entry: LedgerEntry) -> [RecordID] {
-        var twins = siblings(of: entry.key).filter { $0.key.name == entry.key.name }
+        var twins = twins(of: entry.version)
         guard !twins.isEmpty else { return [] }
         twins.append(entry)
         guard let latest = twins.max(by: { $0.replacedTwinsAt < $1.replacedTwinsAt }) else { return [] }
@@ -118,8 +144,24 @@ struct Ledger: Sendable {
             var removal = twin
             (removal.state, removal.isFound) = (.removed, false)
             (removal.origin, removal.time, removal.slack) = (latest.origin, end, 0)
+            removal.isMissing = twin.isMissing || entry.isMissing
+            removal.isTimeout = false
+            removal.isOrdered = false
             return put(removal)
         }
+    }
+
+    /// Tells all agents that the present state of a record is not known (HE-16).
+    /// - Parameter time: the time up to which the record can have changed.
+    mutating func abandon(_ entry: LedgerEntry, at time: ClusterTime = 0, isTimeout: Bool = false) {
+        var entry = entry
+        entry.state = .abandoned
+        entry.time = max(entry.isFound ? 0 : entry.time + 1, time)
+        entry.slack = 0
+        entry.isFound = entry.version.packet.count > LedgerEntry.packetLimit
+        entry.isTimeout = isTimeout
+        entry.isOrdered = false
+        put(entry)
     }
 
     /// Stores an entry, and appends it to the log unless it was only found.
@@ -128,7 +170,11 @@ struct Ledger: Sendable {
     mutating func put(_ entry: LedgerEntry, from source: Int32 = 0) -> RecordID {
         var (entry, size) = (entry, 0)
         let id = ids.id(of: entry.key)
-        if let place = entries.place(of: id) { drop(place) }
+        if let place = entries.place(of: id) {
+            drop(place)
+        } else if entry.version.kind == .dialog {
+            passages[ids.hash(ofNames: entry.key), default: 0] += 1
+        }
         entries.forEach(in: id.group) { _ in size += 1 }
         if size >= Self.groupLimit, let oldest = outlines(in: id.group).min(by: { $0.outline.time < $1.outline.time }) {
             remove(oldest.id)
@@ -152,6 +198,8 @@ struct Ledger: Sendable {
         var outline = former
         change(&outline)
         guard outline != former else { return }
+        tally(former, -1)
+        tally(outline, 1)
         if !entries.replaceOutline(at: place, by: outline) { hasOverflowed = true }
         saving.noteChange(of: id)
     }
@@ -159,6 +207,10 @@ struct Ledger: Sendable {
     mutating func remove(_ id: RecordID) {
         guard let place = entries.place(of: id) else { return }
         saving.noteRemoval(of: entries.encodable(at: place))
+        if entries.outline(at: place).version.kind == .dialog {
+            let names = ids.hash(ofNames: entries.entry(at: place).key)
+            passages[names] = passages[names].flatMap { $0 > 1 ? $0 - 1 : nil }
+        }
         drop(place)
     }
 
@@ -178,7 +230,11 @@ struct Ledger: Sendable {
     mutating func removeAll() {
         entries.removeAll()
         log.removeAll()
-        (count, liveContacts, saving) = (0, 0, LedgerSaving())
+        count = 0
+        liveCounts = .zero
+        unsettledCount = 0
+        passages = [:]
+        saving = LedgerSaving()
     }
 
     private mutating func drop(_ place: PackedEntries.Place) {
@@ -190,7 +246,27 @@ struct Ledger: Sendable {
 
     private mutating func tally(_ entry: LedgerEntry, _ step: Int) {
         count += step
-        if entry.version.kind == .contact, entry.state == .live { liveContacts += step }
+        if entry.isUnsettled { unsettledCount += step }
+        if entry.state == .live { liveCounts[Int(entry.version.kind.rawValue)] += step }
+    }
+
+    /// Returns the ledger in a file, and whether it has a contact of `mid_registrar`; nil if the file is damaged.
+    static func read(_ batches: some Sequence<LedgerBatch>, _ packets: RecordPackets, ids: RecordIDs) -> (Ledger, Bool)?
+    {
+        var ledger = Ledger(packets, ids: ids)
+        var count = 0
+        var hasMidRegistrar = false
+        for batch in batches {
+            guard let forgotten = LedgerEntry.list(in: batch.forgotten, packets),
+                let entries = LedgerEntry.list(in: batch.entries, packets)
+            else { return nil }
+            for entry in forgotten { ledger.remove(ids.id(of: entry.key)) }
+            for entry in entries { ledger.put(entry) }
+            if entries.contains(where: \.version.isOfMidRegistrar) { hasMidRegistrar = true }
+            count += forgotten.count + entries.count
+        }
+        ledger.saving = LedgerSaving(after: count)
+        return (ledger, hasMidRegistrar)
     }
 
     /// Returns what the file lacks.

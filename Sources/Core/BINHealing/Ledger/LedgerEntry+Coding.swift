@@ -13,9 +13,11 @@ extension LedgerEntry {
 
     func append(to bytes: inout [UInt8], forOwnUse: Bool) {
         let ownMarks: Int32 = (isMissing ? 2 : 0) | (isContested ? 4 : 0) | (isOnTrial ? 8 : 0)
+        let marks: Int32 = (isFound ? 1 : 0) | (isTimeout ? 16 : 0) | (isOrdered ? 32 : 0)
+        let neverHeld: Int32 = wasOnServer ? 0 : 64
         func append(_ number: Int64) { bytes.append(littleEndian: min(number, Self.numbers.upperBound - 1)) }
         bytes.append(littleEndian: state.rawValue)
-        bytes.append(littleEndian: (isFound ? 1 : 0) | (forOwnUse ? ownMarks : 0))
+        bytes.append(littleEndian: marks | (forOwnUse ? ownMarks | neverHeld : 0))
         bytes.append(littleEndian: origin)
         append(time)
         append(slack)
@@ -50,5 +52,8 @@ extension LedgerEntry {
         self.init(version, origin: word(8), time: number(0), slack: number(1))
         (self.state, highestSequence, highestModified, replacedTwinsAt) = (state, number(2), number(3), number(4))
         (isFound, isMissing, isContested, isOnTrial) = (marks & 1 != 0, marks & 2 != 0, marks & 4 != 0, marks & 8 != 0)
+        isTimeout = marks & 16 != 0 && state == .abandoned
+        isOrdered = marks & 32 != 0
+        isAbsent = marks & 64 != 0
     }
 }

@@ -11,6 +11,7 @@ extension LedgerEntry {
         func bit(_ isSet: Bool, _ position: UInt16) -> UInt16 { isSet ? 1 << position : 0 }
         var marks = UInt16(state.rawValue) | UInt16(version.kind.rawValue) << 2 | UInt16(version.matching.rawValue) << 4
         marks |= bit(isFound, 7) | bit(isMissing, 8) | bit(isContested, 9) | bit(isOnTrial, 10)
+        marks |= bit(isTimeout, 12) | bit(isOrdered, 13) | bit(isAbsent, 14) | bit(seenAt != 0, 15)
         bytes.append(littleEndian: record)
         bytes.append(littleEndian: marks | bit(writtenAt != nil, 11))
         // Numbers that are usually equal take one byte as a difference.
@@ -25,7 +26,11 @@ extension LedgerEntry {
         bytes.append(varying: replacedTwinsAt == 0 ? 0 : (replacedTwinsAt ^ time) &+ 1)
         bytes.append(varying: position)
         bytes.append(varying: Int64(source))
-        if let writtenAt { bytes.append(varying: writtenAt) }
+        if let writtenAt {
+            bytes.append(varying: writtenAt)
+            bytes.append(attempts << 1 | (isRewritten ? 1 : 0))
+        }
+        if seenAt != 0 { bytes.append(varying: seenAt) }
         bytes.append(varying: Int64(packetLength))
     }
 
@@ -37,7 +42,7 @@ extension LedgerEntry {
         var offset = 10
         let kind = RecordVersion.Kind(rawValue: UInt8(marks >> 2 & 3)) ?? .contact
         var version = RecordVersion(.init(group: .init(kind: kind, name: []), name: [], instance: []), packet: [])
-        version.matching = RecordVersion.Matching(rawValue: UInt8(marks >> 4 & 7)) ?? .unknown
+        version.matching = RecordVersion.Matching(rawValue: UInt8(marks >> 4 & 7)) ?? .parameters
         let origin = Int32(truncatingIfNeeded: packed.varying(at: &offset))
         let (time, slack) = (packed.varying(at: &offset), packed.varying(at: &offset))
         (version.sequence, version.modified) = (packed.varying(at: &offset), packed.varying(at: &offset))
@@ -52,7 +57,16 @@ extension LedgerEntry {
         entry.source = Int32(truncatingIfNeeded: packed.varying(at: &offset))
         (entry.isFound, entry.isMissing) = (marks >> 7 & 1 == 1, marks >> 8 & 1 == 1)
         (entry.isContested, entry.isOnTrial) = (marks >> 9 & 1 == 1, marks >> 10 & 1 == 1)
-        if marks >> 11 & 1 == 1 { entry.writtenAt = packed.varying(at: &offset) }
+        entry.isTimeout = marks >> 12 & 1 == 1
+        entry.isOrdered = marks >> 13 & 1 == 1
+        entry.isAbsent = marks >> 14 & 1 == 1
+        if marks >> 11 & 1 == 1 {
+            entry.writtenAt = packed.varying(at: &offset)
+            let write = packed.varying(at: &offset)
+            entry.attempts = UInt8(truncatingIfNeeded: write >> 1)
+            entry.isRewritten = write & 1 == 1
+        }
+        if marks >> 15 == 1 { entry.seenAt = packed.varying(at: &offset) }
         let length = Int(packed.varying(at: &offset))
         return (entry, length, offset)
     }

@@ -19,6 +19,10 @@ struct LedgerEntry: Hashable, Sendable {
     var highestModified: Int64
     /// The time at which it last replaced the contacts with its URI and another Call-ID; 0 for never.
     var replacedTwinsAt: Int64 = 0
+    /// Whether the entry is abandoned because a server that was cut off has given the record up.
+    var isTimeout = false
+    /// Whether an operator has named the origin as right.
+    var isOrdered = false
 
     // The following values concern only the own server, and no other agent gets them.
 
@@ -28,10 +32,19 @@ struct LedgerEntry: Hashable, Sendable {
     var isMissing = false
     /// Whether different servers have changed the record.
     var isContested = false
-    /// Whether the server has inserted the contact beside twins, and no sync has shown yet whether it keeps them.
+    /// Whether the server probably has no version of the record at all.
+    var isAbsent = false
+    /// Whether the identity of the record is in doubt. The server has inserted a contact beside twins, and no snapshot has shown yet
+    /// whether it keeps them. Or two dialogs have this key.
     var isOnTrial = false
-    /// The uptime at which the record was last written.
-    var writtenAt: Int64?
+    /// The time of the latest confirmation, once a snapshot has shown a difference; 0 if the server never had the record.
+    var seenAt: ClusterTime = 0
+    /// The time at which the record was last written.
+    var writtenAt: ClusterTime?
+    /// Whether that write only guarded against a wrong order of packets.
+    var isRewritten = false
+    /// The number of writes that no snapshot has confirmed.
+    var attempts: UInt8 = 0
     /// The node from whose log the entry has come unchanged; 0 for none.
     var source: Int32 = 0
     /// The position in the log.
@@ -48,6 +61,40 @@ struct LedgerEntry: Hashable, Sendable {
 
     var key: RecordVersion.Key { version.key }
     var latestTime: Int64 { time + slack }
+
+    /// Whether the own server has probably had a version of the record.
+    var wasOnServer: Bool { !isAbsent || seenAt > 0 }
+
+    /// Whether the entry is on trial, or live and perhaps not on the server.
+    var isUnsettled: Bool { isOnTrial || isMissing && state == .live }
+
+    /// Whether the latest repair was written when this change had already happened.
+    var isOvertaken: Bool { writtenAt.map { time - $0 < 100 } == true }
+
+    /// Returns whether an operator's order justifies the entry. After a minute, it is an entry like any other.
+    func isOrder(at now: ClusterTime) -> Bool { isOrdered && now - time < 60_000 }
+
+    /// Notes that a snapshot has shown this state.
+    mutating func noteSeen() {
+        isMissing = false
+        isAbsent = false
+        seenAt = 0
+        attempts = 0
+    }
+
+    /// Takes the values that concern the own server from the entry that this one replaces.
+    mutating func keepOwnValues(of known: LedgerEntry) {
+        isMissing = known.isMissing
+        isAbsent = known.isAbsent
+        isContested = known.isContested
+        isOnTrial = known.isOnTrial
+        seenAt = known.seenAt
+        writtenAt = known.writtenAt
+        isRewritten = known.isRewritten
+        attempts = known.attempts
+        source = known.source
+        position = known.position
+    }
 
     /// Whether the time of this contact is a guess, as when a sync has shown it after a gap (HE-16).
     private var isAdopted: Bool {
@@ -77,17 +124,32 @@ struct LedgerEntry: Hashable, Sendable {
             // The time of a found record is that of its sync, and says nothing about its age.
             let (found, logged) = winner.isFound ? (winner, loser) : (loser, winner)
             let isEnded =
-                logged.state == .removed
-                && (logged.time > found.time || logged.version.sequence == found.version.sequence)
+                logged.state != .live
+                && (version.kind == .dialog || logged.time > found.time
+                    || logged.version.sequence == found.version.sequence)
             result =
-                isEnded || logged.covers(found.version) || logged.version.sequence > found.version.sequence
+                isEnded || logged.isOrdered || logged.covers(found.version)
+                    || logged.version.sequence > found.version.sequence
                 ? logged : found
             if version.kind == .dialog, result.state == .live, result.version.packet.count <= Self.packetLimit {
                 result.isFound = false
             }
+        } else if winner.isOrdered {
+            // The operator overrules the CSeqs.
+        } else if winner.state == .abandoned, loser.state == .removed,
+            loser.version.sequence >= winner.version.sequence,
+            winner.time > loser.latestTime + Self.tolerance + 1
+        {
+            // The log has the end that a snapshot could only suggest.
+            result = loser
         } else if winner.isAdopted, !loser.isAdopted, loser.state != .abandoned, loser.covers(winner.version) {
             // The server had got this version from another one.
             result = loser
+        } else if loser.mayFollow(winner) {
+            result = loser.state == .live ? loser : winner
+            result.state = .abandoned
+            result.time = winner.time + 1
+            result.slack = 0
         } else if loser.disproves(winner) {
             result = loser
             (result.origin, result.time) = (0, winner.time + 1)
@@ -100,7 +162,10 @@ struct LedgerEntry: Hashable, Sendable {
     }
 
     private func precedes(_ other: LedgerEntry) -> Bool {
-        if version.kind == .dialog {
+        if version.kind == .dialog, !(time > other.time ? isOrdered : other.isOrdered && other.time > time) {
+            // Only a later request shows that an abandoned call goes on.
+            if state == .abandoned, other.state == .live { return isResumed(by: other) }
+            if state == .live, other.state == .abandoned { return !other.isResumed(by: self) }
             let ranks = [self, other].map { $0.state == .removed ? .max : $0.version.sequence }
             if ranks[0] != ranks[1] { return ranks[0] < ranks[1] }
         }
@@ -108,17 +173,29 @@ struct LedgerEntry: Hashable, Sendable {
             < (other.time, other.origin, other.state.rawValue, other.slack, other.version.sequence)
     }
 
-    /// Returns whether the CSeqs show that this contact is the later one, although its time is a little earlier.
-    private func disproves(_ other: LedgerEntry) -> Bool {
-        guard version.kind == .contact, origin != other.origin, other.time <= latestTime + Self.tolerance else {
-            return false
-        }
+    private func isResumed(by live: LedgerEntry) -> Bool { live.time > time && live.version.sequence > highestSequence }
+
+    /// Returns whether nothing tells the order of a registration and a removal, of which this one has the earlier time.
+    private func mayFollow(_ other: LedgerEntry) -> Bool {
+        guard version.kind == .contact, other.time <= latestTime + Self.tolerance else { return false }
         switch (state, other.state) {
-        case (.removed, .live): return version.sequence >= other.version.sequence
-        case (.live, .live): return version.sequence > other.version.sequence
-        // A removal has the CSeq that its server had stored, which a split can leave behind.
+        case (.removed, .live):
+            // A program can publish a contact again with the same CSeq. With the default of 1, that is likelier than a wrong order.
+            let isRepeated = version.sequence == other.version.sequence && version.sequence > 1
+            return origin != other.origin
+                && (other.time < latestTime ? version.sequence < other.version.sequence : isRepeated)
+        // A removal has the CSeq that its server had stored, which a partition can leave behind.
         case (.live, .removed): return version.sequence > other.version.sequence && other.time <= latestTime
         default: return false
         }
+    }
+
+    /// Returns whether the CSeqs show that this contact is the later one, although its time is a little earlier.
+    private func disproves(_ other: LedgerEntry) -> Bool {
+        guard version.kind == .contact, origin != other.origin, other.time <= latestTime + Self.tolerance,
+            state != .abandoned, other.state == .live
+        else { return false }
+        return version.sequence > other.version.sequence
+            || state == .removed && version.sequence == other.version.sequence && other.time < latestTime
     }
 }

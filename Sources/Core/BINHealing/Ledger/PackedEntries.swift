@@ -5,7 +5,7 @@ import BINWire
 ///
 /// Unpacking a whole entry takes several allocations. So searches look at ``LedgerEntry/outline(in:)``.
 struct PackedEntries: Sendable {
-    private let packets: RecordPackets
+    let packets: RecordPackets
     /// One list for each ``RecordID/group``.
     private var lists = PackedLists()
     private var samples = PacketSamples()

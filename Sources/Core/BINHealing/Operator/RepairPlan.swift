@@ -28,6 +28,7 @@ package struct RepairPlan: Sendable {
         case noOwner = "no-owner"
         case endedOrElsewhere = "ended-or-elsewhere"
         case midRegistrar = "mid-registrar"
+        case ambiguous
     }
 
     package struct Difference: Hashable, Sendable {
@@ -47,6 +48,8 @@ package struct RepairPlan: Sendable {
     private let servers: [Server]
     /// The records that the repairs copy from one server to another.
     private var copies: [(record: RecordVersion, origin: Int32, target: RecordPackets)] = []
+    /// The dialogs that share their Call-ID and tags with another one, because their call passes the cluster twice.
+    private var spirals: Set<RecordVersion.Key> = []
 
     /// - Parameter split: the Unix time up to which the servers were equal; nil if that is unknown.
     package init(_ servers: [Server], split: Int64?, at now: Instant) {
@@ -62,6 +65,9 @@ package struct RepairPlan: Sendable {
                 all[key, default: Forms(repeating: [], count: servers.count)][index].append(record)
             }
         }
+        let calls = all.keys.filter { $0.group.kind == .dialog }
+        let numbers = Dictionary(grouping: calls, by: \.group)
+        spirals = Set(Dictionary(grouping: calls) { [$0.name, $0.instance] }.values.filter { $0.count > 1 }.joined())
         let differing = all.filter { _, forms in Set(forms.map { Set($0.map(Mark.init)) }).count > 1 }
         let ordered = differing.map { key, forms in
             (
@@ -74,6 +80,10 @@ package struct RepairPlan: Sendable {
                 changed += 1
             } else if key.group.kind == .contact {
                 decide(contact: forms, split: split)
+            } else if spirals.contains(key) && numbers[key.group]?.count != 1
+                || Set(forms.joined().map(\.passage)).count > 1
+            {
+                leave(forms, .ambiguous)
             } else {
                 decide(call: forms, split: split)
             }
@@ -94,7 +104,7 @@ package struct RepairPlan: Sendable {
         let present = Set(records.lazy.map(\.key))
         let removals = copies.filter { $0.origin == origin && !present.contains($0.record.key) }.map {
             record, _, target in
-            (target.routing.destination, target.repair(removing: record, upTo: record.sequence, .stale, origin: origin))
+            (target.routing.destination, repair(.stale, record, from: origin, target))
         }
         repairs += removals
         return removals
@@ -127,29 +137,28 @@ package struct RepairPlan: Sendable {
 
     private mutating func decide(call forms: Forms, split: Int64?) {
         guard let latest = forms.joined().max(by: { $0.sequence < $1.sequence }),
-            let (tag, start) = servers[0].packets.origin(of: latest)
+            let call = servers[0].packets.call(latest)
         else { return }
         guard forms.contains(where: \.isEmpty) else { return store(latest, over: forms, adds: false) }
-        let owners = servers.indices.filter { tag.map(servers[$0].activeTags.contains) == true }
+        let owners = servers.indices.filter { call.tag.map(servers[$0].activeTags.contains) == true }
         guard owners.count == 1 else { return leave(forms, .noOwner) }
         guard forms[owners[0]].isEmpty else { return store(latest, over: forms, adds: true) }
         // A call of the split can have begun on the other side. Times are whole seconds.
-        guard start <= split ?? .max else { return leave(forms, .endedOrElsewhere) }
-        remove(forms, unlessLostBy: owners, after: start)
+        guard call.start <= split ?? .max else { return leave(forms, .endedOrElsewhere) }
+        remove(forms, unlessLostBy: owners, after: call.start)
     }
 
     /// - Parameter adds: whether servers without any form get the record, too.
     private mutating func store(_ winner: RecordVersion, over forms: Forms, adds: Bool) {
-        let origin = forms.firstIndex { $0.contains(winner) }.map { servers[$0].node }
+        guard let origin = forms.firstIndex(where: { $0.contains(winner) }).map({ servers[$0].node }) else { return }
         for (server, held) in zip(servers, forms)
         where (adds || !held.isEmpty) && !held.map(Mark.init).contains(Mark(winner)) {
-            var repair = server.packets.repair(
-                storing: winner, overwrites: true, held.isEmpty ? .missing : .outdated, origin: origin)
+            var repair = repair(held.isEmpty ? .missing : .outdated, winner, from: origin, server.packets)
             repair.packets += held.filter { $0.key != winner.key }.compactMap {
-                server.packets.packet(removing: $0, upTo: $0.sequence)
+                server.packets.packet(removing: $0, upTo: $0.sequence, by: .names)
             }
             repairs.append((server.node, repair))
-            if let origin { copies.append((winner, origin, server.packets)) }
+            copies.append((winner, origin, server.packets))
         }
     }
 
@@ -159,13 +168,25 @@ package struct RepairPlan: Sendable {
         guard !starts.contains(nil) else { return leave(forms, .unknownStart) }
         guard starts.allSatisfy({ $0 ?? .max <= time }) else { return leave(forms, .restarted) }
         for (server, held) in zip(servers, forms) {
-            repairs += held.map {
-                (
-                    server.node,
-                    server.packets.repair(removing: $0, upTo: $0.sequence, .stale, origin: servers[lacking[0]].node)
-                )
+            for record in held {
+                repairs.append((server.node, repair(.stale, record, from: servers[lacking[0]].node, server.packets)))
             }
         }
+    }
+
+    /// Returns the removal of a stale record, or the write of another one.
+    private func repair(_ reason: Repair.Reason, _ record: RecordVersion, from origin: Int32, _ packets: RecordPackets)
+        -> Repair
+    {
+        let match: RecordPackets.Match = spirals.contains(record.key) ? .asSent : .names
+        let packet =
+            reason == .stale
+            ? packets.packet(removing: record, upTo: record.sequence, by: match)
+            : packets.packet(storing: record, overwrites: true, by: match)
+        var repair = Repair(reason == .stale ? .remove : .store, packets.subject(of: record), reason, origin: origin)
+        repair.justification = .held(by: origin)
+        repair.packets = packet.map { [$0] } ?? []
+        return repair
     }
 
     private mutating func leave(_ forms: Forms, _ doubt: Doubt) {

@@ -22,6 +22,11 @@ package struct RecordIDs: Sendable {
         UInt32(truncatingIfNeeded: keys.longHash(group.name.span.bytes, salt: UInt64(group.kind.rawValue)))
     }
 
+    /// Returns a hash of the Call-ID and the tags of a dialog.
+    func hash(ofNames key: RecordVersion.Key) -> UInt64 {
+        keys.longHash(key.instance.span.bytes, salt: keys.longHash(key.name.span.bytes, salt: 0))
+    }
+
     func id(of key: RecordVersion.Key) -> RecordID {
         let (group, name, instance) = (key.group.name, key.name, key.instance)
         return id(key.group.kind, group: group.span.bytes, name: name.span.bytes, instance: instance.span.bytes)

@@ -56,7 +56,7 @@ package struct RecordPackets: Sendable {
         try? M(decoding: packet.span.bytes, range: body, in: layout)
     }
 
-    private func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind)? {
+    func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind)? {
         guard let (kind, body, _) = message(in: packet) else { return nil }
         switch kind {
         case .contactInsert: return decode(ContactInsert.self, packet, body, contacts).map { ($0.record, kind) }
@@ -71,7 +71,7 @@ package struct RecordPackets: Sendable {
         }
     }
 
-    private func dialog(in packet: [UInt8]) -> DialogState? {
+    func dialog(in packet: [UInt8]) -> DialogState? {
         guard let (kind, body, _) = message(in: packet) else { return nil }
         switch kind {
         case .dialogCreated: return decode(DialogCreated.self, packet, body, Self.dialogs)?.content
@@ -101,7 +101,7 @@ package struct RecordPackets: Sendable {
                 case -1: kind == .contactInsert ? .inserted : .updated
                 case 0: .replaces
                 case 1: .keeps
-                default: .unknown
+                default: .parameters
                 }
             version.isOfMidRegistrar = Self.isOfMidRegistrar(record, in: packet)
             return version
@@ -119,8 +119,15 @@ package struct RecordPackets: Sendable {
         let requests = [state.caller.cseq, state.callee.cseq].map { UInt32(String(wire: text($0))) ?? 0 }
         version.sequence = (Int64(requests[0]) + Int64(requests[1])) * 8 + Int64(state.state)
         (version.isRemoval, version.expires) = (state.state == 5, Int64(UInt32(bitPattern: state.timeout)))
-        version.variables = variables(of: state, in: packet).reduce(0) { $0 &+ FNVHash($1.name + [0] + $1.value).value }
+        version.variables = variables(of: state, in: packet).reduce(0) { $0 &+ Self.hash($1.name, $1.value) }
+        if !state.caller.cseq.isEmpty {
+            version.passage = Self.hash(text(state.caller.routeSet), text(state.callee.routeSet)) | 1
+        }
         return version
+    }
+
+    private static func hash(_ first: [UInt8], _ second: [UInt8]) -> UInt64 {
+        SeededRandom.mix(first.span.bytes.digest &+ 31 &* second.span.bytes.digest)
     }
 
     /// Returns whether a contact has its names, and no key/values that would harm a server.
@@ -158,16 +165,8 @@ package struct RecordPackets: Sendable {
         RecordVersion.Group(kind: .dialog, name: [UInt8](littleEndian: number))
     }
 
-    private func variables(of state: DialogState, in packet: [UInt8]) -> [DialogText.Record] {
+    func variables(of state: DialogState, in packet: [UInt8]) -> [DialogText.Record] {
         DialogText.records(packet.span.bytes.extracting(state.variables.range), .typed) ?? []
-    }
-
-    /// Returns the sharing tag of a dialog, and the Unix time at which it began.
-    func origin(of version: RecordVersion) -> (tag: String?, start: Int64)? {
-        dialog(in: version.packet).map { state in
-            let tag = variables(of: state, in: version.packet).first { $0.name == Array(Dialog.tagVariable.utf8) }
-            return (tag.map { String(wire: $0.value) }, Int64(UInt32(truncatingIfNeeded: state.startTime)))
-        }
     }
 
     /// Returns a dialog with the variable or the CSeq that a packet changes; nil if it changes none.
@@ -313,40 +312,47 @@ package struct RecordPackets: Sendable {
         message.packet(in: layout, texts: texts, routing: routing)
     }
 
-    /// Returns the packets that give a server a record, and no other one (HE-14).
-    /// - Parameter overwrites: whether a server that has the dialog takes its fields.
-    func packets(storing version: RecordVersion, overwrites: Bool) -> [[UInt8]] {
-        if let gateway = gateway(in: version.packet) { return packets(setting: gateway) }
-        return packet(storing: version, overwrites: overwrites).map { [$0] } ?? []
+    /// The way in which a server finds the record that a packet means (HE-14).
+    enum Match {
+        /// A contact by its URI and Call-ID, and a dialog by its Call-ID and tags.
+        case names
+        /// A contact as its origin has matched it, and a dialog by its number.
+        case asSent
+
+        fileprivate var layout: DialogLayout { self == .names ? .jTyped : dialogs }
     }
 
-    private func packet(storing version: RecordVersion, overwrites: Bool) -> [UInt8]? {
+    /// Returns the packet that gives a server a contact or a dialog.
+    /// - Parameter overwrites: whether a server that has the dialog takes its fields.
+    func packet(storing version: RecordVersion, overwrites: Bool, by match: Match) -> [UInt8]? {
         if let record = contact(in: version.packet)?.record {
             var insert = ContactInsert()
             insert.record = record
-            insert.record.match = Self.exactMatch
+            if match == .names { insert.record.match = Self.exactMatch }
             return encode(insert, contacts, version.packet)
         }
         guard let state = dialog(in: version.packet) else { return nil }
         var (created, updated) = (DialogCreated(), DialogUpdated())
         (created.content, updated.content) = (state, state)
-        return overwrites ? encode(updated, .jTyped, version.packet) : encode(created, .jTyped, version.packet)
+        return overwrites
+            ? encode(updated, match.layout, version.packet) : encode(created, match.layout, version.packet)
     }
 
-    /// Returns the packet that removes a record, and no other one. A contact with a higher CSeq stays.
-    func packet(removing version: RecordVersion, upTo sequence: Int64) -> [UInt8]? {
+    /// Returns the packet that removes a contact or a dialog. A contact with a higher CSeq stays.
+    func packet(removing version: RecordVersion, upTo sequence: Int64, by match: Match) -> [UInt8]? {
         if let record = contact(in: version.packet)?.record {
             var delete = ContactDelete()
             (delete.domain, delete.aor, delete.contact) = (record.domain, record.aor, record.contact)
             // Servers add one to the number (UL-35).
             (delete.callID, delete.cseq) = (record.callID, Int32(min(sequence, Int64(Int32.max - 1))))
-            delete.match = Self.exactMatch
+            delete.match = match == .names ? Self.exactMatch : record.match
             return encode(delete, contacts, version.packet)
         }
         guard let state = dialog(in: version.packet) else { return nil }
         var delete = DialogDeleted()
         (delete.callID, delete.fromTag, delete.toTag) = (state.callID, state.fromTag, state.toTag)
-        return encode(delete, .jTyped, version.packet)
+        delete.hashID = state.hashID
+        return encode(delete, match.layout, version.packet)
     }
 
     private static var exactMatch: ContactMatch {

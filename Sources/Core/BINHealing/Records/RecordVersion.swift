@@ -1,6 +1,6 @@
 /// One state of a contact, a dialog or a gateway, as a server has sent it.
 package struct RecordVersion: Hashable, Sendable {
-    package enum Kind: UInt8, Sendable {
+    package enum Kind: UInt8, CaseIterable, Sendable {
         case contact, dialog, gateway
     }
 
@@ -27,7 +27,7 @@ package struct RecordVersion: Hashable, Sendable {
         case replaces
         case keeps
         /// URI parameters decide, so servers store different URIs for one phone (UL-36).
-        case unknown
+        case parameters
     }
 
     package let key: Key
@@ -41,6 +41,8 @@ package struct RecordVersion: Hashable, Sendable {
     var expires: Int64 = 0
     /// A hash of the variables of a dialog.
     var variables: UInt64 = 0
+    /// A hash of the route sets of a dialog, which differ between the passages of one call; 0 if they are unknown.
+    var passage: UInt64 = 0
     var matching = Matching.keeps
     /// Whether the contact has the key/values of `mid_registrar` (HE-26).
     var isOfMidRegistrar = false
@@ -50,6 +52,11 @@ package struct RecordVersion: Hashable, Sendable {
 
     var kind: Kind { key.group.kind }
     var gatewayState: Gateway.State? { kind == .gateway ? Gateway.State(rawValue: sequence) : nil }
+
+    /// Returns whether two dialogs with one key are two passages of a call. No packet can tell them apart.
+    func isOtherPassage(than other: RecordVersion) -> Bool {
+        passage != other.passage && passage != 0 && other.passage != 0
+    }
 
     /// Returns whether a server may already have let the record expire.
     func hasExpired(at unixSeconds: Int64) -> Bool { expires != 0 && expires - 2 <= unixSeconds }

@@ -19,9 +19,10 @@ package struct ServerRecords: Sendable {
     /// The dialogs and gateways.
     private(set) var others: [RecordVersion] = []
     private(set) var hasMidRegistrar = false
-    private var otherIDs: Set<RecordID> = []
+    /// The index of each of them.
+    private var otherIDs: [RecordID: Int] = [:]
     private let sync: [[UInt8]]
-    private let packets: RecordPackets
+    let packets: RecordPackets
     private let ids: RecordIDs
 
     /// Reads the packets of syncs. Returns nil if one cannot be read.
@@ -41,9 +42,9 @@ package struct ServerRecords: Sendable {
         contacts.sort { $0.id < $1.id }
     }
 
-    mutating func add(_ other: RecordVersion) {
+    package mutating func add(_ other: RecordVersion) {
+        otherIDs[ids.id(of: other.key)] = others.count
         others.append(other)
-        otherIDs.insert(ids.id(of: other.key))
     }
 
     /// Returns false if a chunk cannot be read.
@@ -81,9 +82,32 @@ package struct ServerRecords: Sendable {
         return index > 0 && contacts[index - 1].id == id || index + 1 < contacts.count && contacts[index + 1].id == id
     }
 
+    var allIDs: [RecordID] { contacts.map(\.id) + otherIDs.keys }
+
+    subscript(id: RecordID) -> RecordVersion? {
+        let low = contacts.index(afterAll: { $0.id < id })
+        return low < contacts.count && contacts[low].id == id
+            ? version(of: contacts[low]) : otherIDs[id].map { others[$0] }
+    }
+
+    /// Whether two contacts differ only in their Call-ID.
+    var hasTwins: Bool {
+        var keys: [RecordVersion.Key] = []
+        for (earlier, contact) in zip(contacts, contacts.dropFirst()) {
+            guard earlier.id.group == contact.id.group, let key = version(of: contact)?.key else {
+                keys = []
+                continue
+            }
+            if keys.isEmpty, let first = version(of: earlier) { keys = [first.key] }
+            if keys.contains(where: { $0.group == key.group && $0.name == key.name && $0 != key }) { return true }
+            keys = keys.suffix(100) + [key]
+        }
+        return false
+    }
+
     func has(_ id: RecordID) -> Bool {
         let low = contacts.index(afterAll: { $0.id < id })
-        return low < contacts.count && contacts[low].id == id || otherIDs.contains(id)
+        return low < contacts.count && contacts[low].id == id || otherIDs[id] != nil
     }
 
     func has(_ key: RecordVersion.Key) -> Bool { has(ids.id(of: key)) }

@@ -59,7 +59,7 @@ extension FailoverNode {
     }
 
     private func readTrunks(_ client: ManagementClient, _ known: inout Registrar?) async throws -> ([Trunk], Bool) {
-        let start = try await client.start(within: Self.timeout)
+        let start = try await client.start(within: Self.timeout)?.text
         if known == nil || known?.start != start {
             known = Registrar(start: start, canHaveTrunks: try await client.canHaveTrunks(within: Self.timeout))
         }

@@ -108,7 +108,7 @@ package struct AgentService: Sendable {
             case AgentMessage.path:
                 if let refusal = access.refusal(of: request) { return refusal }
                 return await model.pass(request)
-            case HealingService.path, HealingService.resumePath:
+            case let path where HealingService.Route(rawValue: path) != nil:
                 if let refusal = access.refusal(of: request) { return refusal }
                 guard settings.heal.mode != .off else {
                     return .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")

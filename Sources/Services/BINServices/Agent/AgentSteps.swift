@@ -188,10 +188,10 @@ struct AgentSteps: Sendable {
         return Step(
             name: "heal", isActive: false, state: obstacle,
             next: [
-                "Look at the phones that it would remove. If they have really left, let it go on:",
+                "Look at the records that it would remove. If they have really ended, let it go on:",
                 "opensips-bin agent repairs --held", "opensips-bin agent resume",
             ],
-            cost: "the server loses these contacts")
+            cost: "the server loses these records")
     }
 
     /// - Parameter problem: why the routing script cannot use the shared state.

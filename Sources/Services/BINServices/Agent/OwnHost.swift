@@ -194,6 +194,9 @@ final class OwnHost: SourceObserver {
             case .askChanges(let reader, let next): return logs.changes(for: reader, from: next)
             case .askLedger(let request):
                 return try await healing?.page(for: request) ?? .refusal("its agent does not heal")
+            case .askSnapshot(let request):
+                return try await healing?.operatorRepair.act { $0 }?.answer(request)
+                    ?? .refusal("its agent does not heal")
             case .askSite(let method, let target, let type, let body):
                 return await desk.act { $0 }?.answer(method: method, target: target, type: type, body: body)
                     ?? .refusal("its agent has just started")

@@ -391,6 +391,7 @@ const repairReasons = {
   carried: "the link between the servers was broken", conflict: "another change may have hit it",
   repeated: "late packets may have undone it", restored: "the server had restarted, or its sync had failed",
   protected: "the server's own sync would have dropped it", stuck: "the server had missed the answer of that node",
+  ordered: "an operator had named another server as right",
 };
 const repairActions = { store: "stored", remove: "removed", enable: "enabled", probe: "set to probing", disable: "disabled", complete: "completed", release: "given up" };
 
@@ -401,12 +402,14 @@ const repairReason = ({ reason }) => repairReasons[reason] ?? reason;
 const refreshRepairs = latest(async () => {
   id("healing").hidden = !cluster.view?.heals;
   if (id("healing").hidden) return;
-  const { repairs, obstacle, doubt, stopped, mode } = await get("repairs", { limit: 100 });
+  const { repairs, left = [], obstacle, doubt, stopped, mode } = await get("repairs", { limit: 100 });
   update("healing-state", html("span", { class: stopped ? "bad" : obstacle || doubt ? "warn" : "dim" },
     obstacle ? `Nothing is repaired at present, because ${obstacle}.`
       : doubt ? `The servers may stay different, because ${doubt}.`
-      : (mode === "report" ? "The agent only reports, and writes nothing. " : "") + (repairs.length ? "" : "Nothing has needed a repair.")));
-  show("repairs", ...repairs.reverse().map(repair => html("li", {}, html("time", {}, clock(repair.time)),
+      : (mode === "report" ? "The agent only reports, and writes nothing. " : "") + (repairs.length || left.length ? "" : "Nothing has needed a repair.")));
+  const differences = left.map(difference => html("li", {}, html("time", {}, "now"), html("span", {}, `${difference.kind} `,
+    html("b", {}, text(difference.aor ?? difference.callid ?? difference.name)), ` left alone, as ${difference.explanation}`)));
+  show("repairs", ...differences, ...repairs.reverse().map(repair => html("li", {}, html("time", {}, clock(repair.time)),
     html("span", {}, `${repair.kind} `, html("b", {}, text(repair.aor ?? repair.callid ?? repair.name)), ` ${repairAction(repair)}, as ${repairReason(repair)}`))));
 });
 

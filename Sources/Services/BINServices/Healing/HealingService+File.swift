@@ -1,4 +1,5 @@
 import BINHealing
+import BINManagement
 import BINMember
 import BINMessages
 import BINProvisioning
@@ -13,7 +14,7 @@ extension HealingService {
         var settings = Healer.Settings(node: place.node)
         (settings.kinds, settings.writes) = (place.kinds.map(\.healed) + [.gateway], self.settings.mode == .on)
         settings.removalShare = Int(self.settings.removalLimit)
-        settings.keepsTwins = self.settings.matchingMode.map { $0 == 1 }
+        settings.restore = self.settings.restore
         let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
         try await thread.replace { [settings, folder, journal] now in
             var healer = Healer(settings, packets, run: .random(in: 1 ... .max), at: now)
@@ -74,23 +75,21 @@ extension HealingService {
     }
 
     /// Writes the changes five times a second, until the task is cancelled. After a failure, it writes the whole log.
-    func save(to file: LedgerFile, _ release: Release, _ output: any EventOutput) async throws {
-        var (saved, repairs) = (HealerMemory?.none, [String]())
-        while true {
-            try await Task.sleep(for: .milliseconds(200))
+    func save(to file: LedgerFile, _ release: Release, _ own: OwnHost, _ output: any EventOutput) async throws {
+        var saved: HealerMemory?
+        var isLast = false
+        while !isLast {
+            isLast = (try? await Task.sleep(for: .milliseconds(200))) == nil
             let start = ContinuousClock.now
-            let taken = try await thread.act { healer, _ in (healer.takeUnsaved(), BootClock.now) }
-            guard let ((memory, batch), moment) = taken else { continue }
-            repairs = (repairs + journal.act { $0.takeUnsaved() }).suffix(RepairJournal.limit)
-            guard !batch.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { continue }
-            do {
-                let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
-                try await Self.worker.runIfActive { [repairs] in
-                    try file.write(
-                        values, batch: batch.isEmpty ? nil : (batch.forgotten, batch.entries), keeps: batch.keeps)
-                    if !repairs.isEmpty { try file.append(repairs: repairs, keeping: RepairJournal.limit) }
+            // A task of its own is not cancelled, so no batch is lost between the healer and the file.
+            let writing = Task { [saved, isLast] in
+                if isLast, (try? await own.server?.client.start(within: .milliseconds(500))) != nil {
+                    try await thread.act { healer, _ in healer.noteExit() }
                 }
-                (saved, repairs) = (memory, [])
+                return try await write(to: file, release, after: saved)
+            }
+            do {
+                saved = try await writing.value
                 note(nil, output)
             } catch let failure as StoreFailure {
                 // The file keeps an earlier state. The next process takes the rest for a gap.
@@ -99,5 +98,23 @@ extension HealingService {
                 try await Task.sleep(for: max(.seconds(2), (.now - start) * 10))
             }
         }
+        throw CancellationError()
+    }
+
+    /// Writes what the file lacks, and returns the values that it has then.
+    private func write(to file: LedgerFile, _ release: Release, after saved: HealerMemory?) async throws
+        -> HealerMemory?
+    {
+        let taken = try await thread.act { healer, _ in (healer.takeUnsaved(), BootClock.now) }
+        guard let ((memory, batch), moment) = taken else { return saved }
+        let repairs = journal.act { $0.unsavedLines }
+        guard !batch.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { return saved }
+        let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
+        try await Self.worker.runIfActive {
+            try file.write(values, batch: batch.isEmpty ? nil : (batch.forgotten, batch.entries), keeps: batch.keeps)
+            if !repairs.isEmpty { try file.append(repairs: repairs, keeping: RepairJournal.limit) }
+        }
+        journal.act { $0.noteSaved(repairs.count) }
+        return memory
     }
 }

@@ -2,6 +2,7 @@ import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
+import BINProvisioning
 import BINReplica
 import BINSources
 import BINWire
@@ -32,10 +33,14 @@ extension HealingService {
                 healer.tick(links: links, serverStart: start, at: now)
                 if let tags { healer.note(tags: tags) }
                 if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
+                let status = healer.status
                 state.act {
-                    ($0.obstacle, $0.isStopped) = (cause ?? healer.obstacle.map { lack ?? $0 }, healer.isStopped)
-                    ($0.doubt, $0.stopOfPeer) = (lack ?? healer.doubt, healer.stopOfPeer)
-                    ($0.size, $0.knowsAllPeers) = (healer.size, healer.knowsAllPeers)
+                    $0.obstacle = cause ?? status.obstacle.map { lack ?? $0.phrase }
+                    $0.doubt = lack ?? status.doubt?.phrase
+                    $0.isStopped = status.isStopped
+                    $0.stopOfPeer = status.stopOfPeer
+                    $0.size = status.size
+                    $0.knowsAllPeers = healer.knowsAllPeers
                 }
             }
             try await Task.sleep(for: .milliseconds(links.values.contains(where: \.holdsPackets) ? 25 : 100))
@@ -51,17 +56,35 @@ extension HealingService {
 
     /// Accepts a start only with the release of `place`. Otherwise a healer could write its log to an upgraded server.
     func askForStart(_ place: Place, _ own: OwnHost) async throws {
+        var askedAt = ContinuousClock.now
         while true {
-            let (known, isLinked) = (state.act { $0.serverStart }, own.logs.members.isLinked(in: place.cluster))
-            if !isLinked {
-                state.act { $0.serverStart.text = nil }
-            } else if known.text == nil, let client = own.server?.client,
-                let text = try? await client.start(within: .seconds(2)),
-                (try? await client.release(within: .seconds(2))) == place.release
-            {
-                state.act { if $0.serverStart.gaps == known.gaps { $0.serverStart.text = text } }
+            let isLinked = own.logs.members.isLinked(in: place.cluster)
+            if !isLinked { state.act { $0.serverStart.text = nil } }
+            let known = state.act { $0.serverStart }
+            // A server that answers while its member has no link works without a log.
+            let isDue = known.text == nil && (isLinked || .now - askedAt > .seconds(1))
+            if isDue, let client = own.server?.client {
+                askedAt = .now
+                if let (text, age) = try? await client.start(within: .seconds(2)) {
+                    try await thread.act { healer, _ in healer.noteRunning(start: text, age: age) }
+                    if isLinked, (try? await client.release(within: .seconds(2))) == place.release {
+                        state.act { if $0.serverStart.gaps == known.gaps { $0.serverStart.text = text } }
+                    }
+                }
             }
             try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    func watchTraits(_ own: OwnHost) async throws {
+        var watch = ServerWatch()
+        while true {
+            if let start = state.act({ $0.serverStart.text }), let server = own.server {
+                var traits = await watch.traits(of: server, since: start)
+                if let mode = settings.matchingMode { traits.keepsTwins = mode == 1 }
+                try await thread.act { [traits] healer, _ in healer.note(traits) }
+            }
+            try await Task.sleep(for: .seconds(1))
         }
     }
 
@@ -90,18 +113,29 @@ extension HealingService {
         let members = own.logs.members
         while true {
             try await Task.sleep(for: .milliseconds(100))
-            let kinds = place.kinds.filter(members.canSync)
-            guard kinds == place.kinds || kinds == [.contact], let source = members.source(in: place.cluster),
-                !own.isBehind, source.syncObstacle == nil,
-                let ids = try await thread.act({
-                    $0.beginReading(withDialogs: kinds == place.kinds, at: $1) ? $0.ids : nil
-                }) ?? nil
+            guard let source = members.source(in: place.cluster), !own.isBehind, source.syncObstacle == nil,
+                let (kinds, ids) = try await thread.act({ ($0.beginReading(at: $1), $0.ids) }), !kinds.isEmpty
             else { continue }
-            let gateways = Gateway.capabilities.filter { own.server?.clusters[place.cluster]?.capabilities[$0] != nil }
-            let sync = try? await source.packets(of: kinds.map(\.capability) + gateways, on: place.node)
+            let sync = try? await place.snapshot(of: kinds, own)
             let records = try await Self.worker.runIfActive { sync.flatMap { ServerRecords($0, packets, ids) } }
             try await thread.act { $0.endReading(records, at: $1) }
         }
+    }
+}
+
+extension HealingService.Place {
+    /// Returns the packets of the syncs in which the server lists some kinds of records.
+    func snapshot(of wanted: [RecordVersion.Kind], _ own: OwnHost) async throws -> [[UInt8]] {
+        let shared = kinds.filter { wanted.contains($0.healed) }
+        guard let source = own.logs.members.source(in: cluster), own.logs.members.isLinked(in: cluster) else {
+            throw ServerFailure("its agent has no link to it")
+        }
+        if let kind = shared.first(where: { !own.logs.members.canSync($0) }) {
+            throw ServerFailure("it waits for a sync of its \(kind)s")
+        }
+        let listed = wanted.contains(.gateway) ? own.server?.clusters[cluster]?.capabilities : nil
+        let gateways = Gateway.capabilities.filter { listed?[$0] != nil }
+        return try await source.packets(of: shared.map(\.capability) + gateways, on: node)
     }
 }
 

@@ -1,48 +1,125 @@
 import BINAnalysis
 import BINFormats
 import BINHealing
+import BINManagement
 import BINMember
 import BINProvisioning
 import BINWeb
+import ManagementProtocol
 import Metrics
 import NIOHTTP1
 import NIOPosix
 
-// The state of healing in the API and the metrics.
+// The state of healing in the API and the metrics, and the orders of operators.
 
 extension HealingService {
-    static let path = "/v1/repairs"
-    static let resumePath = "/v1/repairs/resume"
+    enum Route: String {
+        case list = "/v1/repairs"
+        case resume = "/v1/repairs/resume"
+        case forget = "/v1/repairs/forget"
+        case trust = "/v1/repairs/trust"
+    }
 
     func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        guard request.path == Self.path else {
-            guard request.method == .POST else { return .text(.methodNotAllowed, "this path takes POST") }
-            let wasStopped = try? await thread.act { healer, now in
-                defer { healer.resume(at: now) }
-                return healer.isStopped
-            }
-            return wasStopped == true ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
+        let route = Route(rawValue: request.path) ?? .list
+        guard request.method == (route == .list ? .GET : .POST) else {
+            return route == .list ? .onlyGET : .text(.methodNotAllowed, "this path takes POST")
         }
-        guard request.method == .GET else { return .onlyGET }
-        guard let limit = Int(request.value("limit") ?? "5000"), (1...RepairJournal.limit).contains(limit) else {
-            return .text(.badRequest, "'limit' is a number from 1 to \(RepairJournal.limit)")
-        }
+        // A form on any web page can send a POST request to this machine, but not with this type.
+        guard
+            route == .list || route == .resume || request.headers["content-type"]?.hasPrefix("application/json") == true
+        else { return .text(.unsupportedMediaType, "this path needs the content type application/json") }
         let subject = request.value("aor").map(Timeline.Subject.user) ?? request.value("callid").map { .call($0) }
-        guard let repairs = try? await repairs(of: subject, limit: limit) else {
+        do {
+            switch route {
+            case .list: return try await list(subject, limit: request.value("limit"))
+            case .resume: return try await resume()
+            case .forget: return try await forget()
+            case .trust: return try await trust(subject, request)
+            }
+        } catch let failure as ServerFailure {
+            return .text(.conflict, failure.description)
+        } catch {
             return .text(.serviceUnavailable, "the agent stops")
         }
-        let state = state.act { $0 }
-        let held = state.isStopped ? (try? await thread.act { healer, _ in healer.heldRemovals }) ?? [] : []
-        let listed = held.prefix(limit).map {
-            JSONValue.object($0.members(on: state.place?.node ?? 0, isWritten: false))
+    }
+
+    private static func response(_ object: JSONValue) -> HTTPResponse {
+        HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((object.text + "\n").utf8)))
+    }
+
+    private var idle: ServerFailure {
+        ServerFailure(
+            "the agent does not heal at present, because \(state.act { $0.obstacle } ?? "it has just started")")
+    }
+
+    private func list(_ subject: Timeline.Subject?, limit: String?) async throws -> HTTPResponse {
+        guard let limit = Int(limit ?? "5000"), (1...RepairJournal.limit).contains(limit) else {
+            return .text(.badRequest, "'limit' is a number from 1 to \(RepairJournal.limit)")
         }
-        let object: JSONValue = [
+        let repairs = try await repairs(of: subject, limit: limit)
+        let state = state.act { $0 }
+        func left(where isWanted: @escaping @Sendable (Repair.Subject, Restraint) -> Bool) async throws -> [JSONValue] {
+            guard state.size.left > 0 else { return [] }
+            let found = try await thread.act { healer, _ in healer.leftAlone(limit: limit, where: isWanted) } ?? []
+            return found.map { .object($0.members(on: state.place?.node ?? 0, isWritten: false, restraint: $1)) }
+        }
+        let isWanted = RepairJournal.filter(for: subject)
+        let differences = try await left { record, _ in isWanted(record.aor, record.callID) }
+        let held = state.isStopped ? try await left { $1 == .removalLimit } : []
+        return Self.response([
             "mode": settings.mode == .on ? "on" : "report", "obstacle": state.obstacle.map { .string($0) } ?? .null,
             "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
             "doubt": (state.doubt ?? state.stopOfPeer).map { .string($0) } ?? .null, "repairs": .array(repairs),
-            "held": .array(listed),
-        ]
-        return HTTPResponse(status: .ok, type: "application/json", body: .bytes(Array((object.text + "\n").utf8)))
+            "held": .array(held), "left": .array(differences), "restore": .string(settings.restore.rawValue),
+            "differs": .bool(state.differedAt != nil),
+        ])
+    }
+
+    private func resume() async throws -> HTTPResponse {
+        let wasStopped = try await thread.act { healer, now in
+            defer { healer.resume(at: now) }
+            return healer.status.isStopped
+        }
+        return wasStopped == true ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
+    }
+
+    private func forget() async throws -> HTTPResponse {
+        guard let (running, unread) = try await thread.act({ ($0.forget(at: $1), $0.unreadSources) }) else {
+            throw idle
+        }
+        if let running {
+            throw ServerFailure("node \(running) still runs, and would pass its records on; stop all servers first")
+        }
+        // The other agents and the file have it by then.
+        try await Task.sleep(for: .seconds(1))
+        return Self.response(["unreached": .array(unread.map { .of($0) })])
+    }
+
+    private func trust(_ subject: Timeline.Subject?, _ request: HTTPRequest) async throws -> HTTPResponse {
+        let kinds = RecordVersion.Kind.allCases.filter { request.value("kind") ?? "\($0)" == "\($0)" }
+        guard let node = request.value("node").flatMap({ Int32($0) }), !kinds.isEmpty else {
+            return .text(.badRequest, "'node' is the id of a server, and 'kind' is contact, dialog or gateway")
+        }
+        let applies = request.value("apply") == "true"
+        guard !applies || settings.mode == .on else {
+            throw ServerFailure("the agent only reports; it writes with 'heal: on'")
+        }
+        guard let repair = operatorRepair.act({ $0 }) else { throw idle }
+        let isWanted = RepairJournal.filter(for: subject)
+        let (plan, omissions) = try await repair.plan(trusting: node, kinds: kinds, applies: applies) {
+            isWanted($0.aor, $0.callID)
+        }
+        return try await NIOThreadPool.searches.runIfActive {
+            let repairs = plan.repairs
+            let listed = repairs.prefix(RepairJournal.limit).map {
+                JSONValue.object($1.members(on: $0, isWritten: false))
+            }
+            return Self.response([
+                "repairs": .array(listed), "count": .of(repairs.count), "skipped": .of(plan.skipped),
+                "notChecked": .array(omissions.map { .string($0) }),
+            ])
+        }
     }
 
     func repairs(of subject: Timeline.Subject?, limit: Int) async throws -> [JSONValue] {

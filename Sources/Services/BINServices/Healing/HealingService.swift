@@ -41,7 +41,7 @@ final class HealingService: Sendable {
         var isStopped = false
         /// The capabilities for which the server waits for a donor.
         var awaited: Set<String> = []
-        var size = (entries: 0, waiting: 0)
+        var size = (entries: 0, waiting: 0, left: 0)
         /// Why the log is only in memory, as a sentence.
         var fileFailure: String?
         /// The latest time at which a lasting difference caused a sync.
@@ -57,6 +57,7 @@ final class HealingService: Sendable {
     let state = SharedValue(State())
     let journal: SharedValue<RepairJournal>
     let sharers = SharedValue<PingSharers?>(nil)
+    let operatorRepair = SharedValue<OperatorRepair?>(nil)
     private let isFederated: Bool
     /// The members of this toolkit that change no records.
     let idleGuests: Set<Int32>
@@ -111,16 +112,18 @@ final class HealingService: Sendable {
                         "only the releases 3.4 to 4.0 can be healed, and the server runs \(place.release)")
                 }
                 sharers.act { $0 = PingSharers(packets) }
+                operatorRepair.act { $0 = OperatorRepair(at: place, own, others, thread) }
+                defer { operatorRepair.act { $0 = nil } }
                 let file = try await start(at: place, packets, output)
                 var tasks: [@Sendable () async throws -> Void] = [
                     { try await self.tick(place, own) }, { try await self.readLogs(place, own, others) },
                     { try await self.readServer(place, packets, own) }, { try await self.write(place, packets, own) },
-                    { try await self.tell(output, own) },
+                    { try await self.tell(output, own) }, { try await self.watchTraits(own) },
                     { try await self.askForStart(place, own) }, { try await self.watchSyncs(place, own) },
                     { try await self.beat() }, { try await self.freeLinks(place, packets, own, others) },
                     { try await self.correctCapabilities(place, packets, own, others) },
                 ]
-                if let file { tasks.append { try await self.save(to: file, place.release, output) } }
+                if let file { tasks.append { try await self.save(to: file, place.release, own, output) } }
                 try await race(tasks)
             } catch let failure as ServerFailure {
                 state.act { ($0.place, $0.obstacle) = (nil, failure.description) }
@@ -240,9 +243,10 @@ final class HealingService: Sendable {
         var wasStopped = false
         while true {
             try await Task.sleep(for: .seconds(5))
-            let (isStopped, obstacle) = state.act { ($0.isStopped, $0.obstacle ?? "") }
+            operatorRepair.act { $0 }?.expire()
+            let (isStopped, doubt) = state.act { ($0.isStopped, $0.doubt ?? "") }
             if exchange(&wasStopped, with: isStopped) != isStopped {
-                output.complain(isStopped ? "nothing is repaired, because \(obstacle)" : "the repairs go on")
+                output.complain(isStopped ? "the agent holds removals back, because \(doubt)" : "the repairs go on")
             }
             guard let report = journal.act({ $0.summary() }) else { continue }
             output.show(report)

@@ -3,11 +3,19 @@ package import BINHealing
 
 extension Repair {
     /// Returns the members of the JSON object.
-    package func members(on node: Int32, isWritten: Bool) -> [(name: String, value: JSONValue)] {
-        [
+    /// - Parameter restraint: the reason why the repair is not made.
+    package func members(on node: Int32, isWritten: Bool, restraint: Restraint? = nil) -> [(
+        name: String, value: JSONValue
+    )] {
+        let (name, witness) = justification.parts
+        let head: [(name: String, value: JSONValue)] = [
             ("node", .of(node)), ("action", .string(action.rawValue)), ("reason", .string(reason.rawValue)),
             ("origin", origin.map { .of($0) } ?? .null), ("written", .bool(isWritten)),
-        ] + subject.members
+        ]
+        let verdict: [(name: String, value: JSONValue)] =
+            restraint.map { [("restraint", .string($0.rawValue)), ("explanation", .string($0.phrase))] }
+            ?? [("justification", .string(name)), ("witness", witness.map { .of($0) } ?? .null)]
+        return head + subject.members + verdict
     }
 }
 

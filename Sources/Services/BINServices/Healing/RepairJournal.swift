@@ -47,19 +47,25 @@ struct RepairJournal: Sendable {
         (latest, unsaved) = (lines.compactMap { try? JSONParser.parse(Array($0.utf8)) }.map(Line.init), 0)
     }
 
-    mutating func takeUnsaved() -> [String] { latest.suffix(exchange(&unsaved, with: 0)).map(\.text) }
+    var unsavedLines: [String] { latest.suffix(unsaved).map(\.text) }
 
-    /// Returns the latest repairs of a user or call, or of all records, oldest first.
-    func repairs(of subject: Timeline.Subject?, limit: Int) -> [JSONValue] {
-        let isWanted: (Line) -> Bool
+    mutating func noteSaved(_ count: Int) { unsaved = max(unsaved - count, 0) }
+
+    /// Returns the condition that selects the records of a user or call, or all records.
+    static func filter(for subject: Timeline.Subject?) -> @Sendable (_ aor: String?, _ callID: String?) -> Bool {
         switch subject {
         case .user(let name)?:
             let user = EnteredUser(name)
-            isWanted = { $0.aor.map(user.has) == true }
-        case .call(let id)?: isWanted = { $0.callID == id }
-        case nil: isWanted = { _ in true }
+            return { aor, _ in aor.map(user.has) == true }
+        case .call(let id)?: return { $1 == id }
+        case nil: return { _, _ in true }
         }
-        return Array(latest.reversed().lazy.filter(isWanted).prefix(limit)).reversed()
+    }
+
+    /// Returns the latest repairs of a user or call, or of all records, oldest first.
+    func repairs(of subject: Timeline.Subject?, limit: Int) -> [JSONValue] {
+        let isWanted = Self.filter(for: subject)
+        return Array(latest.reversed().lazy.filter { isWanted($0.aor, $0.callID) }.prefix(limit)).reversed()
             .compactMap { try? JSONParser.parse(Array($0.text.utf8)) }
     }
 

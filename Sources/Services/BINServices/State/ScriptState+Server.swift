@@ -47,7 +47,7 @@ extension ScriptState {
     }
 
     private func look(at process: inout Process?, port: Int) async throws(ManagementError) {
-        let start = try await client.start(within: Self.timeout)
+        let start = try await client.start(within: Self.timeout)?.text
         if process == nil || process?.start != start { process = try await meet(startedAt: start) }
         if let due = process?.subscribeAt, due <= .now {
             process?.subscribeAt = try await subscribe(port: port) ? .now + .seconds(5) : nil

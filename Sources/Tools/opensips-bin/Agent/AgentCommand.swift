@@ -9,7 +9,7 @@ struct AgentCommand: AsyncParsableCommand {
         abstract: "Watch the cluster from beside one server, with a page, an API and metrics.",
         subcommands: [
             AgentRunCommand.self, AgentCheckCommand.self, AgentRepairsCommand.self, AgentResumeCommand.self,
-            AgentFenceCommand.self,
+            AgentForgetCommand.self, AgentFenceCommand.self,
         ],
         defaultSubcommand: AgentRunCommand.self)
 }

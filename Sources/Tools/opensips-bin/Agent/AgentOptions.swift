@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINFormats
+import BINHealing
 import BINManagement
 import BINNode
 import BINProvisioning
@@ -9,6 +10,8 @@ import BINWeb
 import BINWire
 import ClusterProtocol
 import LibC
+
+extension RestoreScope: ExpressibleByArgument {}
 
 /// The options of a running agent. `agent fence` takes them, too, so that a service can pass the same ones.
 struct AgentOptions: ParsableArguments {
@@ -31,8 +34,16 @@ struct AgentOptions: ParsableArguments {
     )
     var id: Int32?
 
-    @Flag(help: "Make the server equal to the others after a split or a restart. This needs the key and the row.")
+    @Flag(help: "Repair the server after a partition or a restart. This needs the key and the row.")
     var heal = false
+
+    @Option(
+        help: """
+            With healing: the records that return after a restart although no running server has them. The default, contacts, \
+            leaves out those that need a connection or come from SQL. With all, a call that has ended meanwhile is billed until \
+            its timeout.
+            """)
+    var restore: RestoreScope?
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
@@ -86,6 +97,10 @@ struct AgentOptions: ParsableArguments {
     func runningService() throws -> AgentService {
         var service = try service()
         if heal { service.settings.heal.mode = .on }
+        if let restore {
+            guard service.settings.heal.mode != .off else { throw ValidationError("--restore needs --heal") }
+            service.settings.heal.restore = restore
+        }
         let settings = service.settings.agent
         service.settings.agent.tokenFile = settings.tokenFile ?? credential("token")
         if let http = settings.http, !http.isLoopback, service.settings.agent.tokenFile == nil,

@@ -9,13 +9,16 @@ import NIOHTTP1
 struct AgentRepairsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "repairs",
-        abstract: "List what the agent has repaired on its server, and why.",
+        abstract: "List what the agent has repaired on its server or left alone, and why.",
         discussion: """
             opensips-bin agent repairs
             opensips-bin agent repairs --aor alice
 
-            Asks the running agent, which keeps its latest 100,000 repairs. With 'heal: report', it has written none of them. With \
-            --json each line is a repair, with time, node, action, reason, origin, written, kind, aor, contact, callid and name.
+            Asks the running agent, which keeps its latest 100,000 repairs. With 'heal: report', it has written none of them. The \
+            differences that it leaves alone at present follow, with the action leave. 'opensips-bin repair --trust' settles those.
+
+            With --json each line is a repair, with time, node, action, reason, origin, written, kind, aor, contact, callid, name, \
+            justification and witness. With --left or --held, the lines have restraint and explanation instead of the last two.
 
             Exit status: 0 the agent answers, 1 it does not or does not heal, 2 wrong usage.
             """)
@@ -31,6 +34,9 @@ struct AgentRepairsCommand: AsyncParsableCommand {
     @Flag(help: "List the removals that an agent holds back at its limit instead.")
     var held = false
 
+    @Flag(help: "List only the differences that the agent leaves alone.")
+    var left = false
+
     @Option(help: "The number of repairs to list.")
     var limit = 5000
 
@@ -43,27 +49,32 @@ struct AgentRepairsCommand: AsyncParsableCommand {
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit is a number from 1 to 100000") }
     }
 
-    private static func escaped(_ value: String) -> String { value.utf8.map { "%" + [$0].hexadecimal }.joined() }
-
     func run() async throws {
-        let query = [("limit", "\(limit)"), ("aor", aor), ("callid", callID)].compactMap { name, value in
-            value.map { "\(name)=\(Self.escaped($0))" }
-        }
-        let answer = try await agent.state().answer(.GET, "/v1/repairs?" + query.joined(separator: "&"))
-        guard let object = try? JSONParser.parse(answer), let repairs = object[held ? "held" : "repairs"]?.array else {
-            throw CommandFailure("the answer of the agent cannot be read")
-        }
-        printTable(repairs, ["time", "action", "reason", "origin", "kind", "record"], json: json) { repair in
-            let time = CaptureTime(seconds: repair.plain("time")).map { WallClock.local.text($0) } ?? ""
-            let action = (repair["written"] == .bool(true) ? "" : "would ") + repair.plain("action")
+        let query = [("limit", "\(limit)"), ("aor", aor), ("callid", callID)]
+        let object = try await agent.state().object(.GET, "/v1/repairs", query)
+        let lists = held ? ["held"] : left ? ["left"] : json ? ["repairs"] : ["repairs", "left"]
+        let lines = lists.flatMap { object[$0]?.array ?? [] }
+        printTable(lines, ["time", "action", "reason", "origin", "kind", "record", "why"], json: json) { line in
+            let time = CaptureTime(seconds: line.plain("time")).map { WallClock.local.text($0) } ?? ""
+            let action = (line["written"] == .bool(true) ? "" : "would ") + line.plain("action")
+            let witness = line["witness"]?.integer.map { " (node \($0))" } ?? ""
             return [
-                time, action, repair.plain("reason"), repair.plain("origin"), repair.plain("kind"),
-                repair.repairedRecord,
+                time, held || line["restraint"] == nil ? action : "leave", line.plain("reason"), line.plain("origin"),
+                line.plain("kind"), line.repairedRecord,
+                line.plain("restraint") + line.plain("justification") + witness,
             ]
         }
-        if repairs.isEmpty {
-            let all = held ? "the agent holds no removal back" : "the agent has made no repair"
-            Terminal.complain(aor ?? callID == nil ? all : "the agent has no such repair")
+        let restrained = Dictionary(grouping: lines.filter { $0["restraint"] != nil }) { $0.plain("restraint") }
+        for (name, group) in restrained.sorted(by: { $0.key < $1.key }) {
+            Terminal.complain("\(group.count) left as \(name): \(group[0].plain("explanation"))")
+        }
+        if lines.isEmpty {
+            let none = held ? "holds no removal back" : left ? "leaves no logged change out" : "has made no repair"
+            Terminal.complain("the agent " + (aor ?? callID == nil ? none : "has no such repair"))
+        }
+        if object["differs"] == .bool(true) {
+            Terminal.complain(
+                "the servers differ; 'opensips-bin repair --trust NODE' lists all differences from one of them")
         }
         if !held, object["stopped"] == .bool(true) { Terminal.complain("--held lists the removals that wait") }
         if let reason = object["obstacle"]?.string {
@@ -77,11 +88,11 @@ struct AgentRepairsCommand: AsyncParsableCommand {
 struct AgentResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",
-        abstract: "Let an agent go on that has stopped before it removed too many contacts.",
+        abstract: "Let an agent go on that has stopped before it removed too many records.",
         discussion: """
             opensips-bin agent resume
 
-            The agent compares its server again, and may remove any number of contacts for ten minutes.
+            The agent compares its server again, and may remove any number of records for ten minutes.
 
             Exit status: 0 the agent goes on, 1 it does not answer or had not stopped, 2 wrong usage.
             """)
@@ -94,11 +105,58 @@ struct AgentResumeCommand: AsyncParsableCommand {
     }
 }
 
+struct AgentForgetCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "forget",
+        abstract: "Let the stopped servers of a cluster start empty.",
+        discussion: """
+            opensips-bin agent forget
+
+            Stop all servers, leave their agents running, and run this on one host. No agent then restores the earlier phones and \
+            calls. Servers still load the records in their own SQL tables.
+
+            Exit status: 0 all agents know it, 1 a server still runs or an agent was not reached, 2 wrong usage.
+            """)
+
+    @OptionGroup var agent: AgentArguments
+
+    func run() async throws {
+        let unreached = try await agent.state().object(.POST, "/v1/repairs/forget")["unreached"]?.array ?? []
+        guard unreached.isEmpty else {
+            throw CommandFailure(
+                "no agent was reached at node \(unreached.map(\.text).listed); run the command there, too, "
+                    + "or stop that agent and delete the files agent-*.db* in its state folder")
+        }
+        Terminal.complain("no agent restores the earlier records; start the servers now")
+    }
+}
+
 extension AgentState {
     /// Returns the body of an answer. Throws an error with the agent's sentence if it refuses.
-    fileprivate func answer(_ method: HTTPMethod, _ path: String) async throws -> [UInt8] {
-        let (status, body) = try await call.ask(method, path)
+    fileprivate func answer(_ method: HTTPMethod, _ path: String, within timeout: Duration? = nil) async throws
+        -> [UInt8]
+    {
+        var call = call
+        call.timeout = timeout ?? call.timeout
+        call.answerBytes = 256 << 20
+        let (status, body) = try await call.ask(method, path, body: method == .POST ? Array("{}".utf8) : nil)
         guard status == .ok else { throw CommandFailure(String(wire: Array(body.prefix { $0 != 10 })).printable) }
         return body
+    }
+
+    /// Like ``answer(_:_:within:)``, for JSON. Parameters without a value are left out.
+    func object(
+        _ method: HTTPMethod, _ path: String, _ query: [(String, String?)] = [], within timeout: Duration? = nil
+    )
+        async throws -> JSONValue
+    {
+        let parameters = query.compactMap { name, value in
+            value.map { name + "=" + $0.utf8.map { "%" + [$0].hexadecimal }.joined() }
+        }
+        let body = try await answer(method, path + "?" + parameters.joined(separator: "&"), within: timeout)
+        guard let object = try? JSONParser.parse(body) else {
+            throw CommandFailure("the answer of the agent cannot be read")
+        }
+        return object
     }
 }

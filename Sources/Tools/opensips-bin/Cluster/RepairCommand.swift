@@ -4,6 +4,7 @@ import BINCapture
 import BINFormats
 import BINHealing
 import BINManagement
+import BINProvisioning
 import BINServices
 import BINSources
 import BINWire
@@ -11,13 +12,19 @@ import BINWire
 struct RepairCommand: Joining {
     static let configuration = CommandConfiguration(
         commandName: "repair",
-        abstract: "Make servers equal again that had no agents during a split.",
+        abstract: "Settle the differences between servers that no agent heals.",
         discussion: """
-            opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi
+            opensips-bin repair --trust 1
+            opensips-bin repair --trust 1 --aor alice --apply
             opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --since 12:01 --apply
             opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 10 --listen bin:10.0.0.1:5599 --restarted none
 
-            Joins the cluster, reads each server twice, and prints what it would write. Only --apply writes that. The command \
+            Prints what it would write. Only --apply writes that.
+
+            Beside agents that heal, --trust names the server that is right. The others get its contacts, calls and states of \
+            gateways, and lose the contacts and calls that it lacks.
+
+            Without agents, the command joins the cluster and reads each server twice. It then \
             needs a row of its own, at an address of this machine that all servers reach. Without --from or configured nodes, \
             it takes the servers and that address from the server of this machine, or from --mi.
 
@@ -30,6 +37,8 @@ struct RepairCommand: Joining {
 
             Exit status: 0 no difference remains, 1 a server could not be asked, 2 wrong usage, 3 differences remain.
             """)
+
+    @OptionGroup(title: "Beside agents") var trust: TrustArguments
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
@@ -68,6 +77,11 @@ struct RepairCommand: Joining {
     private static let almostADay: Int64 = 86_340_000_000_000
 
     func validate() throws {
+        let joins = membership.id != nil || !membership.neighbours.isEmpty || servers.isRequested
+        guard trust.node == nil || !joins && since == nil && restarted.isEmpty else {
+            throw ValidationError(
+                "--trust asks the agents, so it takes none of --id, --from, --mi, --since and --restarted")
+        }
         guard restarted == ["none"] || restarted.allSatisfy({ Int32($0) != nil }) else {
             throw ValidationError("--restarted takes the id of a server, or none")
         }
@@ -79,6 +93,12 @@ struct RepairCommand: Joining {
     }
 
     func run() async throws {
+        guard trust.node == nil else { return try await trust.run(applies: apply, file: membership.file, json: json) }
+        guard try servers.isRequested || membership.provisioning().node != nil else {
+            throw ValidationError(
+                "beside agents, name the server that is right with --trust; without agents, --id is needed: a node id for this command"
+            )
+        }
         if let split {
             let minutes = Int((CaptureTime.now.seconds(since: split) / 60).rounded())
             Terminal.complain("by --since, the split began \(minutes / 60) h \(minutes % 60) min ago")
@@ -105,19 +125,25 @@ struct RepairCommand: Joining {
             return .object(members + difference.subject.members)
         }
         let repairs = plan.repairs.map { JSONValue.object($1.members(on: $0, isWritten: apply)) }
-        printTable(repairs + left, ["action", "node", "reason", "kind", "record"], json: json) { line in
-            let nodes = line["holders"]?.array?.map(\.text).joined(separator: ",") ?? line.plain("node")
-            return [line.plain("action"), nodes, line.plain("reason"), line.plain("kind"), line.repairedRecord]
-        }
+        Self.print(repairs + left, json: json)
         for doubt in RepairPlan.Doubt.allCases {
             let count = plan.undecided.count { $0.doubt == doubt }
             if count > 0 { Terminal.complain("\(count) left as \(doubt.rawValue): \(doubt.explanation)") }
         }
         if plan.changed > 0 { Terminal.complain("\(plan.changed) left because they changed meanwhile") }
-        let count = plan.repairs.count.counted("repair")
-        Terminal.complain(
-            plan.repairs.isEmpty
-                ? "nothing to write" : apply ? "\(count) written" : "\(count) planned; --apply writes them")
+        Terminal.complain(Self.summary(of: plan.repairs.count, areWritten: apply))
+    }
+
+    static func print(_ lines: [JSONValue], json: Bool) {
+        printTable(lines, ["action", "node", "reason", "kind", "record"], json: json) { line in
+            let nodes = line["holders"]?.array?.map(\.text).joined(separator: ",") ?? line.plain("node")
+            return [line.plain("action"), nodes, line.plain("reason"), line.plain("kind"), line.repairedRecord]
+        }
+    }
+
+    static func summary(of count: Int, areWritten: Bool) -> String {
+        count == 0
+            ? "nothing to write" : count.counted("repair") + (areWritten ? " written" : " planned; --apply writes them")
     }
 }
 
@@ -129,6 +155,7 @@ extension RepairPlan.Doubt {
         case .unknownStart: "the server that lacks it may have restarted; give --mi for each server, or --restarted"
         case .sameTime: "the phone has registered with two Call-IDs in the same second"
         case .severalContacts: "a server has several contacts with this URI, which is right with matching_mode 1"
+        case .ambiguous: "the call passes the cluster twice, and no packet can name only one of its dialogs"
         case .midRegistrar: "mid_registrar keeps this phone, and could pass a repair on to the main registrar"
         case .endedOrElsewhere:
             "the server with its sharing tag lacks the call, which began after --since: it has ended, or began on another server; "

@@ -44,6 +44,9 @@ extension FuzzProperty {
         #""type":"compared","ranges":[{"records":[["1f","alice","2e"]]}]"#,
         #""type":"ask-changes","reader":1,"next":7"#,
         #""type":"changes","run":1,"first":2,"now":30,"more":true,"changes":[[20,0],[10,0]]"#,
+        #""type":"ask-snapshot","ticket":1,"kinds":["contact"],"packet":2,"offset":0"#,
+        #""type":"ledger","release":"3.6.8","run":5,"next":8,"now":9,"gaps":0,"path":"none","breaks":1,"announcements":[],"#
+            + #""counts":[],"testimony":{"gap":2,"blind":1,"age":3,"tenures":[["a",[1,9]]],"checks":[[0,3,2,[[1,[1,2]]]]]}"#,
         #""type":"ask-ledger","reader":1,"now":3,"run":5,"next":7,"announcement":1"#,
         #""type":"ledger","release":"3.6.8","run":5,"next":8,"now":9,"gaps":0,"path":"none","breaks":1,"announcements":[0]"#,
         #""type":"ask-site","method":"PUT","target":"/v1/published","content":"a/b""#, #""type":"site","status":200"#,

@@ -11,6 +11,7 @@ extension FuzzProperty {
         var now = Instant(nanoseconds: 0, unixSeconds: 1000)
         var large = Healer.Settings(node: 2)
         large.slice = 1
+        large.restore = .all
         var healers = [.init(node: 1), large].map { Healer($0, packets, run: $0.node, at: now) }
         var (sharers, wait) = (PingSharers(packets), DonorWait(packets))
         // Each step is a command, a length and that many bytes.
@@ -40,11 +41,16 @@ extension FuzzProperty {
                 let subject = RepairNotices.subject(tag: Array("ext-repaired".utf8), message: bytes)
                 try require(subject?.capability.isEmpty != true, "a notice names no capability")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
-            case 3 where healers[own].beginReading(withDialogs: amount != 7, at: now):
+            case 3 where !healers[own].beginReading(at: now).isEmpty:
                 let records = ServerRecords([bytes], packets, healers[own].ids)
                 try require(
                     (records == nil) == (packets.versions(inSync: bytes) == nil), "two readers of a sync disagree")
                 healers[own].endReading(records, at: now)
+                guard amount.isMultiple(of: 2), let records, let empty = ServerRecords([], packets, healers[own].ids)
+                else { break }
+                var plan = TrustPlan(trusting: Int32(own + 1), amount < 8 ? records : empty, since: now)
+                plan.compare(amount < 8 ? empty : records, of: Int32(other + 1)) { _ in true }
+                healers[own].review(&plan, applies: true, at: now)
             case 4:
                 let saved = healers[own].takeUnsaved()
                 healers[own] = Healer(.init(node: Int32(own + 1)), packets, run: Int32(rest.count + 3), at: now)
@@ -62,7 +68,13 @@ extension FuzzProperty {
                 servers[0].records = packets.version(in: bytes).map { [$0] } ?? []
                 (servers[0].earlier, servers[1].start) = (servers[0].records, 0)
                 _ = RepairPlan(servers, split: amount == 0 ? nil : 500, at: now)
-            default: healers[own].resume(at: now)
+            default:
+                healers[own].resume(at: now)
+                healers[own].noteRunning(start: "0", age: Int32(length))
+                if length == 1 { page.testimony = nil }
+                if length == 2 { _ = healers[own].forget(at: now) }
+                page.testimony?.gaps.latest += Int64(length) << 40
+                _ = healers[own].leftAlone(limit: 10)
             }
             _ = healers[own].take(page, of: Int32(other + 1), askedAt: now, at: now)
             for repair in healers[own].repairs(limit: 50, at: now) where repair.subject.kind == .contact {

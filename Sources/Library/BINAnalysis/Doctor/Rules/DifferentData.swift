@@ -93,8 +93,8 @@ extension DiagnosticRule {
         let usesAgents = !canSync && cluster.live.hasAgents
         let mending =
             cluster.isHealed
-            ? "The agents heal what their logs have; 'opensips-bin agent check' on each host says if one has stopped. "
-                + "For an older difference, see 'opensips-bin help repair'. "
+            ? "The agents heal what they can justify; 'opensips-bin agent repairs' on each host says what they leave. "
+                + "'opensips-bin repair --trust NODE' prints a plan for the rest. "
             : "'opensips-bin repair' prints what is safe to mend; see its help. Agents with 'heal: on' prevent such differences. "
         return Finding(
             "different-data", hasMissing && !isAboutCalls ? .critical : .warning,

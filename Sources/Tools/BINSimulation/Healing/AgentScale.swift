@@ -108,8 +108,8 @@ package struct AgentScale {
                 _ = agent.take(page, of: Int32(other + 1), askedAt: now, at: now)
                 if index == 0 || other == 0 { bytes += Self.length(of: [.askLedger(request), .ledger(page)]) }
             }
-            if agent.beginReading(at: now) {
-                agent.endReading(ServerRecords(servers[index].syncPackets(), agent.packets, agent.ids), at: now)
+            if case let kinds = agent.beginReading(at: now), !kinds.isEmpty {
+                agent.endReading(servers[index].snapshot(of: kinds, for: agent), at: now)
             }
             for packet in agent.repairs(limit: Repair.batch, at: now).flatMap(\.packets) {
                 servers[index].apply(packet)

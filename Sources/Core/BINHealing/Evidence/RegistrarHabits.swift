@@ -1,0 +1,13 @@
+/// The facts about the server's registrar that its contacts have shown.
+struct RegistrarHabits: Hashable, Sendable {
+    /// Whether the member gets the changes of contacts. In a federation, it gets only their syncs (UL-23).
+    var sendsContacts = false
+    /// Whether the server has a SIP address in its cluster, as the servers of a federation do.
+    var mayBeFederated = false
+    /// Whether a contact of `mid_registrar` has been seen.
+    var isMidRegistrar = false
+    /// Whether the server keeps twins: contacts that differ only in their Call-ID (HE-8).
+    var keepsTwins = false
+    /// Whether the ledger has all records of the server, because a snapshot has been compared with it.
+    var hasBeenRead = false
+}

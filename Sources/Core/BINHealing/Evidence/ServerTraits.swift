@@ -1,0 +1,21 @@
+/// The facts about a server that its packets do not show. Each default is the cautious one.
+package struct ServerTraits: Hashable, Sendable {
+    /// The contacts that the server removes if they answer no pings.
+    package enum PingedContacts: Hashable, Sendable {
+        case none
+        /// Those with this branch flag.
+        case flagged(String)
+        /// The name of the flag is unknown, so each flag may be meant.
+        case anyFlagged
+    }
+
+    package var pingedContacts = PingedContacts.anyFlagged
+    /// Whether the server loads its contacts from SQL when it starts; nil if that is unknown.
+    package var loadsContacts: Bool?
+    /// Whether the server has `matching_mode` 1; nil if that is unknown.
+    package var keepsTwins: Bool?
+    /// Whether the host has each address on which the server listens; nil if that is unknown.
+    package var hasAddresses: Bool?
+
+    package init() {}
+}

@@ -1,0 +1,69 @@
+/// Writes the pages that the other agents ask for (HE-9).
+struct PageWriter: Sendable {
+    /// A random number that tells this process from earlier ones.
+    let run: Int32
+    var announcement = Announcement()
+    var counts = CountLog()
+
+    func page(for request: LedgerRequest, _ ledger: Ledger, _ evidence: Evidence) -> LedgerPage {
+        var page = head(for: request.reader, evidence)
+        let isContinued = request.run == run
+        if let packet = announcement.packet(after: isContinued ? request.announcement : nil) {
+            page.announcements = [packet]
+        }
+        page.next = ledger.read(from: isContinued ? request.next : 0, without: isContinued ? request.heard : []) {
+            guard page.entries.isEmpty || page.entries.count + $0.version.packet.count < LedgerEntry.packetLimit
+            else { return false }
+            $0.append(to: &page.entries, forOwnUse: false)
+            return true
+        }
+        page.hasMore = page.next < ledger.end
+        // The results of a snapshot count only together with the entries that it has abandoned.
+        for kind in evidence.settings.kinds where page.hasMore { page.testimony?.checks[kind]?.time = 0 }
+        let isUnheard = evidence.peers[request.reader] != nil && (page.link.path != .direct || page.link.holdsPackets)
+        (page.counts, page.nextCount) = counts.read(
+            from: isUnheard && isContinued && !evidence.clock.isPaused ? request.nextCount : counts.end,
+            room: LedgerEntry.packetLimit - page.entries.count, at: evidence.clock.uptime.milliseconds)
+        return page
+    }
+
+    private func head(for reader: Int32, _ evidence: Evidence) -> LedgerPage {
+        let clock = evidence.clock
+        let testimony = testimony(for: reader, evidence)
+        var page = LedgerPage(release: evidence.packets.release)
+        page.run = run
+        page.now = clock.now
+        page.announcement = announcement.number
+        page.link = evidence.peers[reader]?.link ?? ServerLink(.none)
+        page.testimony = testimony
+        page.gaps = evidence.own.gapCount
+        page.isListening = evidence.own.isListening
+        page.listenedFor = evidence.own.listeningSince.map { clock.uptime - $0 } ?? 0
+        page.hasRestarted = evidence.own.restartedAt > evidence.own.blindUntil
+        page.hasLearned = !testimony.checks.values.contains { evidence.isPending($0) }
+        if let check = testimony.checks[.dialog], !evidence.isPending(check) {
+            page.tags = evidence.tags.shared.sorted()
+        }
+        // A reader without testimony gives up its tag for any later takeover.
+        guard !clock.isPaused, testimony.hasAddresses == true else { return page }
+        for (tag, held) in evidence.tags.active where held.wasTaken && testimony.tenures[tag] != nil {
+            page.takenTags[tag] = clock.time(of: held.orderedAt)
+        }
+        return page
+    }
+
+    private func testimony(for reader: Int32, _ evidence: Evidence) -> Testimony {
+        var testimony = Testimony()
+        testimony.gaps = evidence.gaps
+        testimony.hasAddresses = evidence.traits.hasAddresses
+        testimony.serverAge = evidence.own.serverAge(evidence.clock) ?? 0
+        testimony.outage = evidence.peers[reader]?.latestOutage.map(evidence.clock.times)
+        for tag in evidence.tags.listed { testimony.tenures[tag] = evidence.tags.tenure(of: tag, evidence.clock) }
+        for kind in evidence.settings.kinds {
+            testimony.checks[kind] = evidence.check(of: kind)
+            // A snapshot says nothing about entries that this agent has not read.
+            if evidence.page(of: reader) == nil { testimony.checks[kind]?.time = 0 }
+        }
+        return testimony
+    }
+}

@@ -1,0 +1,107 @@
+import BINMessages
+import BINWire
+
+/// The rules for contacts. A server finds a contact by its URI, with or without its Call-ID, or by URI parameters (UL-32).
+struct ContactPolicy: RecordPolicy {
+    var contradiction: Restraint { .mayHaveEnded }
+
+    func packets(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> [[UInt8]]?
+    {
+        let packets = evidence.packets
+        let match: RecordPackets.Match = usesParameters(entry, cause, ledger, packets) ? .asSent : .names
+        var all: [[UInt8]?] = []
+        if entry.state == .removed || cause.removesFirst {
+            all.append(packets.packet(removing: entry.version, upTo: entry.highestSequence, by: match))
+        }
+        if entry.state == .live { all.append(packets.packet(storing: entry.version, overwrites: true, by: match)) }
+        // A later packet of a server would change only one of two twins.
+        for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
+            all.append(packets.packet(removing: twin.version, upTo: twin.highestSequence, by: .names))
+        }
+        return all.compactMap(\.self)
+    }
+
+    /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.
+    private func displaced(by entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> [LedgerEntry] {
+        let isUnlogged = entry.isFound || entry.slack > 0
+        let isRefresh = entry.version.matching == .updated
+        guard entry.state == .live, !entry.isOrdered,
+            entry.replacedTwinsAt > 0 || isUnlogged && !evidence.keepsTwins
+                || isRefresh && evidence.traits.keepsTwins == false
+        else { return [] }
+        return ledger.twins(of: entry.version).filter {
+            !$0.isAbsent && ($0.state != .removed || $0.isMissing)
+                && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+        }
+    }
+
+    /// A server can have a push contact under an earlier URI (UL-36), and without a snapshot only its parameters find it.
+    /// But those also match each contact that lacks them.
+    private func usesParameters(
+        _ entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ packets: RecordPackets
+    ) -> Bool {
+        guard entry.version.matching == .parameters, !cause.isShown, entry.state == .live || entry.version.isRemoval
+        else { return false }
+        return ledger.siblings(of: entry.key).allSatisfy {
+            $0.state == .removed || packets.parameters(of: entry.version, relateTo: $0.version) == .different
+        }
+    }
+
+    func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> Restraint?
+    {
+        guard evidence.registrar.sendsContacts else { return .awaitsLog }
+        let twins = ledger.twins(of: entry.version)
+        // A snapshot must first show which of them the server keeps without any repair.
+        if entry.isOnTrial || twins.contains(where: \.isOnTrial) { return .awaitsSnapshot }
+        let others = twins.filter { $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds) }
+        guard entry.state == .live else {
+            // An outdated contact may still reach the phone.
+            let isLast = !entry.version.isRemoval && !others.isEmpty && others.allSatisfy(\.isAbsent)
+            return isLast && evidence.settings.writes ? .awaitsReplacement : nil
+        }
+        if !evidence.keepsTwins, twins.contains(where: { $0.isTimeout && $0.time > entry.time }) { return .timeout }
+        // No log tells the order of these. Only their own times do, and only if the server is known to keep no twins.
+        let replaces = evidence.traits.keepsTwins == false || entry.replacedTwinsAt > 0
+        let isUnclear = displaced(by: entry, ledger, evidence).contains {
+            $0.state != .removed && (!replaces || $0.version.modified >= entry.version.modified)
+        }
+        return isUnclear ? .ambiguous : nil
+    }
+
+    func canTimeOut(_ entry: LedgerEntry?, _ evidence: Evidence) -> Bool {
+        guard evidence.traits.pingedContacts != .none else { return false }
+        guard let version = entry?.version, !version.isRemoval,
+            let record = evidence.packets.contact(in: version.packet)?.record
+        else { return true }
+        // Before 3.6, flags travel as bits, whose names only the server knows.
+        if record.branchFlags != 0 { return true }
+        let flags = version.packet[record.branchFlagNames.range].split(separator: UInt8(ascii: " "))
+        guard case .flagged(let name) = evidence.traits.pingedContacts else { return !flags.isEmpty }
+        return flags.contains { $0.elementsEqual(name.utf8) }
+    }
+
+    func canEndUnseen(_: LedgerEntry, _: Evidence) -> Bool { true }
+
+    func isRestorable(_ entry: LedgerEntry, _ evidence: Evidence) -> Bool {
+        switch evidence.settings.restore {
+        case .none: false
+        case .contacts: evidence.traits.loadsContacts == false && !evidence.packets.needsConnection(entry.version)
+        case .all: true
+        }
+    }
+
+    func takesAway(_ entry: LedgerEntry, _ ledger: Ledger) -> Bool {
+        entry.state == .removed && !ledger.twins(of: entry.version).contains { $0.state == .live }
+    }
+
+    func collides(_ change: LedgerEntry, with other: LedgerEntry) -> Bool {
+        guard other.origin != change.origin, !other.isFound, abs(other.time - change.time) < 2 * LedgerEntry.tolerance
+        else { return false }
+        if other.state == .removed || change.state == .removed { return true }
+        // Servers order the registrations of one Call-ID by their CSeqs.
+        return other.key.name == change.key.name
+            && (other.key != change.key || other.version.sequence == change.version.sequence)
+    }
+}

@@ -1,0 +1,28 @@
+/// The rules for the states of gateways. ``GatewayWatch`` finds the changes of operators, and the probes that prove nothing.
+struct GatewayPolicy: RecordPolicy {
+    var contradiction: Restraint { .operatorChange }
+
+    func packets(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [[UInt8]]? {
+        evidence.packets.gateway(in: entry.version.packet).map(evidence.packets.packets(setting:))
+    }
+
+    /// A reload leaves no trace in a log. So snapshots of both servers must have shown the difference.
+    func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> Restraint? {
+        guard evidence.follows(.operatorWins) else { return nil }
+        guard cause.isShown else { return .operatorChange }
+        guard let page = evidence.page(of: entry.origin) else { return .awaitsLog }
+        return page.testimony == nil || page.check(of: .gateway)?.time ?? 0 > entry.latestTime ? nil : .awaitsSnapshot
+    }
+
+    func canTimeOut(_: LedgerEntry?, _: Evidence) -> Bool { false }
+
+    func canEndUnseen(_: LedgerEntry, _: Evidence) -> Bool { true }
+
+    func isRestorable(_: LedgerEntry, _: Evidence) -> Bool { false }
+
+    func takesAway(_ entry: LedgerEntry, _: Ledger) -> Bool {
+        entry.state == .live && entry.version.gatewayState != .working
+    }
+
+    func collides(_: LedgerEntry, with _: LedgerEntry) -> Bool { false }
+}

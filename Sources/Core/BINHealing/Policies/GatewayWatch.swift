@@ -1,0 +1,139 @@
+/// Follows the gateways of the own server, and tells missed packets from changes without a packet (HE-21, HE-22).
+struct GatewayWatch: Sendable {
+    private struct Seen {
+        var state: Gateway.State
+        /// Whether the gateway is switched off, and no packet explains that.
+        var isDrained = false
+    }
+
+    private var seen: [RecordID: Seen] = [:]
+    /// The failures that the server saw while no other agent was in reach, or just before or after that.
+    private var withheld: Set<RecordID> = []
+    /// The times at which the server saw its present failures.
+    private var failedAt: [RecordID: Uptime] = [:]
+    /// The time since which another agent is in reach.
+    private var inReachSince: Uptime?
+    /// The times at which to read a server that has lost a tag.
+    private var checks: [Uptime] = []
+
+    /// Takes a change of the own server. A host without a network sees all gateways fail, so its failures are withheld.
+    mutating func judge(_ entry: inout LedgerEntry, as id: RecordID, at uptime: Uptime) {
+        guard let state = entry.version.gatewayState else { return }
+        seen[id] = Seen(state: state)
+        withheld.remove(id)
+        failedAt[id] = state == .failed ? uptime : nil
+        // A probe from the time without a network can time out just after its return.
+        guard state == .failed, inReachSince.map({ uptime - $0 < Periods.transit }) ?? true else { return }
+        withheld.insert(id)
+        entry.state = .abandoned
+        entry.isTimeout = true
+    }
+
+    mutating func noteWrite(of state: Gateway.State, to id: RecordID) { seen[id] = Seen(state: state) }
+
+    /// Notes that gateways can have changed back and forth while the agent did not look.
+    mutating func forgetStates() { seen = [:] }
+
+    /// Withdraws the results of the server's probes, because another server may probe from now on.
+    mutating func noteLostTag(_ ledger: inout Ledger, _ evidence: Evidence) {
+        let uptime = evidence.clock.uptime
+        // The server's last probes can still time out, and it sends no packet about them.
+        if !seen.isEmpty { checks = [uptime + Periods.transit, uptime + Periods.probingRound] }
+        withheld = []
+        for id in seen.keys.sorted() {
+            if let entry = probe(id, .live, ledger, evidence) { ledger.abandon(entry, isTimeout: true) }
+        }
+    }
+
+    /// Passes a withheld failure on once the server has probed again, or if calls have another way.
+    mutating func tick(_ ledger: inout Ledger, _ evidence: Evidence, _ snapshots: inout SnapshotSchedule) {
+        let uptime = evidence.clock.uptime
+        if checks.first.map({ $0 <= uptime }) == true {
+            checks.removeFirst()
+            snapshots.request([.gateway], at: evidence.now)
+        }
+        let isInReach = evidence.peers.all.values.contains(where: evidence.isCurrent)
+        if !isInReach, inReachSince != nil {
+            // A probe can fail before the agent notices that it reaches no other.
+            for (id, time) in exchange(&failedAt, with: [:]) where uptime - time < Periods.transit {
+                guard let entry = probe(id, .live, ledger, evidence) else { continue }
+                withheld.insert(id)
+                ledger.abandon(entry, isTimeout: true)
+            }
+        }
+        inReachSince = isInReach ? inReachSince ?? uptime : nil
+        guard let since = inReachSince, !withheld.isEmpty else { return }
+        let isHarmless = withheld.count == 1 && seen.values.contains { $0.state == .working }
+        guard isHarmless || uptime - since > Periods.probingRound else { return }
+        for id in exchange(&withheld, with: []).sorted() where seen[id]?.state == .failed {
+            guard let entry = probe(id, .abandoned, ledger, evidence) else { continue }
+            ledger.put(LedgerEntry(entry.version, origin: evidence.node, time: entry.time + 1))
+        }
+    }
+
+    /// Returns an entry if it can be the result of a probe of the own server.
+    private func probe(_ id: RecordID, _ state: LedgerEntry.State, _ ledger: Ledger, _ evidence: Evidence)
+        -> LedgerEntry?
+    {
+        ledger[id].flatMap {
+            $0.origin == evidence.node && $0.state == state && $0.version.gatewayState != .off ? $0 : nil
+        }
+    }
+
+    /// Returns the gateways whose state differs from their entry. An entry that an operator has overruled is abandoned.
+    mutating func compare(
+        _ gateways: [RecordVersion], before horizon: ClusterTime, _ ledger: inout Ledger, _ evidence: Evidence,
+        _ snapshots: inout SnapshotSchedule
+    ) -> [Reconciler.Difference] {
+        var earlier = exchange(&seen, with: [:])
+        var differences: [Reconciler.Difference] = []
+        for gateway in gateways {
+            let id = ledger.ids.id(of: gateway.key)
+            guard let state = gateway.gatewayState, seen[id] == nil else { continue }
+            let former = earlier.removeValue(forKey: id)
+            let entry = ledger[id]
+            if let entry, entry.latestTime >= horizon {
+                seen[id] = former
+                snapshots.requestSettled([.gateway], after: entry.latestTime)
+                continue
+            }
+            let isLogged = entry?.version.gatewayState == state
+            let isDrained = state == .off && !isLogged && (former?.state != .off || former?.isDrained == true)
+            seen[id] = Seen(state: state, isDrained: isDrained)
+            guard let entry else { continue }
+            if entry.isTimeout {
+                // The new owner of a tag probes now, so its result replaces that of the former owner.
+                let probesNow = evidence.clock.uptime - evidence.tags.tookTagAt < Periods.retention
+                guard probesNow, entry.origin != evidence.node, state != .off else { continue }
+                ledger.put(LedgerEntry(gateway, origin: evidence.node, time: max(evidence.now, entry.time + 1)))
+                snapshots.requestSettled([.gateway], after: evidence.now)
+            } else if isLogged {
+                ledger.mark(id) { $0.noteSeen() }
+            } else if entry.state != .live || !isDrained && hasMissed(entry, state, former?.state, evidence)
+                || !evidence.follows(.operatorWins)
+            {
+                differences.append((id, .init(.gateway, .outdated)))
+            } else if entry.isMissing, former?.state == state, !isDrained, evidence.isFresh(entry) {
+                // The broken link may not show yet.
+                snapshots.requestSettled([.gateway], after: evidence.now)
+            } else {
+                ledger.abandon(entry)
+                differences.append((id, .init(.gateway, .outdated)))
+            }
+        }
+        for id in earlier.keys.sorted() { if let entry = ledger[id], entry.state == .live { ledger.abandon(entry) } }
+        return differences
+    }
+
+    /// Returns whether a lost packet explains that a gateway has another state than its entry.
+    private func hasMissed(_ entry: LedgerEntry, _ state: Gateway.State, _ former: Gateway.State?, _ evidence: Evidence)
+        -> Bool
+    {
+        guard let origin = evidence.peers[entry.origin], !evidence.hasRestarted(since: entry) else { return false }
+        // The probes of a server that has lost its tag fail without a packet.
+        if state == .failed, former != nil, entry.version.gatewayState == .working { return true }
+        let brokenUntil = origin.latestBreak.map { evidence.clock.time(of: $0.upperBound) } ?? 0
+        let wasBroken = max(brokenUntil, evidence.disturbance?.upperBound ?? 0) >= entry.time - Periods.transit
+        return entry.isMissing && former == state && entry.attempts == 0 && (wasBroken || entry.isOvertaken)
+    }
+}

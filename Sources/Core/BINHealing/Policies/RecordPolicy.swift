@@ -1,0 +1,39 @@
+/// The part of the five rules that depends on the kind of a record.
+protocol RecordPolicy: Sendable {
+    /// The reason to report if a snapshot has contradicted an entry.
+    var contradiction: Restraint { get }
+
+    /// Returns the packets that give the server the state of an entry; nil if they could hit another record.
+    func packets(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> [[UInt8]]?
+
+    /// Returns a reason of this kind against a write.
+    func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
+        -> Restraint?
+
+    /// Returns whether silence can explain that a server has removed a record.
+    /// - Parameter entry: the state before the removal; nil if that is unknown.
+    func canTimeOut(_ entry: LedgerEntry?, _ evidence: Evidence) -> Bool
+
+    /// Returns whether the own server's lack of a record can mean that it has ended.
+    func canEndUnseen(_ entry: LedgerEntry, _ evidence: Evidence) -> Bool
+
+    /// Returns whether the setting `restore` covers a record.
+    func isRestorable(_ entry: LedgerEntry, _ evidence: Evidence) -> Bool
+
+    /// Returns whether writing an entry takes something out of service.
+    func takesAway(_ entry: LedgerEntry, _ ledger: Ledger) -> Bool
+
+    /// Returns whether the servers' packets about a change can interfere with another entry of its group.
+    func collides(_ change: LedgerEntry, with other: LedgerEntry) -> Bool
+}
+
+extension RecordVersion.Kind {
+    var policy: any RecordPolicy {
+        switch self {
+        case .contact: ContactPolicy()
+        case .dialog: CallPolicy()
+        case .gateway: GatewayPolicy()
+        }
+    }
+}

@@ -1,0 +1,51 @@
+/// Decides when an agent takes a snapshot of its server, and of which kinds.
+///
+/// A snapshot judges only the changes before its *horizon*, a second before its start. Later ones may have been on their way.
+struct SnapshotSchedule: Sendable {
+    typealias Kind = RecordVersion.Kind
+
+    /// For each kind, the earliest and the latest horizon that was asked for.
+    private var due: [Kind: ClosedRange<ClusterTime>] = [:]
+    private var pausedUntil = Uptime.distantPast
+    /// The number of snapshots in a row that have failed.
+    private var failures = 0
+
+    func isSettled(_ kinds: [Kind]) -> Bool { kinds.allSatisfy { due[$0] == nil } }
+
+    /// Returns a kind whose snapshot has been due for more than a minute.
+    func overdue(among kinds: [Kind], at now: ClusterTime) -> Kind? {
+        kinds.first { now - (due[$0]?.lowerBound ?? now) > 60_000 }
+    }
+
+    /// Asks for a snapshot that begins from now on.
+    mutating func request(_ kinds: [Kind] = Kind.allCases, at now: ClusterTime) {
+        requestSettled(kinds, after: now - LedgerEntry.tolerance)
+    }
+
+    /// Asks for a snapshot that can judge the changes up to a time.
+    mutating func requestSettled(_ kinds: [Kind] = Kind.allCases, after time: ClusterTime) {
+        for kind in kinds {
+            let known = due[kind] ?? time...time
+            due[kind] = min(known.lowerBound, time)...max(known.upperBound, time)
+        }
+    }
+
+    /// Returns the kinds to read now.
+    func dueKinds(among kinds: [Kind], _ clock: ClusterClock) -> [Kind] {
+        guard clock.uptime >= pausedUntil else { return [] }
+        return kinds.filter { due[$0].map { $0.lowerBound < clock.now - LedgerEntry.tolerance } == true }
+    }
+
+    /// - Parameters:
+    ///   - horizon: nil if the snapshot has failed.
+    ///   - cost: the milliseconds for which it kept the server busy.
+    mutating func noteEnd(of kinds: [Kind], horizon: ClusterTime?, cost: Int64, at uptime: Uptime) {
+        failures = horizon == nil ? failures + 1 : 0
+        // Snapshots may take a third of the server's time.
+        pausedUntil = uptime + max(2 * cost, 500 << min(max(failures - 3, 0), 9))
+        guard let horizon else { return }
+        for kind in kinds {
+            due[kind] = due[kind].flatMap { $0.upperBound < horizon ? nil : $0.upperBound...$0.upperBound }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+import BINHealing
+
+// The typed reasons of healing in words.
+
+extension HealingStatus.Obstacle {
+    /// A phrase after "because".
+    var phrase: String {
+        switch self {
+        case .full: "the servers have more records than its log can hold"
+        case .deaf: "the agent gets no changes from its server"
+        case .midRegistrar: "the servers use mid_registrar, which could pass a repair on to the main registrar"
+        case .possibleFederation:
+            "the server has a SIP address, and has sent no change of contacts yet: the contacts of a federation cannot be healed"
+        case .unloggedPeer(let node, let cause): "the changes of node \(node) are not logged: \(cause)"
+        }
+    }
+}
+
+extension HealingStatus.Doubt {
+    fileprivate static let resuming = "'opensips-bin agent resume' lets it go on"
+
+    /// A phrase after "because".
+    var phrase: String {
+        switch self {
+        case .removalLimit(let kind, let share):
+            "it has stopped rather than remove more than \(share) % of the \(kind)s; \(Self.resuming)"
+        case .unread: "the agent has not read its server since its start or a gap in a log"
+        case .unsynced(let kind): "the server waits for a sync of its \(kind)s, so the agent cannot check them"
+        case .unconfirmed(let kind):
+            "for more than a minute, no sync has shown that the \(kind)s of the server are right"
+        }
+    }
+}
+
+extension HealingStatus {
+    /// Why another server stays different, as a phrase after "because".
+    var stopOfPeer: String? {
+        stoppedPeer.map {
+            "the agent of node \($0) has stopped at its limit of removals; on that host, \(Doubt.resuming)"
+        }
+    }
+}
+
+extension Justification {
+    /// The name in JSON, and the node that it refers to.
+    var parts: (name: String, node: Int32?) {
+        switch self {
+        case .held(let node): ("held", node)
+        case .completeLogs: ("complete-logs", nil)
+        case .loggedEnd: ("logged-end", nil)
+        case .restore: ("restore", nil)
+        case .order(let node): ("operator", node)
+        case .missedPacket: ("missed-packet", nil)
+        }
+    }
+}
+
+extension Restraint {
+    /// A phrase after "because".
+    var phrase: String {
+        switch self {
+        case .awaitsSnapshot: "an agent must first read its server"
+        case .awaitsLog: "the record may have ended at a server whose log or records cannot be read"
+        case .awaitsSync: "the server must first end its own sync"
+        case .awaitsReplacement: "the newer contact of the phone cannot be written"
+        case .awaitsRetry: "the server has not taken the repair, which is tried again soon"
+        case .ownerLacks: "the owner of the call's sharing tag lacks the call, and may have refused its BYE"
+        case .noHolder: "no running server has the state in the log"
+        case .mayHaveEnded: "another server lacks the record, and no log tells whether it has ended"
+        case .timeout: "a server has removed the record while it was cut off, perhaps only because its pings failed"
+        case .operatorChange: "the state has changed without a packet, as by a reload or a command on a backup"
+        case .ambiguous: "a packet could hit another record, or replace a newer one"
+        case .refused: "the server has not taken three repairs; its own log may say why"
+        case .removalLimit: "too many records would be removed; \(HealingStatus.Doubt.resuming)"
+        }
+    }
+}

@@ -1,0 +1,130 @@
+import AgentProtocol
+import BINHealing
+import BINManagement
+import BINMember
+import BINMessages
+import BINWire
+import ManagementProtocol
+import NIOPosix
+
+/// Compares the snapshots of all servers with that of the one which an operator trusts (HE-42).
+final class OperatorRepair: Sendable {
+    typealias Kind = RecordVersion.Kind
+
+    private let place: HealingService.Place
+    private let own: OwnHost
+    private let others: OtherHosts
+    private let thread: HealerThread
+    /// The snapshot that another agent is fetching.
+    private let offered = SharedValue<(ticket: Int32, packets: [[UInt8]], usedAt: ContinuousClock.Instant)?>(nil)
+    private let isPlanning = SharedValue(false)
+
+    private static let byteLimit = 1 << 30
+    private static let timeout = Duration.seconds(120)
+
+    init(at place: HealingService.Place, _ own: OwnHost, _ others: OtherHosts, _ thread: HealerThread) {
+        self.place = place
+        self.own = own
+        self.others = others
+        self.thread = thread
+    }
+
+    /// Returns the plan, and the nodes that it leaves out. With `applies`, the agents begin to write it.
+    func plan(
+        trusting node: Int32, kinds: [Kind], applies: Bool, where isWanted: @escaping @Sendable (Repair.Subject) -> Bool
+    )
+        async throws -> (plan: TrustPlan, omissions: [String])
+    {
+        guard !isPlanning.act({ exchange(&$0, with: true) }) else { throw ServerFailure("another repair is running") }
+        defer { isPlanning.act { $0 = false } }
+        let (nodes, packets, ids, start) = try await act { [place] in
+            ($0.sources + [place.node], $0.packets, $0.ids, $1)
+        }
+        guard nodes.contains(node) else {
+            throw ServerFailure(
+                "node \(node) is none of the servers, which are \(nodes.sorted().map(String.init).listed)")
+        }
+        func records(of node: Int32) async throws -> ServerRecords {
+            let sync = try await node == place.node ? read(kinds) : fetch(kinds, of: node)
+            guard let records = try await NIOThreadPool.singleton.runIfActive({ ServerRecords(sync, packets, ids) })
+            else { throw ServerFailure("the records of node \(node) cannot be decoded") }
+            return records
+        }
+        var plan = TrustPlan(trusting: node, try await records(of: node), since: start)
+        var omissions: [String] = []
+        for other in nodes.sorted() where other != node {
+            do {
+                let theirs = try await records(of: other)
+                plan = try await NIOThreadPool.singleton.runIfActive { [plan] in
+                    var plan = plan
+                    plan.compare(theirs, of: other, where: isWanted)
+                    return plan
+                }
+            } catch let failure as ServerFailure {
+                omissions.append(failure.description)
+            }
+        }
+        // The logs then have the changes that were on their way during the snapshots.
+        try await Task.sleep(for: .seconds(1))
+        plan = try await act { [plan] healer, now in
+            var plan = plan
+            healer.review(&plan, applies: applies, at: now)
+            return plan
+        }
+        return (plan, omissions)
+    }
+
+    /// Calls `body` unless something keeps the healer from writing.
+    private func act<Value: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Value) async throws
+        -> Value
+    {
+        let result = try await thread.act { healer, now -> Result<Value, ServerFailure> in
+            guard let obstacle = healer.status.obstacle else { return .success(body(&healer, now)) }
+            return .failure(ServerFailure("the agents cannot repair at present, because \(obstacle.phrase)"))
+        }
+        return try (result ?? .failure(ServerFailure("the agent has just started"))).get()
+    }
+
+    private func read(_ kinds: [Kind]) async throws -> [[UInt8]] {
+        do { return try await place.snapshot(of: kinds, own) } catch  where !Task.isCancelled {
+            throw ServerFailure("the records of node \(place.node) cannot be read: \(error)")
+        }
+    }
+
+    private func fetch(_ kinds: [Kind], of node: Int32) async throws -> [[UInt8]] {
+        var request = SnapshotRequest(ticket: .random(in: 1 ... .max), kinds: kinds)
+        var packets: [[UInt8]] = []
+        var size = 0
+        let isInReach = try await act { healer, _ in !healer.unreadSources.contains(node) }
+        let deadline = ContinuousClock.now + Self.timeout * 2
+        while size < Self.byteLimit, request.offset < 1 << 20, .now < deadline {
+            let answer = await others.ask(
+                .askSnapshot(request), of: node, within: isInReach ? Self.timeout : .seconds(2))
+            guard case .snapshot(let part) = answer else {
+                let reason = if case .refusal(let reason) = answer { reason } else { "\(AgentFault.malformed)" }
+                throw ServerFailure("the records of node \(node) cannot be read: \(reason)")
+            }
+            guard request.take(part, into: &packets) else { return packets }
+            size += part.count + 64
+        }
+        throw ServerFailure("node \(node) has too many records to compare")
+    }
+
+    /// Answers the agent of a peer.
+    func answer(_ request: SnapshotRequest) async throws -> AgentMessage.Content {
+        if request.packet == 0, request.offset == 0 {
+            let packets = try await place.snapshot(of: request.kinds, own)
+            offered.act { $0 = (request.ticket, packets, .now) }
+        }
+        return offered.act { offer in
+            guard let packets = offer?.packets, offer?.ticket == request.ticket else {
+                return .refusal("another repair is running")
+            }
+            offer = request.packet < packets.count ? (request.ticket, packets, .now) : nil
+            return .snapshot(request.part(of: packets))
+        }
+    }
+
+    /// Frees a snapshot whose reader has given up.
+    func expire() { offered.act { if $0.map({ .now - $0.usedAt > .seconds(30) }) == true { $0 = nil } } }
+}

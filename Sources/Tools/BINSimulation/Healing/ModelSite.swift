@@ -1,0 +1,159 @@
+import BINMessages
+import BINWire
+
+/// The machines, the network and the addresses of a history. They are the same with and without agents. Times are milliseconds.
+struct ModelSite {
+    struct Fault {
+        enum Kind: CaseIterable {
+            /// The host loses its peers, or only its server does.
+            case partition, brokenLinks
+            /// The host loses its peers and the phones.
+            case unplugged
+            /// The operator moves the floating address, or a sharing tag.
+            case takeover
+            case crash, powerCut
+            /// The host boots with an earlier copy of the agent's log.
+            case oldDisk
+            case agentStop, agentCrash, agentPause
+            /// All servers stop. With SQL, the operator also empties the tables.
+            case fullStop
+        }
+
+        let kind: Kind
+        let host: Int
+        let period: Range<Int64>
+        /// The time after a cut at which TCP delivers the packets of the servers; nil if they are lost.
+        let retry: Int64?
+        /// The time after a cut at which the agents connect again.
+        let reconnect: Int64
+
+        var cuts: Bool { kind == .partition || kind == .brokenLinks || kind == .unplugged }
+        var endsHost: Bool { kind == .powerCut || kind == .oldDisk }
+        var endsAgent: Bool { endsHost || kind == .agentStop || kind == .agentCrash }
+
+        func endsServer(_ index: Int) -> Bool { kind == .fullStop || host == index && (kind == .crash || endsHost) }
+    }
+
+    enum Path {
+        case open, stalled, lost
+    }
+
+    let hosts: Range<Int>
+    /// Whether two servers share one floating address. Otherwise each has an address and a sharing tag of its own.
+    let isPair: Bool
+    let hasSQL: Bool
+    let faults: [Fault]
+    /// The errors of the wall clocks, in seconds.
+    let skews: [Int64]
+    private(set) var now: Int64 = 0
+    /// For each sharing tag, the host that gets the requests of its calls.
+    private(set) var serving: [Int]
+    /// The tags whose server was told in this step to take them.
+    private(set) var takenTags: [Int] = []
+    private(set) var startedAt: [Int64]
+    private var active: [Fault] = []
+    private var servedAt: [Int64]
+
+    static let step: Int64 = 250
+    static let faultyPeriod: Range<Int64> = 8000..<48_000
+
+    init(_ random: inout SeededRandom) {
+        isPair = random.happens(1, of: 2)
+        let count = isPair ? 2 : random.happens(1, of: 50) ? 8 : 2 + random.below(3)
+        hosts = 0..<count
+        hasSQL = random.happens(1, of: 4)
+        serving = isPair ? [0] : Array(hosts)
+        servedAt = serving.map { _ in 0 }
+        startedAt = hosts.map { _ in -1_000_000 }
+        let hasSkew = random.happens(1, of: 5)
+        skews = hosts.map { _ in hasSkew ? Int64(random.below(3000) - 1500) : 0 }
+        let cuts: [Fault.Kind] = [.partition, .partition, .brokenLinks]
+        let kinds = random.happens(1, of: 5) ? cuts : cuts + [.unplugged] + Fault.Kind.allCases
+        func time(below limit: Int64) -> Int64 { Int64(random.below(Int(limit / Self.step))) * Self.step }
+        faults = (0...random.below(5)).map { _ in
+            let start = Self.faultyPeriod.lowerBound + time(below: 36_000)
+            let end = min(start + 2000 + time(below: 16_000), Self.faultyPeriod.upperBound)
+            return Fault(
+                kind: kinds[random.below(kinds.count)], host: random.below(count), period: start..<end,
+                retry: random.happens(1, of: 2) ? time(below: 8000) : nil, reconnect: time(below: 2500))
+        }
+    }
+
+    static func tag(_ index: Int) -> String { "tag\(index)" }
+
+    func unixSeconds(at host: Int) -> Int64 { 1_800_000_000 + skews[host] + now / 1000 }
+
+    func has(_ host: Int, _ isMeant: (Fault) -> Bool) -> Bool { active.contains { $0.host == host && isMeant($0) } }
+
+    func isRunning(_ host: Int) -> Bool { !active.contains { $0.endsServer(host) } }
+
+    func isPlugged(_ host: Int) -> Bool { !has(host) { $0.kind == .unplugged } }
+
+    func isUsable(_ host: Int) -> Bool { isRunning(host) && isPlugged(host) && now - startedAt[host] >= 2000 }
+
+    func hasAddress(_ host: Int) -> Bool { !isPair || serving[0] == host }
+
+    var beginsFullStop: Bool { active.contains { $0.kind == .fullStop && $0.period.lowerBound == now } }
+
+    /// Returns what happens to a packet between two servers.
+    func path(_ one: Int, _ other: Int) -> Path {
+        var path = Path.open
+        for fault in faults where fault.cuts && (fault.host == one || fault.host == other) {
+            guard fault.period.lowerBound <= now, now < fault.period.upperBound + (fault.retry ?? 0) else { continue }
+            guard fault.retry != nil else { return .lost }
+            path = .stalled
+        }
+        return path
+    }
+
+    func linksAgents(_ one: Int, _ other: Int) -> Bool {
+        !faults.contains { fault in
+            fault.cuts && fault.kind != .brokenLinks && (fault.host == one || fault.host == other)
+                && fault.period.lowerBound <= now && now < fault.period.upperBound + fault.reconnect
+        }
+    }
+
+    /// Returns whether a present change of a server gets into a log that is never lost.
+    func keepsLog(of host: Int) -> Bool {
+        now > ModelAgents.start
+            && !faults.contains { fault in
+                fault.host == host && now <= fault.period.upperBound
+                    && (fault.kind == .oldDisk
+                        || fault.period.lowerBound <= now && (fault.endsAgent || fault.kind == .agentPause))
+            }
+    }
+
+    /// Returns whether the evidence of an end without a log lasts: a server that has seen it runs on, or the log has its gap.
+    func showsUnloggedEnd(at host: Int) -> Bool {
+        let coming = faults.filter { $0.period.upperBound >= now }
+        let isMarked = faults.allSatisfy { $0.host != host || $0.kind == .agentStop || $0.kind == .fullStop || $0.cuts }
+        return isMarked
+            || hosts.contains { other in
+                (other == host || path(host, other) == .open) && !coming.contains { $0.endsServer(other) }
+            }
+    }
+
+    mutating func advance() {
+        let stopped = hosts.filter { !isRunning($0) }
+        now += Self.step
+        active = faults.filter { $0.period.contains(now) }
+        for host in stopped { startedAt[host] = now }
+        takenTags = []
+        for tag in serving.indices {
+            let host = serving[tag]
+            if isUsable(host) {
+                if servedAt[tag] < startedAt[host] { takenTags.append(tag) }
+                servedAt[tag] = now
+            }
+            let isMoved = has(host) { $0.kind == .takeover && $0.period.lowerBound == now }
+            // A restarted server has its own tag by its configuration. Its calls return once the others can hear of that.
+            let returns = !isPair && host != tag && startedAt[tag] > 0 && isUsable(tag) && path(host, tag) == .open
+            guard returns || isMoved && (isPair || startedAt[tag] < 0) || now - servedAt[tag] > 1500,
+                let next = returns ? tag : hosts.first(where: { $0 != host && isUsable($0) })
+            else { continue }
+            serving[tag] = next
+            servedAt[tag] = now
+            takenTags.append(tag)
+        }
+    }
+}

@@ -1,0 +1,79 @@
+import BINHealing
+import BINMessages
+import BINSimulation
+import Testing
+
+@Suite struct RestoreTests {
+    /// Returns two servers with a phone over UDP, one over TCP, and a call.
+    private func populated(_ scope: RestoreScope = .contacts) -> Pair {
+        var pair = Pair(restore: scope)
+        var connected = Pair.contact("tcp")
+        connected.received = "sip:192.0.2.1:40000;Transport=TCP"
+        for contact in [Pair.contact("udp"), connected] { pair.register(contact, at: 0) }
+        pair.change(at: 0) { $0.invite(ModelCall("call")) }
+        pair.run(5)
+        return pair
+    }
+
+    private func restartAll(_ pair: inout Pair, meanwhile: (inout Pair) -> Void = { _ in }) {
+        pair.deaf = [0, 1]
+        pair.serversAreLinked = false
+        pair.run(2)
+        meanwhile(&pair)
+        pair.run(2)
+        pair.servers = [ModelServer(1), ModelServer(2)]
+        pair.starts = ["b", "b"]
+        pair.deaf = []
+        pair.serversAreLinked = pair.agentsAreLinked
+        pair.run(10)
+    }
+
+    @Test(arguments: RestoreScope.allCases, [false, true])
+    func `the setting decides what returns after a restart of all servers`(scope: RestoreScope, hasSQL: Bool) {
+        var pair = populated(scope)
+        for index in 0...1 { pair.traits[index].loadsContacts = hasSQL }
+        restartAll(&pair)
+        let phones = scope == .all ? ["tcp c 1", "udp c 1"] : scope == .contacts && !hasSQL ? ["udp c 1"] : []
+        #expect(pair.phones == [phones, phones] && pair.calls[0] == (scope == .all ? ["call"] : []))
+        #expect(pair.restraints == [[], []])
+    }
+
+    @Test func `nothing returns before the log of a peer that was still running is read`() {
+        var pair = populated()
+        restartAll(&pair) { $0.agentsAreLinked = false }
+        #expect(pair.phones == [[], []] && pair.restraints[0] == [.awaitsLog])
+        pair.link(true)
+        pair.run(10)
+        #expect(pair.phones == [["udp c 1"], ["udp c 1"]])
+    }
+
+    @Test func `the last running server gets its phones back alone`() {
+        var pair = populated()
+        pair.agents[1] = nil
+        pair.link(false)
+        pair.run(10)
+        let isRestored = pair.restartAgent(0) { restartAll(&$0) }
+        pair.run(10)
+        #expect(isRestored && pair.phones[0] == ["udp c 1"])
+    }
+
+    @Test func `nothing returns if an agent has stopped before its server`() {
+        var pair = populated()
+        pair.agents[0]?.noteExit()
+        let isRestored = pair.restartAgent(0) { restartAll(&$0) }
+        pair.run(10)
+        #expect(isRestored && pair.phones == [[], []])
+    }
+
+    @Test(arguments: [RestoreScope.contacts, .all])
+    func `one order starts the stopped cluster empty`(scope: RestoreScope) {
+        var pair = populated(scope)
+        var running = pair.agents[0]?.forget(at: pair.now)
+        #expect(running == 1)
+        restartAll(&pair) { pair in
+            let now = pair.now
+            running = pair.agents[0]?.forget(at: now)
+        }
+        #expect(running == nil && pair.repairs.isEmpty)
+    }
+}
