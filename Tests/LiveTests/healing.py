@@ -201,10 +201,10 @@ def the_operator_settles_what_no_log_explains(cluster):
     agent = ["--http", f"{address(1)}:5580"]
     wait("the agents heal", lambda: all(map(is_healing, NODES)), 60)
     wait("the difference is listed", lambda: "may-have-ended" in cluster.look("agent", "repairs", *agent), 30)
-    assert "--apply writes" in cluster.look("repair", "--trust", "2", *agent, status=3)
+    assert "--apply writes" in cluster.look("repair", "--right", "2", *agent, status=3)
     assert {"left", "gone"} <= first.users() - second.users()
-    cluster.look("repair", "--trust", "3", "--aor", "left", "--apply", *agent)
-    cluster.look("repair", "--trust", "2", "--kind", "contact", "--apply", *agent)
+    cluster.look("repair", "--right", "3", "--aor", "left", "--apply", *agent)
+    cluster.look("repair", "--right", "2", "--kind", "contact", "--apply", *agent)
     assert all(server.users() & {"left", "gone"} == {"left"} for server in cluster.servers)
     assert any(repair["justification"] == "operator" for repair in repairs(3)), repairs(3)
 

@@ -15,7 +15,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
             opensips-bin agent repairs --aor alice
 
             Asks the running agent, which keeps its latest 100,000 repairs. With 'heal: report', it has written none of them. The \
-            differences that it leaves alone at present follow, with the action leave. 'opensips-bin repair --trust' settles those.
+            differences that it leaves alone at present follow, with the action leave. 'opensips-bin repair --right' settles those.
 
             With --json each line is a repair, with time, node, action, reason, origin, written, kind, aor, contact, callid, name, \
             justification and witness. With --left or --held, the lines have restraint and explanation instead of the last two.
@@ -74,7 +74,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
         }
         if object["differs"] == .bool(true) {
             Terminal.complain(
-                "the servers differ; 'opensips-bin repair --trust NODE' lists all differences from one of them")
+                "the servers differ; 'opensips-bin repair --right NODE' lists all differences from one of them")
         }
         if !held, object["stopped"] == .bool(true) { Terminal.complain("--held lists the removals that wait") }
         if let reason = object["obstacle"]?.string {

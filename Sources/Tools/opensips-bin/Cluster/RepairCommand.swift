@@ -14,14 +14,14 @@ struct RepairCommand: Joining {
         commandName: "repair",
         abstract: "Settle the differences between servers that no agent heals.",
         discussion: """
-            opensips-bin repair --trust 1
-            opensips-bin repair --trust 1 --aor alice --apply
+            opensips-bin repair --right 1
+            opensips-bin repair --right 1 --aor alice --apply
             opensips-bin repair --id 10 --mi http://10.0.0.1:8888/mi --mi http://10.0.0.2:8888/mi --since 12:01 --apply
             opensips-bin repair --from 1=bin:10.0.0.1:5555 --from 2=bin:10.0.0.2:5555 --id 10 --listen bin:10.0.0.1:5599 --restarted none
 
             Prints what it would write. Only --apply writes that.
 
-            Beside agents that heal, --trust names the server that is right. The others get its contacts, calls and states of \
+            Beside agents that heal, --right names the server that is right. The others get its contacts, calls and states of \
             gateways, and lose the contacts and calls that it lacks.
 
             Without agents, the command joins the cluster and reads each server twice. It then \
@@ -80,7 +80,7 @@ struct RepairCommand: Joining {
         let joins = membership.id != nil || !membership.neighbours.isEmpty || servers.isRequested
         guard trust.node == nil || !joins && since == nil && restarted.isEmpty else {
             throw ValidationError(
-                "--trust asks the agents, so it takes none of --id, --from, --mi, --since and --restarted")
+                "--right asks the agents, so it takes none of --id, --from, --mi, --since and --restarted")
         }
         guard restarted == ["none"] || restarted.allSatisfy({ Int32($0) != nil }) else {
             throw ValidationError("--restarted takes the id of a server, or none")
@@ -96,7 +96,7 @@ struct RepairCommand: Joining {
         guard trust.node == nil else { return try await trust.run(applies: apply, file: membership.file, json: json) }
         guard try servers.isRequested || membership.provisioning().node != nil else {
             throw ValidationError(
-                "beside agents, name the server that is right with --trust; without agents, --id is needed: a node id for this command"
+                "beside agents, name the server that is right with --right; without agents, --id is needed: a node id for this command"
             )
         }
         if let split {

@@ -19,7 +19,7 @@ extension RecordVersion.Kind: ExpressibleByArgument {
 
 /// The options of `repair` beside agents, and the requests that follow from them.
 struct TrustArguments: ParsableArguments {
-    @Option(name: .customLong("trust"), help: "The id of the server that is right. The others get its records.")
+    @Option(name: .customLong("right"), help: "The id of the server that is right. The others get its records.")
     var node: Int32?
 
     @Option(help: "Repair only this kind of record.")
@@ -41,7 +41,7 @@ struct TrustArguments: ParsableArguments {
         guard aor == nil || callID == nil else { throw ValidationError("give either --aor or --call-id") }
         guard aor == nil || kind ?? .contact == .contact else { throw ValidationError("--aor names only contacts") }
         guard node != nil || kind == nil && aor ?? callID ?? tokenFile == nil && http == nil else {
-            throw ValidationError("name the server that is right with --trust")
+            throw ValidationError("name the server that is right with --right")
         }
     }
 

@@ -94,7 +94,7 @@ extension DiagnosticRule {
         let mending =
             cluster.isHealed
             ? "The agents heal what they can justify; 'opensips-bin agent repairs' on each host says what they leave. "
-                + "'opensips-bin repair --trust NODE' prints a plan for the rest. "
+                + "'opensips-bin repair --right NODE' prints a plan for the rest. "
             : "'opensips-bin repair' prints what is safe to mend; see its help. Agents with 'heal: on' prevent such differences. "
         return Finding(
             "different-data", hasMissing && !isAboutCalls ? .critical : .warning,
