@@ -425,7 +425,7 @@ package struct Healer: Sendable {
     }
 
     /// Leaves out of a plan what has changed since its snapshots began. With `applies`, it logs the rest for all agents.
-    package mutating func review(_ plan: inout TrustPlan, applies: Bool, at now: Instant) {
+    package mutating func review(_ plan: inout OperatorPlan, applies: Bool, at now: Instant) {
         advance(to: now)
         for entry in plan.entries(beside: ledger, evidence.clock) where applies {
             RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)

@@ -98,7 +98,7 @@ import Testing
         let before = pair
         let agent = try #require(pair.agents[0])
         let records = pair.servers.compactMap { $0.snapshot(of: Healer.Kind.allCases, for: agent) }
-        var plan = TrustPlan(trusting: Int32(trusted + 1), records[trusted], since: pair.now)
+        var plan = OperatorPlan(following: Int32(trusted + 1), records[trusted], since: pair.now)
         plan.compare(records[1 - trusted], of: Int32(2 - trusted)) { _ in true }
         pair.agents[0]?.review(&plan, applies: applies, at: before.now)
         pair.run(70)

@@ -44,6 +44,7 @@ private struct CommandDefinition: Decodable {
     private let silent = [
         "console", "convert", "record", "replay", "send lines", "send contact", "send profile", "send pipe",
         "failover move", "failover drain", "failover resume", "failover fence", "agent fence", "agent resume",
+        "agent forget",
     ]
 
     @Test func `every command that prints results has --json`() async throws {
@@ -59,7 +60,8 @@ private struct CommandDefinition: Decodable {
         var kinds: [String: String] = [:]
         for (command, arguments) in try await CommandDefinition.all() {
             for argument in arguments {
-                for name in argument.longNames {
+                // Both --restore bring back records that no server has. That of the mirror was released without a value.
+                for name in argument.longNames where (command, name) != ("mirror", "restore") {
                     let kind = "\(argument.kind) \(argument.valueName ?? "")"
                     #expect(kinds[name] == nil || kinds[name] == kind, "--\(name) of \(command)")
                     kinds[name] = kind

@@ -23,7 +23,7 @@ package enum Justification: Hashable, Sendable {
     /// The setting `restore` permits it.
     case restore
     /// The operator has named this node as right.
-    case order(trusting: Int32)
+    case order(following: Int32)
     /// The server has missed a packet of the cluster protocol. No record changes.
     case missedPacket
 }

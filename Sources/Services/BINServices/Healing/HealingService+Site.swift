@@ -17,7 +17,7 @@ extension HealingService {
         case list = "/v1/repairs"
         case resume = "/v1/repairs/resume"
         case forget = "/v1/repairs/forget"
-        case trust = "/v1/repairs/trust"
+        case plan = "/v1/repairs/plan"
     }
 
     func respond(_ request: HTTPRequest) async -> HTTPResponse {
@@ -35,7 +35,7 @@ extension HealingService {
             case .list: return try await list(subject, limit: request.value("limit"))
             case .resume: return try await resume()
             case .forget: return try await forget()
-            case .trust: return try await trust(subject, request)
+            case .plan: return try await plan(subject, request)
             }
         } catch let failure as ServerFailure {
             return .text(.conflict, failure.description)
@@ -96,7 +96,7 @@ extension HealingService {
         return Self.response(["unreached": .array(unread.map { .of($0) })])
     }
 
-    private func trust(_ subject: Timeline.Subject?, _ request: HTTPRequest) async throws -> HTTPResponse {
+    private func plan(_ subject: Timeline.Subject?, _ request: HTTPRequest) async throws -> HTTPResponse {
         let kinds = RecordVersion.Kind.allCases.filter { request.value("kind") ?? "\($0)" == "\($0)" }
         guard let node = request.value("node").flatMap({ Int32($0) }), !kinds.isEmpty else {
             return .text(.badRequest, "'node' is the id of a server, and 'kind' is contact, dialog or gateway")
@@ -107,7 +107,7 @@ extension HealingService {
         }
         guard let repair = operatorRepair.act({ $0 }) else { throw idle }
         let isWanted = RepairJournal.filter(for: subject)
-        let (plan, omissions) = try await repair.plan(trusting: node, kinds: kinds, applies: applies) {
+        let (plan, omissions) = try await repair.plan(following: node, kinds: kinds, applies: applies) {
             isWanted($0.aor, $0.callID)
         }
         return try await NIOThreadPool.searches.runIfActive {

@@ -7,7 +7,7 @@ import BINWire
 import ManagementProtocol
 import NIOPosix
 
-/// Compares the snapshots of all servers with that of the one which an operator trusts (HE-42).
+/// Compares the snapshots of all servers with that of the one that an operator has named as right (HE-42).
 final class OperatorRepair: Sendable {
     typealias Kind = RecordVersion.Kind
 
@@ -31,9 +31,9 @@ final class OperatorRepair: Sendable {
 
     /// Returns the plan, and the nodes that it leaves out. With `applies`, the agents begin to write it.
     func plan(
-        trusting node: Int32, kinds: [Kind], applies: Bool, where isWanted: @escaping @Sendable (Repair.Subject) -> Bool
+        following node: Int32, kinds: [Kind], applies: Bool, where isWanted: @escaping @Sendable (Repair.Subject) -> Bool
     )
-        async throws -> (plan: TrustPlan, omissions: [String])
+        async throws -> (plan: OperatorPlan, omissions: [String])
     {
         guard !isPlanning.act({ exchange(&$0, with: true) }) else { throw ServerFailure("another repair is running") }
         defer { isPlanning.act { $0 = false } }
@@ -50,7 +50,7 @@ final class OperatorRepair: Sendable {
             else { throw ServerFailure("the records of node \(node) cannot be decoded") }
             return records
         }
-        var plan = TrustPlan(trusting: node, try await records(of: node), since: start)
+        var plan = OperatorPlan(following: node, try await records(of: node), since: start)
         var omissions: [String] = []
         for other in nodes.sorted() where other != node {
             do {

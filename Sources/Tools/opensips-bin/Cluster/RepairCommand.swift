@@ -38,7 +38,7 @@ struct RepairCommand: Joining {
             Exit status: 0 no difference remains, 1 a server could not be asked, 2 wrong usage, 3 differences remain.
             """)
 
-    @OptionGroup(title: "Beside agents") var trust: TrustArguments
+    @OptionGroup(title: "Beside agents") var right: RightServerArguments
 
     @OptionGroup(title: "Running servers") var servers: ServerArguments
 
@@ -78,7 +78,7 @@ struct RepairCommand: Joining {
 
     func validate() throws {
         let joins = membership.id != nil || !membership.neighbours.isEmpty || servers.isRequested
-        guard trust.node == nil || !joins && since == nil && restarted.isEmpty else {
+        guard right.node == nil || !joins && since == nil && restarted.isEmpty else {
             throw ValidationError(
                 "--right asks the agents, so it takes none of --id, --from, --mi, --since and --restarted")
         }
@@ -93,7 +93,7 @@ struct RepairCommand: Joining {
     }
 
     func run() async throws {
-        guard trust.node == nil else { return try await trust.run(applies: apply, file: membership.file, json: json) }
+        guard right.node == nil else { return try await right.run(applies: apply, file: membership.file, json: json) }
         guard try servers.isRequested || membership.provisioning().node != nil else {
             throw ValidationError(
                 "beside agents, name the server that is right with --right; without agents, --id is needed: a node id for this command"

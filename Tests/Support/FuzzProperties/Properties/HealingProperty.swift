@@ -48,7 +48,7 @@ extension FuzzProperty {
                 healers[own].endReading(records, at: now)
                 guard amount.isMultiple(of: 2), let records, let empty = ServerRecords([], packets, healers[own].ids)
                 else { break }
-                var plan = TrustPlan(trusting: Int32(own + 1), amount < 8 ? records : empty, since: now)
+                var plan = OperatorPlan(following: Int32(own + 1), amount < 8 ? records : empty, since: now)
                 plan.compare(amount < 8 ? empty : records, of: Int32(other + 1)) { _ in true }
                 healers[own].review(&plan, applies: true, at: now)
             case 4:

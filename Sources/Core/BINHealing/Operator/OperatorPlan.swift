@@ -1,7 +1,7 @@
 package import BINMessages
 
 /// The repairs that make servers equal to the one that an operator has named as right (HE-42).
-package struct TrustPlan: Sendable {
+package struct OperatorPlan: Sendable {
     /// One record that differs.
     private struct Order {
         var entry: LedgerEntry
@@ -12,14 +12,14 @@ package struct TrustPlan: Sendable {
     package private(set) var skipped = 0
     private var orders: [RecordID: Order] = [:]
     private let node: Int32
-    private let trusted: ServerRecords
+    private let reference: ServerRecords
     private let start: Instant
 
     /// - Parameter start: a time before all snapshots.
-    package init(trusting node: Int32, _ records: ServerRecords, since start: Instant) {
+    package init(following node: Int32, _ records: ServerRecords, since start: Instant) {
         self.node = node
         self.start = start
-        trusted = records
+        reference = records
     }
 
     package var repairs: [(node: Int32, repair: Repair)] {
@@ -35,9 +35,9 @@ package struct TrustPlan: Sendable {
 
     /// Adds the differences of one more server.
     package mutating func compare(_ records: ServerRecords, of other: Int32, where isWanted: (Repair.Subject) -> Bool) {
-        let packets = trusted.packets
-        for id in trusted.allIDs + records.allIDs.filter({ !trusted.has($0) }) {
-            let right = trusted[id]
+        let packets = reference.packets
+        for id in reference.allIDs + records.allIDs.filter({ !reference.has($0) }) {
+            let right = reference[id]
             let held = records[id]
             guard let version = right ?? held, !version.hasExpired(at: start.unixSeconds) else { continue }
             if let right, let held {
@@ -52,7 +52,7 @@ package struct TrustPlan: Sendable {
             order.entry.highestSequence = max(order.entry.highestSequence, held?.sequence ?? 0)
             order.entry.highestModified = max(order.entry.highestModified, held?.modified ?? 0)
             var repair = packets.repair(of: order.entry, right == nil ? .stale : held == nil ? .missing : .outdated)
-            repair.justification = .order(trusting: node)
+            repair.justification = .order(following: node)
             order.repairs.append((other, repair))
             orders[id] = order
         }

@@ -18,7 +18,7 @@ extension RecordVersion.Kind: ExpressibleByArgument {
 }
 
 /// The options of `repair` beside agents, and the requests that follow from them.
-struct TrustArguments: ParsableArguments {
+struct RightServerArguments: ParsableArguments {
     @Option(name: .customLong("right"), help: "The id of the server that is right. The others get its records.")
     var node: Int32?
 
@@ -60,8 +60,10 @@ struct TrustArguments: ParsableArguments {
             rest = try await self.plan(state, applies: false)
         }
         let unwritten = Set((rest["repairs"]?.array ?? []).map(\.text))
+        // A repair is also missing from the second plan if that has left out its server.
+        let isChecked = rest["notChecked"]?.text == plan["notChecked"]?.text
         let lines = (plan["repairs"]?.array ?? []).map { line -> JSONValue in
-            guard !unwritten.contains(line.text), case .object(let members) = line else { return line }
+            guard isChecked, !unwritten.contains(line.text), case .object(let members) = line else { return line }
             return .object(members.map { ($0.name, $0.name == "written" ? .bool(true) : $0.value) })
         }
         RepairCommand.print(lines, json: json)
@@ -75,6 +77,8 @@ struct TrustArguments: ParsableArguments {
             Terminal.complain(
                 "\(count.counted("repair")) ordered, but \(remaining) not written; "
                     + "'opensips-bin agent repairs' on the host of that server says why")
+        } else if !isChecked {
+            Terminal.complain("\(count.counted("repair")) ordered, but the result could not be checked")
         } else {
             Terminal.complain(RepairCommand.summary(of: count, areWritten: applies))
         }
@@ -87,6 +91,6 @@ struct TrustArguments: ParsableArguments {
             ("node", node.map(String.init)), ("kind", aor == nil ? kind.map { "\($0)" } : "contact"), ("aor", aor),
             ("callid", callID), ("apply", "\(applies)"),
         ]
-        return try await agent.object(.POST, "/v1/repairs/trust", query, within: .seconds(600))
+        return try await agent.object(.POST, "/v1/repairs/plan", query, within: .seconds(600))
     }
 }
