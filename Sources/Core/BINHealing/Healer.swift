@@ -252,7 +252,7 @@ package struct Healer: Sendable {
 
     // MARK: Snapshots
 
-    /// Returns the kinds to read from the server now. Unless there are none, call ``endReading(_:at:)`` afterwards.
+    /// Returns the kinds to read from the server now. If there are some, call ``endReading(_:at:)`` afterwards.
     package mutating func beginReading(at now: Instant) -> [Kind] {
         advance(to: now)
         guard reconciler == nil, evidence.own.isListening, !evidence.clock.isPaused, evidence.unheardPeer == nil,
@@ -370,9 +370,9 @@ package struct Healer: Sendable {
         }
         if evidence.registrar.isMidRegistrar { agenda.queue = RepairQueue() }
         var written = repairs.compactMap(\.self)
-        guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime) else {
-            return written
-        }
+        guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime),
+            !evidence.peers.hasOverduePage(at: uptime)
+        else { return written }
         written += contests.repairs(evidence)
         // A server that counts as synced becomes a donor, so it must have got all records that it can get.
         for kind in kinds where evidence.syncs.unfinished[kind] != nil && agenda.queue.hasRestored(kind) {
@@ -424,7 +424,7 @@ package struct Healer: Sendable {
         return nil
     }
 
-    /// Leaves out of a plan what has changed since its snapshots began. With `applies`, it logs the rest for all agents.
+    /// Drops the records of a plan that have changed since its snapshots began. With `applies`, it logs the others for all agents.
     package mutating func review(_ plan: inout OperatorPlan, applies: Bool, at now: Instant) {
         advance(to: now)
         for entry in plan.entries(beside: ledger, evidence.clock) where applies {

@@ -87,6 +87,8 @@ import LibC
         print("\(runs) runs, \(broken) broke a rule, \(results.count { !$1.mishaps.isEmpty }) had a mishap")
         let wrong = results.map(\.1.wrong).reduce((0, 0)) { ($0.0 + $1.withAgents, $0.1 + $1.alone) }
         print("wrong records: \(wrong.0) with agents, \(wrong.1) without")
+        let harmed = results.map(\.1.harmedCalls).reduce((0, 0)) { ($0.0 + $1.withAgents, $0.1 + $1.alone) }
+        print("calls that were hung up, billed by a timer or refused: \(harmed.0) with agents, \(harmed.1) without")
         if broken > 0, !hidesEnds { exit(1) }
     }
 

@@ -88,7 +88,7 @@ struct Evidence: Sendable {
         return check
     }
 
-    /// Returns whether a snapshot is due that may contradict what was true at a time.
+    /// Returns whether a snapshot is due that may contradict an entry which was confirmed at `time`.
     func isPending(_ check: SnapshotCheck?, since time: ClusterTime = 0) -> Bool {
         check.map { max($0.time, time) < max($0.needed, gaps.latest) } == true
     }

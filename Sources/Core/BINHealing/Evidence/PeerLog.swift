@@ -18,6 +18,8 @@ struct PeerLog: Sendable {
     /// The latest time at which its server certainly worked on while its log was not current.
     private var unheardUntil: ClusterTime = 0
     private var wasCurrent = false
+    /// The time by which its next page should have arrived.
+    private var nextPageDue = Uptime.distantPast
 
     init(reachedUntil: ClusterTime) { self.reachedUntil = reachedUntil }
 
@@ -26,6 +28,9 @@ struct PeerLog: Sendable {
 
     /// Returns whether the log is read, and gets the changes of its server.
     func isCurrent(at uptime: Uptime) -> Bool { page?.isListening == true && isRead(at: uptime) }
+
+    /// Returns whether its server can change records here while its agent, which may have ended, is late with a page.
+    func isOverdue(at uptime: Uptime) -> Bool { link.delivers && uptime >= nextPageDue }
 
     /// Returns whether the link between the servers is not direct at one of its ends.
     func hasBrokenLink(at uptime: Uptime) -> Bool {
@@ -64,6 +69,7 @@ struct PeerLog: Sendable {
     mutating func take(_ new: LedgerPage, askedAt: Uptime, _ clock: ClusterClock) -> LogGaps {
         wasCurrent = isCurrent(at: clock.uptime)
         let former = exchange(&page, with: new)
+        nextPageDue = clock.uptime + (Periods.betweenPages + (clock.uptime - askedAt))
         page?.entries = []
         page?.announcements = []
         page?.counts = []
@@ -72,9 +78,9 @@ struct PeerLog: Sendable {
         failure = new.isListening ? delay : "its agent gets no changes from it"
         noteFreshness(clock)
         var gaps = new.testimony?.gaps ?? LogGaps()
-        // Late packets can have changes from a gap, whose effect then shows only now.
+        // Late packets can have changes from a gap, whose effect then shows only now. An outage is noticed late.
         if let former, former.link.drains != new.link.drains || former.run != new.run && former.link.holdsPackets,
-            min(gaps.blind, new.now - new.listenedFor) > new.testimony?.outage?.lowerBound ?? .max
+            min(gaps.blind, new.now - new.listenedFor) + Periods.transit > new.testimony?.outage?.lowerBound ?? .max
         {
             gaps.latest = clock.now + 1
         }

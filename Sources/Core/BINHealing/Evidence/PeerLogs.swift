@@ -30,6 +30,8 @@ struct PeerLogs: Sendable {
         all.values.contains { $0.isCurrent(at: uptime) && $0.readUntil?.milliseconds ?? 0 <= heard.rewoundAt }
     }
 
+    func hasOverduePage(at uptime: Uptime) -> Bool { all.values.contains { $0.isOverdue(at: uptime) } }
+
     /// Takes the present links, and returns whether one has changed.
     mutating func note(_ links: [Int32: ServerLink], _ clock: ClusterClock) -> Bool {
         for node in all.keys.filter({ links[$0] == nil }) { all[node] = nil }

@@ -20,6 +20,8 @@ package typealias ClusterTime = Int64
 
 /// The durations that several parts of healing share, in milliseconds.
 enum Periods {
+    /// An agent asks for the next page within this time.
+    static let betweenPages: Int64 = 250
     /// A peer's log is stale after this time without a complete reply.
     static let staleLog: Int64 = 3000
     /// Packets about a change may be on their way for this time, and a broken link may look intact for as long.

@@ -77,7 +77,7 @@ struct WriteGate {
     }
 
     private var justification: Justification? {
-        // No gap can undo the end of a version, and the packet removes no later one.
+        // No gap can undo the end of a version, and the packet removes no version that the logs lack.
         guard entry.state == .live else { return entry.isFound ? .held(by: entry.origin) : .loggedEnd }
         // The peers know nothing of a found record. It stands in for their copy only if their sync has failed.
         if !entry.isFound || evidence.syncs.unfinished[kind] != nil,

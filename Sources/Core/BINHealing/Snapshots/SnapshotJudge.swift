@@ -120,6 +120,8 @@ struct SnapshotJudge {
             // A logged end may be the later change.
             if let known, known.state != .live, known.time >= gap.time { entry.state = .abandoned }
         }
+        // Nothing tells whether this version is later than the logged end, so it must not be written back.
+        if entry.isFound, let known, !known.isFound, known.state == .removed { return nil }
         entry.highestSequence = max(entry.highestSequence, known?.highestSequence ?? 0)
         entry.highestModified = max(entry.highestModified, known?.highestModified ?? 0)
         ledger.put(entry)

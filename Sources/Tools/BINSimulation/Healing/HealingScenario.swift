@@ -11,6 +11,8 @@ package struct HealingScenario: Sendable {
         package var mishaps: [String] = []
         /// The numbers of wrong records at the end, summed over the servers.
         package var wrong = (withAgents: 0, alone: 0)
+        /// The numbers of calls that were hung up, billed by a timer, or refused.
+        package var harmedCalls = (withAgents: 0, alone: 0)
         /// The faults, deeds, repairs and changes of records, if ``tellsStory`` is set.
         package var story: [String] = []
     }
@@ -81,6 +83,7 @@ package struct HealingScenario: Sendable {
         _ healed: ModelCluster, beside control: ModelCluster, _ users: ModelUsers, _ site: ModelSite,
         _ miswritten: Set<ModelUsers.Subject>, into result: inout Result
     ) {
+        result.harmedCalls = (healed.effects.count, control.effects.count)
         let hasOnlyCuts = site.faults.allSatisfy { $0.kind == .partition || $0.kind == .brokenLinks }
         for subject in users.subjects {
             var harms: [String] = []

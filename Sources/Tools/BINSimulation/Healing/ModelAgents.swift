@@ -57,6 +57,8 @@ struct ModelAgents {
             hosts[host].links = cluster.links(of: host)
             hosts[host].tags = cluster.servers[host].tags
         }
+        // Packets wait only for a process that has joined its server.
+        if hosts[host].healer == nil, isPaused(host, site) { cluster.outboxes[host] = [] }
         guard !isPaused(host, site), var healer = hosts[host].healer.take() ?? start(host, site) else { return [] }
         let now = instant(of: host, site)
         observe(host, &healer, &cluster, site)

@@ -1,7 +1,7 @@
 import BINHealing
 import BINMessages
 
-/// The servers of a ``ModelSite`` with their connections, syncs and timers, and what they do to callers.
+/// The servers of a ``ModelSite`` with their connections, syncs and timers, and their effects on calls.
 struct ModelCluster {
     /// The experience of the parties of one call.
     struct Effects {
