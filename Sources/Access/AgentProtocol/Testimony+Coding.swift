@@ -14,7 +14,7 @@ extension Testimony {
         return [
             "gap": .of(gaps.latest), "blind": .of(gaps.blind), "checks": .array(checks), "tenures": .array(tenures),
             "addresses": hasAddresses.map { .bool($0) } ?? .null, "age": .of(serverAge),
-            "outage": outage.map(Self.json) ?? .null,
+            "outage": outage.map(Self.json) ?? .null, "writes": .bool(writes),
         ]
     }
 
@@ -22,6 +22,7 @@ extension Testimony {
         self.init()
         gaps = LogGaps(latest: try Self.time(object["gap"]), blind: try Self.time(object["blind"]))
         serverAge = try Self.time(object["age"])
+        writes = object["writes"] != .bool(false)
         if case .bool(let value)? = object["addresses"] { hasAddresses = value }
         if let value = object["outage"], value != .null { outage = try Self.period(value) }
         for row in try Self.rows(object["tenures"], width: 2, limit: LedgerPage.tagLimit) {

@@ -57,6 +57,10 @@ package struct Healer: Sendable {
     package var sources: [Int32] { evidence.peers.all.keys.sorted() }
     /// The nodes whose logs cannot be read at present.
     package var unreadSources: [Int32] { sources.filter { evidence.peers[$0]?.isRead(at: uptime) != true } }
+    /// A node whose server is known to run.
+    package var runningNode: Int32? { evidence.own.isListening ? evidence.node : evidence.firstPage { _, _ in true } }
+    /// A node whose agent writes no repairs.
+    package var reportingPeer: Int32? { evidence.firstPage { $1.testimony?.writes == false } }
     /// Whether the agents of all other nodes have given their logs at some time.
     package var knowsAllPeers: Bool { evidence.peers.knewAll }
     /// Whether the connection of a peer can deliver old packets at any moment.
@@ -116,9 +120,9 @@ package struct Healer: Sendable {
         let id = ids.id(of: version.key)
         let known = ledger.outline(of: id)
         let sent = evidence.clock.sendingTime(of: version)
-        var entry = LedgerEntry(
-            version, origin: evidence.node, time: sent.lowerBound, slack: sent.upperBound - sent.lowerBound)
+        var entry = LedgerEntry(version, origin: evidence.node, time: sent.lowerBound)
         if let known, known.origin == evidence.node { entry.time = max(entry.time, known.time + 1) }
+        entry.slack = sent.count > 1 ? max(sent.upperBound - entry.time, 1) : 0
         entry.isFound = version.packet.count > LedgerEntry.packetLimit || !isWhole && known?.isFound == true
         if version.isRemoval {
             guard let judged = removals.entry(for: entry, ledger, evidence) else { return }
@@ -399,7 +403,8 @@ package struct Healer: Sendable {
         var found: [(Repair, Restraint)] = []
         for (id, held) in agenda.queue.held where found.count < limit {
             guard let entry = ledger[id], !entry.version.hasExpired(at: evidence.clock.unixSeconds) else { continue }
-            let repair = packets.repair(of: entry, held.item.reason)
+            let isDisputed = entry.state == .abandoned && held.item.reason == .stale
+            let repair = packets.repair(of: entry, isDisputed ? .disputed : held.item.reason)
             if isWanted(repair.subject, held.restraint) { found.append((repair, held.restraint)) }
         }
         return found
@@ -417,11 +422,8 @@ package struct Healer: Sendable {
     /// Keeps all agents from restoring the present records. Returns a node whose server still runs instead, if there is one.
     package mutating func forget(at now: Instant) -> Int32? {
         advance(to: now)
-        if let running = evidence.own.isListening ? evidence.node : evidence.firstPage(where: { _, _ in true }) {
-            return running
-        }
-        evidence.gaps.merge(LogGaps(blind: evidence.now + 1))
-        return nil
+        if runningNode == nil { evidence.gaps.merge(LogGaps(blind: evidence.now + 1)) }
+        return runningNode
     }
 
     /// Drops the records of a plan that have changed since its snapshots began. With `applies`, it logs the others for all agents.

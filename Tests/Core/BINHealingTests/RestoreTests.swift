@@ -21,7 +21,9 @@ import Testing
         pair.run(2)
         meanwhile(&pair)
         pair.run(2)
+        let tags = pair.servers[0].tags
         pair.servers = [ModelServer(1), ModelServer(2)]
+        pair.servers[0].tags = tags
         pair.starts = ["b", "b"]
         pair.deaf = []
         pair.serversAreLinked = pair.agentsAreLinked
@@ -45,6 +47,30 @@ import Testing
         pair.link(true)
         pair.run(10)
         #expect(pair.phones == [["udp c 1"], ["udp c 1"]])
+    }
+
+    @Test func `the repair of an operator does not outlast a restart`() throws {
+        var pair = populated(.none)
+        _ = pair.servers[0].register(Pair.contact("unlogged"))
+        let agent = try #require(pair.agents[0])
+        let records = pair.servers.compactMap { $0.snapshot(of: [.contact], for: agent) }
+        let now = pair.now
+        var plan = OperatorPlan(following: 1, records[0], since: now)
+        plan.compare(records[1], of: 2) { _ in true }
+        pair.agents[0]?.review(&plan, applies: true, at: now)
+        pair.run(5)
+        #expect(pair.phones[1].contains("unlogged c 1"))
+        restartAll(&pair)
+        #expect(pair.phones == [[], []])
+    }
+
+    @Test func `a call that no server has after a restart is no difference`() {
+        var pair = populated()
+        pair.servers[0].tags = ["vip"]
+        pair.change(at: 0) { $0.invite(ModelCall("tagged", tag: "vip")) }
+        pair.run(10)
+        restartAll(&pair)
+        #expect(pair.calls == [[], []] && pair.restraints == [[], []])
     }
 
     @Test func `the last running server gets its phones back alone`() {

@@ -48,7 +48,9 @@
             let repairs = healer.repairs(limit: 100, at: now)
             #expect(
                 repairs.count { $0.subject.kind == .contact } == 5 && repairs.count { $0.subject.kind == .dialog } == 3)
-            #expect(repairs.allSatisfy { $0.reason == .restored && $0.packets.count == 1 })
+            #expect(repairs.allSatisfy { $0.reason == .restored })
+            // One insert comes with the delete of the contact that it has replaced.
+            #expect(repairs.map(\.packets.count).sorted() == [1, 1, 1, 1, 1, 1, 1, 2])
         }
 
         @Test(arguments: [

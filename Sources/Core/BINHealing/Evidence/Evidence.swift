@@ -115,6 +115,11 @@ struct Evidence: Sendable {
     /// Returns whether a change is so recent that the packets of the servers could still be on their way.
     func isFresh(_ entry: LedgerEntry) -> Bool { !entry.isFound && now - entry.time < Periods.transit }
 
+    /// Returns whether an operator's order justifies an entry. After a minute or a gap, it is an entry like any other.
+    func isOrder(_ entry: LedgerEntry) -> Bool {
+        entry.isOrdered && now - entry.time < 60_000 && gaps.latest <= entry.time
+    }
+
     /// Returns whether the running server of a peer holds a live entry.
     func isHeld(_ entry: LedgerEntry, by peer: Int32, _ page: LedgerPage) -> Bool {
         let check = page.check(of: entry.version.kind)

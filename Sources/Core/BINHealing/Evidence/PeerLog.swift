@@ -29,8 +29,8 @@ struct PeerLog: Sendable {
     /// Returns whether the log is read, and gets the changes of its server.
     func isCurrent(at uptime: Uptime) -> Bool { page?.isListening == true && isRead(at: uptime) }
 
-    /// Returns whether its server can change records here while its agent, which may have ended, is late with a page.
-    func isOverdue(at uptime: Uptime) -> Bool { link.delivers && uptime >= nextPageDue }
+    /// Returns whether the next page is late. The agent may have ended, while its server still changes records.
+    func isOverdue(at uptime: Uptime) -> Bool { isCurrent(at: uptime) && uptime >= nextPageDue }
 
     /// Returns whether the link between the servers is not direct at one of its ends.
     func hasBrokenLink(at uptime: Uptime) -> Bool {

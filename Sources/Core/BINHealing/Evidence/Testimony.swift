@@ -10,6 +10,8 @@ package struct Testimony: Hashable, Sendable {
     package var hasAddresses: Bool?
     /// The milliseconds since the start of the server; 0 if they are unknown.
     package var serverAge: Int64 = 0
+    /// Whether the agent writes its repairs. Otherwise it only reports them.
+    package var writes = true
     /// The latest period in which no packet of the server got to the server of the reader.
     package var outage: ClosedRange<ClusterTime>?
 
@@ -44,6 +46,13 @@ extension LedgerPage {
     /// Returns whether a sharing tag is active on the server.
     func owns(_ tag: String) -> Bool {
         testimony.map { $0.tenures[tag]?.upperBound == now } ?? (tags.contains(tag) || takenTags[tag] != nil)
+    }
+
+    /// Returns whether the log has all calls of a sharing tag, and the server has neither started nor taken it within a duration.
+    func hasLoggedCalls(of tag: String, for duration: Int64) -> Bool {
+        guard tags.contains(tag), let testimony, let tenure = testimony.tenures[tag] else { return false }
+        // The tenure of a tag that is older than the agent begins when that first asks.
+        return testimony.serverAge > duration && now - tenure.lowerBound > min(duration, listenedFor - Periods.transit)
     }
 
     /// Returns nil if the server gives no snapshots of a kind. An agent without testimony tells only whether one is due.

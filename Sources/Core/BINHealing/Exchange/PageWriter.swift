@@ -54,6 +54,7 @@ struct PageWriter: Sendable {
 
     private func testimony(for reader: Int32, _ evidence: Evidence) -> Testimony {
         var testimony = Testimony()
+        testimony.writes = evidence.settings.writes
         testimony.gaps = evidence.gaps
         testimony.hasAddresses = evidence.traits.hasAddresses
         testimony.serverAge = evidence.own.serverAge(evidence.clock) ?? 0

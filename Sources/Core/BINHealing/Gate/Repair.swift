@@ -24,6 +24,8 @@ package struct Repair: Hashable, Sendable {
         case stuck
         /// The operator has named another server as right.
         case ordered
+        /// The server has a record that another one lacks, and either may be right. Such a record is never written.
+        case disputed
     }
 
     package enum Action: String, Sendable {

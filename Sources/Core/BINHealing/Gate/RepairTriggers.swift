@@ -25,7 +25,7 @@ struct RepairTriggers: Sendable {
         for id in changed where agenda.queue.release(id)?.isShown == true {
             agenda.snapshots.requestSettled([kind], after: evidence.now)
         }
-        if entry.isOrder(at: evidence.now), entry.origin != evidence.node {
+        if evidence.isOrder(entry), entry.origin != evidence.node {
             agenda.queue.add(changed[0], .init(kind, .ordered, removesFirst: true), at: uptime)
             return agenda.snapshots.requestSettled([kind], after: evidence.now)
         }

@@ -38,12 +38,7 @@ struct RepairWriter: Sendable {
         guard var entry = ledger[id],
             entry.state == .removed || !entry.version.hasExpired(at: evidence.clock.unixSeconds)
         else { return nil }
-        // The servers have passed this removal on themselves, and only a repair of that moment has undone it.
-        if entry.isTimeout, !item.isShown, evidence.isFresh(entry), entry.isOvertaken,
-            evidence.peers[entry.origin]?.link.delivers != false
-        {
-            entry.state = .removed
-        }
+        if !item.isShown, Self.hasUndoneRemoval(entry, ledger, evidence) { entry.state = .removed }
         switch WriteGate(entry, item, ledger, evidence).verdict {
         case .leave(let restraint):
             // All servers have answered, and none has the record. So they do not differ.
@@ -84,9 +79,18 @@ struct RepairWriter: Sendable {
         if item.isShown { agenda.snapshots.request([item.kind], at: evidence.now) }
     }
 
+    /// Returns whether a doubtful removal has reached the server by itself, and only a repair of that moment has undone it.
+    private static func hasUndoneRemoval(_ entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
+        guard entry.state == .abandoned, evidence.isFresh(entry), entry.isOvertaken else { return false }
+        let twin = ledger.twins(of: entry.version).first { $0.state != .live && abs($0.time - entry.time) <= 1 }
+        guard let removal = entry.isTimeout ? entry : twin else { return false }
+        guard let peer = evidence.peers[removal.origin], let outage = peer.latestOutage else { return true }
+        return peer.link.delivers && evidence.clock.time(of: outage.upperBound) < entry.time + LedgerEntry.tolerance
+    }
+
     /// Returns whether a write takes a record out of service that the server probably has, and that the operator has not named.
     private static func isLimited(_ entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
-        entry.isMissing && !entry.isOrder(at: evidence.now) && entry.version.kind.policy.takesAway(entry, ledger)
+        entry.isMissing && !evidence.isOrder(entry) && entry.version.kind.policy.takesAway(entry, ledger)
     }
 
     private mutating func allows(_ count: Int, _ kind: Kind, _ ledger: Ledger, _ evidence: Evidence) -> Bool {

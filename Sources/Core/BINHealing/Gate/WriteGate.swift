@@ -34,8 +34,10 @@ struct WriteGate {
                 ? .leave(.noHolder) : .write(.held(by: evidence.node), packets: packets)
         }
         if let restraint = obstacleOfServer { return .leave(restraint) }
-        if entry.isOrder(at: evidence.now) { return .write(.order(following: entry.origin), packets: packets) }
-        if let restraint = doubt ?? policy.objection(to: entry, cause, ledger, evidence) { return .leave(restraint) }
+        if evidence.isOrder(entry) { return .write(.order(following: entry.origin), packets: packets) }
+        if let restraint = doubt ?? policy.objection(to: entry, cause, ledger, evidence) {
+            return .leave(restraint == .ownerLacks && justification == nil && !mayFindHolder ? .noHolder : restraint)
+        }
         guard let justification else { return .leave(mayFindHolder ? .awaitsLog : .noHolder) }
         return .write(justification, packets: packets)
     }

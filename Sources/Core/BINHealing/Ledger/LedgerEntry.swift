@@ -71,9 +71,6 @@ struct LedgerEntry: Hashable, Sendable {
     /// Whether the latest repair was written when this change had already happened.
     var isOvertaken: Bool { writtenAt.map { time - $0 < 100 } == true }
 
-    /// Returns whether an operator's order justifies the entry. After a minute, it is an entry like any other.
-    func isOrder(at now: ClusterTime) -> Bool { isOrdered && now - time < 60_000 }
-
     /// Notes that a snapshot has shown this state.
     mutating func noteSeen() {
         isMissing = false
@@ -136,7 +133,7 @@ struct LedgerEntry: Hashable, Sendable {
             }
         } else if winner.isOrdered {
             // The operator overrules the CSeqs.
-        } else if winner.state == .abandoned, loser.state == .removed,
+        } else if winner.state == .abandoned, !winner.isTimeout, loser.state == .removed,
             loser.version.sequence >= winner.version.sequence,
             winner.time > loser.latestTime + Self.tolerance + 1
         {

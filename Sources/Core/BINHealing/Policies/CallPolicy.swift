@@ -47,6 +47,9 @@ struct CallPolicy: RecordPolicy {
             }
             return lacking == nil || evidence.isFresh(entry) ? nil : .ownerLacks
         }
+        // A session is refreshed after half of its time (RFC 4028), and the owner may have refused that request.
+        let isRefreshDue = entry.version.hasExpired(at: evidence.clock.unixSeconds + (evidence.now - entry.time) / 1000)
+        if entry.isAbsent, isRefreshDue, hasSessionTimer(entry, evidence) { return .ownerLacks }
         let rival = evidence.firstPage { $1.owns(tag) || $1.testimony?.tenures[tag]?.upperBound ?? 0 > confirmedAt }
         // The failed sync would have brought these calls.
         guard evidence.clock.time(of: held.since) > confirmedAt || rival != nil,

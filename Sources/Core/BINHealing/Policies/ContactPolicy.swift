@@ -24,7 +24,7 @@ struct ContactPolicy: RecordPolicy {
 
     /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.
     private func displaced(by entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> [LedgerEntry] {
-        let isUnlogged = entry.isFound || entry.slack > 0
+        let isUnlogged = entry.isFound || entry.slack > 0 || entry.time < evidence.gaps.latest
         let isRefresh = entry.version.matching == .updated
         guard entry.state == .live, !entry.isOrdered,
             entry.replacedTwinsAt > 0 || isUnlogged && !evidence.keepsTwins
@@ -62,6 +62,7 @@ struct ContactPolicy: RecordPolicy {
             return isLast && evidence.settings.writes ? .awaitsReplacement : nil
         }
         if !evidence.keepsTwins, twins.contains(where: { $0.isTimeout && $0.time > entry.time }) { return .timeout }
+        if twins.contains(where: { $0.version.isRemoval && $0.replacedTwinsAt > entry.time }) { return .mayHaveEnded }
         // No log tells the order of these. Only their own times do, and only if the server is known to keep no twins.
         let replaces = evidence.traits.keepsTwins == false || entry.replacedTwinsAt > 0
         let isUnclear = displaced(by: entry, ledger, evidence).contains {

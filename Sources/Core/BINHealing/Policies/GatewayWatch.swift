@@ -4,6 +4,8 @@ struct GatewayWatch: Sendable {
         var state: Gateway.State
         /// Whether the gateway is switched off, and no packet explains that.
         var isDrained = false
+        /// The latest time at which an operator can have set this state without a packet.
+        var operatedUntil: ClusterTime = 0
     }
 
     private var seen: [RecordID: Seen] = [:]
@@ -99,7 +101,8 @@ struct GatewayWatch: Sendable {
             }
             let isLogged = entry?.version.gatewayState == state
             let isDrained = state == .off && !isLogged && (former?.state != .off || former?.isDrained == true)
-            seen[id] = Seen(state: state, isDrained: isDrained)
+            let operatedUntil = isLogged ? 0 : former.flatMap { $0.state == state ? $0.operatedUntil : nil } ?? horizon
+            seen[id] = Seen(state: state, isDrained: isDrained, operatedUntil: operatedUntil)
             guard let entry else { continue }
             if entry.isTimeout {
                 // The new owner of a tag probes now, so its result replaces that of the former owner.
@@ -109,7 +112,7 @@ struct GatewayWatch: Sendable {
                 snapshots.requestSettled([.gateway], after: evidence.now)
             } else if isLogged {
                 ledger.mark(id) { $0.noteSeen() }
-            } else if entry.state != .live || !isDrained && hasMissed(entry, state, former?.state, evidence)
+            } else if entry.state != .live || !isDrained && hasMissed(entry, state, former, evidence)
                 || !evidence.follows(.operatorWins)
             {
                 differences.append((id, .init(.gateway, .outdated)))
@@ -126,7 +129,7 @@ struct GatewayWatch: Sendable {
     }
 
     /// Returns whether a lost packet explains that a gateway has another state than its entry.
-    private func hasMissed(_ entry: LedgerEntry, _ state: Gateway.State, _ former: Gateway.State?, _ evidence: Evidence)
+    private func hasMissed(_ entry: LedgerEntry, _ state: Gateway.State, _ former: Seen?, _ evidence: Evidence)
         -> Bool
     {
         guard let origin = evidence.peers[entry.origin], !evidence.hasRestarted(since: entry) else { return false }
@@ -134,6 +137,7 @@ struct GatewayWatch: Sendable {
         if state == .failed, former != nil, entry.version.gatewayState == .working { return true }
         let brokenUntil = origin.latestBreak.map { evidence.clock.time(of: $0.upperBound) } ?? 0
         let wasBroken = max(brokenUntil, evidence.disturbance?.upperBound ?? 0) >= entry.time - Periods.transit
-        return entry.isMissing && former == state && entry.attempts == 0 && (wasBroken || entry.isOvertaken)
+        guard let former, former.state == state, former.operatedUntil <= entry.time else { return false }
+        return entry.isMissing && entry.attempts == 0 && (wasBroken || entry.isOvertaken)
     }
 }

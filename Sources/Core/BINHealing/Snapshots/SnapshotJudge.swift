@@ -21,7 +21,7 @@ struct SnapshotJudge {
             // The log of its owner has had time to show the call. The entry of an old one may have been ignored (HE-18).
             guard known?.state == .live, age < Periods.retention / 2, evidence.hearsAllPeers,
                 evidence.tags.tenure(of: tag, evidence.clock) == nil, ledger.siblings(of: record.key).isEmpty,
-                let owner = evidence.firstPage(where: { $1.tags.contains(tag) && $1.testimony?.serverAge ?? 0 > age }),
+                let owner = evidence.firstPage(where: { $1.hasLoggedCalls(of: tag, for: age) }),
                 evidence.firstPage(where: { $0 != owner && $1.owns(tag) }) == nil
             else { return }
             entry.origin = owner

@@ -85,6 +85,11 @@ extension HealingService {
     }
 
     private func forget() async throws -> HTTPResponse {
+        // An agent needs some seconds to notice that its server has ended.
+        let deadline = ContinuousClock.now + .seconds(5)
+        while try await thread.act({ healer, _ in healer.runningNode != nil }) == true, .now < deadline {
+            try await Task.sleep(for: .milliseconds(200))
+        }
         guard let (running, unread) = try await thread.act({ ($0.forget(at: $1), $0.unreadSources) }) else {
             throw idle
         }

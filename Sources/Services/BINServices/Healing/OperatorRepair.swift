@@ -31,7 +31,8 @@ final class OperatorRepair: Sendable {
 
     /// Returns the plan, and the nodes that it leaves out. With `applies`, the agents begin to write it.
     func plan(
-        following node: Int32, kinds: [Kind], applies: Bool, where isWanted: @escaping @Sendable (Repair.Subject) -> Bool
+        following node: Int32, kinds: [Kind], applies: Bool,
+        where isWanted: @escaping @Sendable (Repair.Subject) -> Bool
     )
         async throws -> (plan: OperatorPlan, omissions: [String])
     {
@@ -43,6 +44,9 @@ final class OperatorRepair: Sendable {
         guard nodes.contains(node) else {
             throw ServerFailure(
                 "node \(node) is none of the servers, which are \(nodes.sorted().map(String.init).listed)")
+        }
+        if applies, let peer = try await act({ healer, _ in healer.reportingPeer }) {
+            throw ServerFailure("the agent of node \(peer) only reports; it writes with 'heal: on'")
         }
         func records(of node: Int32) async throws -> ServerRecords {
             let sync = try await node == place.node ? read(kinds) : fetch(kinds, of: node)

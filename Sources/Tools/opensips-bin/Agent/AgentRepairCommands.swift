@@ -45,6 +45,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard aor == nil || callID == nil else { throw ValidationError("give either --aor or --call-id") }
+        guard !held || !left else { throw ValidationError("give either --held or --left") }
         guard !held || aor ?? callID == nil else { throw ValidationError("--held lists all users and calls") }
         guard (1...100_000).contains(limit) else { throw ValidationError("--limit is a number from 1 to 100000") }
     }
@@ -69,7 +70,9 @@ struct AgentRepairsCommand: AsyncParsableCommand {
             Terminal.complain("\(group.count) left as \(name): \(group[0].plain("explanation"))")
         }
         if lines.isEmpty {
-            let none = held ? "holds no removal back" : left ? "leaves no logged change out" : "has made no repair"
+            let none =
+                held
+                ? "holds no removal back" : left ? "has left no change of its log unrepaired" : "has made no repair"
             Terminal.complain("the agent " + (aor ?? callID == nil ? none : "has no such repair"))
         }
         if object["differs"] == .bool(true) {
@@ -121,7 +124,8 @@ struct AgentForgetCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        let unreached = try await agent.state().object(.POST, "/v1/repairs/forget")["unreached"]?.array ?? []
+        let answer = try await agent.state().object(.POST, "/v1/repairs/forget", within: .seconds(30))
+        let unreached = answer["unreached"]?.array ?? []
         guard unreached.isEmpty else {
             throw CommandFailure(
                 "no agent was reached at node \(unreached.map(\.text).listed); run the command there, too, "

@@ -77,10 +77,10 @@ struct RepairCommand: Joining {
     private static let almostADay: Int64 = 86_340_000_000_000
 
     func validate() throws {
-        let joins = membership.id != nil || !membership.neighbours.isEmpty || servers.isRequested
+        let joins = membership.id ?? membership.cluster != nil || !membership.neighbours.isEmpty || servers.isRequested
         guard right.node == nil || !joins && since == nil && restarted.isEmpty else {
             throw ValidationError(
-                "--right asks the agents, so it takes none of --id, --from, --mi, --since and --restarted")
+                "--right asks the agents, so it takes none of --id, --cluster, --from, --mi, --since and --restarted")
         }
         guard restarted == ["none"] || restarted.allSatisfy({ Int32($0) != nil }) else {
             throw ValidationError("--restarted takes the id of a server, or none")
@@ -143,7 +143,8 @@ struct RepairCommand: Joining {
 
     static func summary(of count: Int, areWritten: Bool) -> String {
         count == 0
-            ? "nothing to write" : count.counted("repair") + (areWritten ? " written" : " planned; --apply writes them")
+            ? "nothing to write"
+            : count.counted("repair") + (areWritten ? " written" : " planned; --apply writes the plan")
     }
 }
 
