@@ -52,6 +52,9 @@ struct Evidence: Sendable {
     /// A node whose changes reach the server, but not the log.
     var unheardPeer: Int32? { peers.first { $1.link.delivers && !isCurrent($1) } }
 
+    /// Whether a stalled connection can deliver changes that are in no current log, before the link shows that.
+    var mayGetUnloggedPackets: Bool { peers.all.values.contains { $0.link.path == .stalled && !isCurrent($0) } }
+
     /// The latest time at which a server was in reach whose log is not current now.
     var unheardUntil: ClusterTime { peers.all.values.reduce(0) { isCurrent($1) ? $0 : max($0, $1.reachedUntil) } }
 
@@ -62,7 +65,8 @@ struct Evidence: Sendable {
 
     /// Returns whether this host has been out of touch with a peer, so that pings may have failed for lack of a network.
     func wasCutOff(since time: ClusterTime) -> Bool {
-        peers.all.values.contains { peer in
+        guard own.isListening else { return true }
+        return peers.all.values.contains { peer in
             clock.uptime - (peer.readUntil ?? .distantPast) > Periods.staleLog / 2
                 || clock.time(of: peer.currentPeriod.lowerBound) > time
         }

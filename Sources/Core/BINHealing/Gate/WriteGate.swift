@@ -75,7 +75,8 @@ struct WriteGate {
         if restoresAll, evidence.hasRestarted(since: entry) { return nil }
         if evidence.isPending(evidence.check(of: kind), since: confirmedAt) { return .awaitsSnapshot }
         let mayBeRemoved = entry.state == .live && hasVanished && cause.reason != .outdated && !restoresAll
-        return mayBeRemoved && evidence.unheardUntil > confirmedAt ? .awaitsLog : nil
+        let lacksLog = evidence.unheardUntil > confirmedAt || !cause.isFresh && evidence.mayGetUnloggedPackets
+        return mayBeRemoved && lacksLog ? .awaitsLog : nil
     }
 
     private var justification: Justification? {

@@ -128,7 +128,7 @@ struct Ledger: Sendable {
             entry.seenAt = min(known.seenAt, entry.isMissing ? 1 : 0)
             entry.attempts = 0
         }
-        let wasAbsent = known.map { $0.isAbsent || $0.state == .removed && !$0.isMissing } ?? true
+        let wasAbsent = known.map { $0.isAbsent || ($0.state == .removed || $0.isTimeout) && !$0.isMissing } ?? true
         entry.isAbsent = wasAbsent && (entry.isMissing || entry.state != .live)
         return [put(entry, from: entry.isShared(as: change) ? change.source : 0)] + removeTwins(of: entry)
     }

@@ -189,7 +189,7 @@ struct LedgerEntry: Hashable, Sendable {
 
     /// Returns whether the CSeqs show that this contact is the later one, although its time is a little earlier.
     private func disproves(_ other: LedgerEntry) -> Bool {
-        guard version.kind == .contact, origin != other.origin, other.time <= latestTime + Self.tolerance,
+        guard version.kind == .contact, origin != other.origin || isAdopted, other.time <= latestTime + Self.tolerance,
             state != .abandoned, other.state == .live
         else { return false }
         return version.sequence > other.version.sequence

@@ -17,7 +17,10 @@ struct ContactPolicy: RecordPolicy {
         if entry.state == .live { all.append(packets.packet(storing: entry.version, overwrites: true, by: match)) }
         // A later packet of a server would change only one of two twins.
         for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
-            all.append(packets.packet(removing: twin.version, upTo: twin.highestSequence, by: .names))
+            // Without a gap since the entry, each version of a replaced twin is older, even one that no log has.
+            let isOver = twin.state == .removed && entry.replacedTwinsAt > 0 && entry.time >= evidence.gaps.latest
+            let highest = isOver ? Int64(Int32.max - 1) : twin.highestSequence
+            all.append(packets.packet(removing: twin.version, upTo: highest, by: .names))
         }
         return all.compactMap(\.self)
     }

@@ -94,14 +94,15 @@ struct GatewayWatch: Sendable {
             guard let state = gateway.gatewayState, seen[id] == nil else { continue }
             let former = earlier.removeValue(forKey: id)
             let entry = ledger[id]
-            if let entry, entry.latestTime >= horizon {
+            if let entry, case let changedAt = max(entry.latestTime, entry.writtenAt ?? 0), changedAt >= horizon {
                 seen[id] = former
-                snapshots.requestSettled([.gateway], after: entry.latestTime)
+                snapshots.requestSettled([.gateway], after: changedAt)
                 continue
             }
             let isLogged = entry?.version.gatewayState == state
             let isDrained = state == .off && !isLogged && (former?.state != .off || former?.isDrained == true)
-            let operatedUntil = isLogged ? 0 : former.flatMap { $0.state == state ? $0.operatedUntil : nil } ?? horizon
+            var operatedUntil = isLogged && entry?.isMissing == true && entry?.state == .live ? 0 : horizon
+            if let former, former.state == state { operatedUntil = min(operatedUntil, former.operatedUntil) }
             seen[id] = Seen(state: state, isDrained: isDrained, operatedUntil: operatedUntil)
             guard let entry else { continue }
             if entry.isTimeout {

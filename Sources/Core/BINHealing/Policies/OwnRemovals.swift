@@ -34,7 +34,7 @@ struct OwnRemovals: Sendable {
         // Behind a broken link, a server keeps a tag whose address has moved, and the answers to its pings go there.
         let mayHaveRival =
             removal.version.kind == .dialog
-            && (!evidence.hearsAllPeers || evidence.traits.hasAddresses == false || evidence.disturbance != nil
+            && (!evidence.hearsAllPeers || evidence.disturbance != nil
                 || evidence.peers.all.values.contains { $0.hasBrokenLink(at: evidence.clock.uptime) })
         var since = removal.time - Periods.probingRound
         // A registration shows that the phone was in reach.
@@ -43,7 +43,9 @@ struct OwnRemovals: Sendable {
         {
             since = max(since, known.time - Periods.transit)
         }
-        guard evidence.wasCutOff(since: since) || mayHaveRival else { return removal }
+        guard evidence.wasCutOff(since: since) || evidence.traits.hasAddresses == false || mayHaveRival else {
+            return removal
+        }
         let entry = Self.doubted(removal, ledger, evidence)
         if let entry, entry.isTimeout, let tag = evidence.packets.call(entry.version)?.tag,
             evidence.tags.active[tag] != nil, calls[tag]?.ids.count ?? 0 < Self.callLimit

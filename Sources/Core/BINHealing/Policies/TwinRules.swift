@@ -12,12 +12,14 @@ enum TwinRules {
         let twins = liveTwins(of: entry, ledger, evidence)
         let isDefault = matching == .inserted || matching == .updated
         guard entry.state == .live else {
+            if entry.state == .removed, !isDefault || !evidence.keepsTwins,
+                twins.allSatisfy({ $0.isAbsent && $0.latestTime < entry.time - LedgerEntry.tolerance })
+            {
+                return endTwins(with: &entry)
+            }
             // The packet removes the first contact that matches, which can be another one on each server.
             for twin in twins where !isDefault || !evidence.keepsTwins || twin.key.name != entry.key.name {
                 ledger.abandon(twin, at: entry.time)
-            }
-            if entry.state == .removed, twins.isEmpty, !isDefault || !evidence.keepsTwins {
-                endTwins(with: &entry)
             }
             return
         }

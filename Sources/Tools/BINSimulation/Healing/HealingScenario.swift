@@ -64,7 +64,7 @@ package struct HealingScenario: Sendable {
         return result
     }
 
-    /// Applies a repair. Returns the records of which it adds a false form, or removes a true one.
+    /// Applies a repair. Returns the records of which it adds a false or a second form, or removes a true one.
     private func apply(_ repair: Repair, to server: inout ModelServer, at host: Int, _ users: ModelUsers)
         -> [ModelUsers.Subject]
     {
@@ -74,6 +74,7 @@ package struct HealingScenario: Sendable {
         return zip(subjects, before).compactMap { subject, before in
             let after = Set(users.forms(of: subject, on: server))
             let truth = Set(users.truth(of: subject, at: host))
+            if after.count > max(before.count, truth.count) { return subject }
             return after.subtracting(before).isSubset(of: truth) && before.subtracting(after).isDisjoint(with: truth)
                 ? nil : subject
         }
