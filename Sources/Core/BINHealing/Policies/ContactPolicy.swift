@@ -19,7 +19,7 @@ struct ContactPolicy: RecordPolicy {
         for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
             // Without a gap since the entry, each version of a replaced twin is older, even one that no log has.
             let isOver = twin.state == .removed && entry.replacedTwinsAt > 0 && entry.time >= evidence.gaps.latest
-            let highest = isOver ? Int64(Int32.max - 1) : twin.highestSequence
+            let highest = isOver ? .max : twin.highestSequence
             all.append(packets.packet(removing: twin.version, upTo: highest, by: .names))
         }
         return all.compactMap(\.self)

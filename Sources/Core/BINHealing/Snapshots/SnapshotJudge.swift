@@ -95,7 +95,10 @@ struct SnapshotJudge {
             return (ledger.put(entry), .init(.contact, .stale))
         }
         if let known, !known.isFound {
-            ledger.mark(id) { $0.isAbsent = false }
+            ledger.mark(id) {
+                $0.isAbsent = false
+                if $0.state == .removed { $0.isMissing = true }
+            }
             // The version can come from a server whose log is unread, and whose agent has not read this entry.
             guard evidence.hearsAllPeers || record.kind == .dialog else { return nil }
             if record.kind == .dialog {
@@ -121,7 +124,9 @@ struct SnapshotJudge {
             if let known, known.state != .live, known.time >= gap.time { entry.state = .abandoned }
         }
         // Nothing tells whether this version is later than the logged end, so it must not be written back.
-        if entry.isFound, let known, !known.isFound, known.state == .removed { return nil }
+        if entry.isFound, let known, !known.isFound, known.state == .removed, known.time >= evidence.gaps.blind {
+            return nil
+        }
         entry.highestSequence = max(entry.highestSequence, known?.highestSequence ?? 0)
         entry.highestModified = max(entry.highestModified, known?.highestModified ?? 0)
         ledger.put(entry)
