@@ -90,8 +90,8 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 	$(SWIFT) run $(FLAGS) -c release fault-runs 2000
 	$(SWIFT) run $(FLAGS) -c release fault-runs leases 50000
 	$(SWIFT) run $(FLAGS) -c release fault-runs voters 50000
-	$(SWIFT) run $(FLAGS) -c release fault-runs healing 20000
 	$(SWIFT) run $(FLAGS) -c release fault-runs agents 128
+	$(SWIFT) run $(FLAGS) -c release fault-runs healing 20000
 
 test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
 	@./Tests/LiveTests/live.py $(OPENSIPS)
