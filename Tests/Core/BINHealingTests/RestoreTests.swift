@@ -73,6 +73,20 @@ import Testing
         #expect(pair.calls == [[], []] && pair.restraints == [[], []])
     }
 
+    @Test func `a restored call follows its origin before the server has a donor`() {
+        var pair = populated(.all)
+        var changed = ModelCall("call")
+        changed.cseq = 2
+        pair.partition {
+            $0.change(at: 0) { $0.invite(changed) }
+            $0.run(2)
+            $0.servers[1] = ModelServer(2)
+            $0.starts[1] = "b"
+            $0.agents[1]?.note(.waiting, of: .dialog)
+        }
+        #expect(pair.servers[1].dialogs.map(\.cseq) == [2])
+    }
+
     @Test func `the last running server gets its phones back alone`() {
         var pair = populated()
         pair.agents[1] = nil

@@ -37,6 +37,18 @@ import Testing
         #expect(pair.calls[1] == (moves ? ["pinged"] : []) && pair.restraints[1] == (moves ? [.timeout] : []))
     }
 
+    @Test(arguments: [true, false])
+    mutating func `after a gap, only a host without the address loses a pinged call`(hasAddress: Bool) {
+        let call = call("pinged", isPinged: true)
+        pair.traits[1].hasAddresses = hasAddress
+        pair.change(at: 0) { $0.invite(call) }
+        pair.partition {
+            $0.change(at: 0) { $0.end($0.dialogs[0]) }
+            _ = $0.restartAgent(1) { $0.run(2) }
+        }
+        #expect(pair.calls[1] == (hasAddress ? ["pinged"] : []))
+    }
+
     @Test(arguments: [("REMOVE", false, true), ("REMOVE", true, false), ("NAT", false, false)])
     mutating func `a phone stays if missing pings can explain its removal`(flag: String, withAoR: Bool, stays: Bool) {
         var contact = Pair.contact("alice")

@@ -23,11 +23,19 @@ struct CallPolicy: RecordPolicy {
             return evidence.packets.packet(removing: entry.version, upTo: 0, by: match).map { [$0] }
         }
         // An update replaces even a later state, which the server can have as the origin, or after a gap.
-        let isLatest = entry.origin != evidence.node && entry.time >= evidence.gaps.latest
+        let isLatest =
+            entry.origin != evidence.node
+            && (entry.time >= evidence.gaps.latest || hasRestoredCopy(of: entry, evidence))
         let overwrites =
             cause.reason == .outdated || cause.reason == .ordered
             || isLatest && cause.reason != .restored
         return evidence.packets.packet(storing: entry.version, overwrites: overwrites, by: match).map { [$0] }
+    }
+
+    /// Returns whether a restarted server has a call from its agent alone, in a state before the entry.
+    private func hasRestoredCopy(of entry: LedgerEntry, _ evidence: Evidence) -> Bool {
+        entry.isMissing && evidence.syncs[.dialog] == .waiting && entry.writtenAt ?? 0 >= evidence.own.restartedAt
+            && evidence.gaps.blind <= entry.time
     }
 
     /// An owner that lacks a call refuses its BYE without a trace. A copy would then be billed until its timeout.

@@ -89,7 +89,7 @@ struct OwnRemovals: Sendable {
     /// Returns whether the own server has been the latest owner of a tag all along; nil while that is open.
     private func decides(about tag: String, since: ClusterTime, _ evidence: Evidence) -> Bool? {
         guard let held = evidence.tags.active[tag], case let takenAt = evidence.clock.time(of: held.since),
-            max(takenAt, evidence.gaps.latest) <= since
+            takenAt <= since
         else { return false }
         var isOpen = false
         for peer in evidence.peers.all.values {
@@ -97,6 +97,9 @@ struct OwnRemovals: Sendable {
             guard evidence.isCurrent(peer), let page = peer.page,
                 evidence.clock.uptime - peer.currentPeriod.lowerBound > Periods.staleLog
             else { return nil }
+            // A gap can hide a takeover, but the calls of the tag are served where its address is.
+            let isBackup = evidence.traits.hasAddresses == true && page.testimony?.hasAddresses == false
+            guard evidence.gaps.latest <= since || isBackup && !page.owns(tag) else { return false }
             if let tenure = page.testimony?.tenures[tag], tenure.lowerBound >= takenAt,
                 tenure.upperBound > since - Periods.probingRound
             {
