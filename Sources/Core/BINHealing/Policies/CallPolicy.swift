@@ -34,8 +34,8 @@ struct CallPolicy: RecordPolicy {
 
     /// Returns whether a restarted server has a call from its agent alone, in a state before the entry.
     private func hasRestoredCopy(of entry: LedgerEntry, _ evidence: Evidence) -> Bool {
-        entry.isMissing && evidence.syncs[.dialog] == .waiting && entry.writtenAt ?? 0 >= evidence.own.restartedAt
-            && evidence.gaps.blind <= entry.time
+        entry.isMissing && evidence.syncs[.dialog] == .waiting && evidence.gaps.blind <= entry.time
+            && entry.writtenAt.map { $0 + 1 >= evidence.own.restartedAt } == true
     }
 
     /// An owner that lacks a call refuses its BYE without a trace. A copy would then be billed until its timeout.
