@@ -52,7 +52,7 @@ struct Evidence: Sendable {
     /// A node whose changes reach the server, but not the log.
     var unheardPeer: Int32? { peers.first { $1.link.delivers && !isCurrent($1) } }
 
-    /// Whether a stalled connection can deliver changes that are in no current log, before the link shows that.
+    /// Whether a peer without a current log has a stalled connection. Its packets can arrive before the link shows as up.
     var mayGetUnloggedPackets: Bool { peers.all.values.contains { $0.link.path == .stalled && !isCurrent($0) } }
 
     /// The latest time at which a server was in reach whose log is not current now.

@@ -78,7 +78,7 @@ struct PeerLog: Sendable {
         failure = new.isListening ? delay : "its agent gets no changes from it"
         noteFreshness(clock)
         var gaps = new.testimony?.gaps ?? LogGaps()
-        // Late packets can have changes from a gap, whose effect then shows only now. An outage is noticed late.
+        // Late packets can have changes from a gap, whose effect then shows only now. The outage may have begun before its agent saw it.
         if let former, former.link.drains != new.link.drains || former.run != new.run && former.link.holdsPackets,
             min(gaps.blind, new.now - new.listenedFor) + Periods.transit > new.testimony?.outage?.lowerBound ?? .max
         {

@@ -48,10 +48,10 @@ extension LedgerPage {
         testimony.map { $0.tenures[tag]?.upperBound == now } ?? (tags.contains(tag) || takenTags[tag] != nil)
     }
 
-    /// Returns whether the log has all calls of a sharing tag, and the server has neither started nor taken it within a duration.
+    /// Returns whether the log has all calls of a sharing tag, and the server has run and owned the tag for `duration`.
     func hasLoggedCalls(of tag: String, for duration: Int64) -> Bool {
         guard tags.contains(tag), let testimony, let tenure = testimony.tenures[tag] else { return false }
-        // The tenure of a tag that is older than the agent begins when that first asks.
+        // A tenure that begins with the log is not a takeover: the server already had the tag.
         return testimony.serverAge > duration && now - tenure.lowerBound > min(duration, listenedFor - Periods.transit)
     }
 

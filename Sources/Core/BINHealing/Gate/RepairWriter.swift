@@ -79,7 +79,7 @@ struct RepairWriter: Sendable {
         if item.isShown { agenda.snapshots.request([item.kind], at: evidence.now) }
     }
 
-    /// Returns whether a doubtful removal has reached the server by itself, and only a repair of that moment has undone it.
+    /// Returns whether the servers have replicated a doubtful removal, and a simultaneous repair has brought the record back.
     private static func hasUndoneRemoval(_ entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
         guard entry.state == .abandoned, evidence.isFresh(entry), entry.isOvertaken else { return false }
         let twin = ledger.twins(of: entry.version).first { $0.state != .live && abs($0.time - entry.time) <= 1 }

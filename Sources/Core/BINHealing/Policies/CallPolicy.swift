@@ -32,7 +32,7 @@ struct CallPolicy: RecordPolicy {
         return evidence.packets.packet(storing: entry.version, overwrites: overwrites, by: match).map { [$0] }
     }
 
-    /// Returns whether a restarted server has a call from its agent alone, in a state before the entry.
+    /// Returns whether a restarted server has only the older copy of a call that its agent has restored.
     private func hasRestoredCopy(of entry: LedgerEntry, _ evidence: Evidence) -> Bool {
         entry.isMissing && evidence.syncs[.dialog] == .waiting && evidence.gaps.blind <= entry.time
             && entry.writtenAt.map { $0 + 1 >= evidence.own.restartedAt } == true

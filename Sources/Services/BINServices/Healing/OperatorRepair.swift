@@ -7,7 +7,7 @@ import BINWire
 import ManagementProtocol
 import NIOPosix
 
-/// Compares the snapshots of all servers with that of the one that an operator has named as right (HE-42).
+/// Compares all servers with the server that an operator has named as right (HE-42).
 final class OperatorRepair: Sendable {
     typealias Kind = RecordVersion.Kind
 

@@ -60,7 +60,7 @@ struct RightServerArguments: ParsableArguments {
             rest = try await self.plan(state, applies: false)
         }
         let unwritten = Set((rest["repairs"]?.array ?? []).map(\.text))
-        // A repair is also missing from the second plan if that has left out its server.
+        // The second plan proves nothing about a server that it could not read.
         let isChecked = rest["notChecked"]?.text == plan["notChecked"]?.text
         let lines = (plan["repairs"]?.array ?? []).map { line -> JSONValue in
             guard isChecked, !unwritten.contains(line.text), case .object(let members) = line else { return line }
