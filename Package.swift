@@ -109,11 +109,7 @@ let services = [
     module("Services/BINReports", ["BINNode"]),
     module(
         "Services/BINWeb",
-        [
-            "BINQuestions", "BINReports", "BINEtcd", "BINStore",
-            .product(name: "HTTPTypes", package: "swift-http-types"),
-            .product(name: "HummingbirdCore", package: "hummingbird"),
-        ], embeds: ["GossipPage.html"]),
+        ["BINQuestions", "BINReports", "BINEtcd", "BINStore"], embeds: ["GossipPage.html"]),
     module("Services/BINHTTP", ["BINWeb"]),
     module(
         "Services/BINServices",
@@ -230,8 +226,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.5.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.6.0"),
-        .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
     ],

@@ -1,11 +1,10 @@
 import BINTransport
 import BINWire
-import HummingbirdCore
 import NIOCore
 import Synchronization
 
 /// An accepted HTTP connection, which is closed at its deadline.
-final class HTTPConnection: ServerChildChannelValue {
+final class HTTPConnection: Sendable {
     let channel: any Channel
     let peer: IPAddress
     /// Whether no request is being answered.

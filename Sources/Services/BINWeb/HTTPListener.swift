@@ -1,6 +1,5 @@
 public import BINTransport
 public import BINWire
-import HummingbirdCore
 public import Logging
 public import NIOCore
 import NIOPosix
@@ -46,11 +45,11 @@ public final class HTTPListener: Service {
     public let localAddress: SocketAddress
     private let channel: any Channel
     private let connections: HTTPConnections
-    private let server: Task<Void, any Error>
+    private let server: Task<Void, Never>
 
     private init(
         _ channel: any Channel, _ address: SocketAddress, _ connections: HTTPConnections,
-        _ server: Task<Void, any Error>
+        _ server: Task<Void, Never>
     ) {
         self.channel = channel
         localAddress = address
@@ -67,44 +66,44 @@ public final class HTTPListener: Service {
         let connections = HTTPConnections(
             limit: configuration.connections, perAddress: configuration.connectionsPerAddress)
         let responder = try HTTPResponder(configuration, connections, respond)
-        let (channels, bound) = AsyncStream.makeStream(of: (any Channel).self)
-        let server = Server(
-            childChannelSetup: responder,
-            configuration: ServerConfiguration(
-                address: .hostname(configuration.address.host, port: configuration.address.port)),
-            onServerRunning: { bound.yield($0) }, eventLoopGroup: MultiThreadedEventLoopGroup.singleton,
-            logger: configuration.logger)
-        // The server binds its address only when it runs.
-        let running = Task {
-            defer { bound.finish() }
-            try await server.run()
+        let (requests, arrived) = AsyncStream.makeStream(of: (ReceivedRequest, HTTPConnection).self)
+        let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .serverChannelOption(.backlog, value: 256)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.closeOnExec()
+                    try channel.watchFailedAccepts(TransportCounters(transport: "http"), configuration.logger)
+                }
+            }
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture { try responder.accept(channel) { arrived.yield(($0, $1)) } }
+            }
+            .bind(to: .resolving(configuration.address.host, port: configuration.address.port)).get()
+        guard let address = channel.localAddress else { throw ChannelError.inappropriateOperationForState }
+        channel.closeFuture.whenComplete { _ in arrived.finish() }
+        let server = Task {
+            await withDiscardingTaskGroup { tasks in
+                for await (request, connection) in requests {
+                    tasks.addTask { await responder.answer(request, on: connection) }
+                }
+                tasks.cancelAll()
+            }
         }
-        for await channel in channels {
-            guard let address = channel.localAddress else { break }
-            try await channel.eventLoop.submit {
-                try channel.watchFailedAccepts(TransportCounters(transport: "http"), configuration.logger)
-            }.get()
-            return HTTPListener(channel, address, connections, running)
-        }
-        running.cancel()
-        try await running.value
-        throw CancellationError()
+        return HTTPListener(channel, address, connections, server)
     }
 
     /// Answers requests until cancellation or graceful shutdown. Both close all connections at once.
     public func run() async throws {
-        try await withTaskCancellationOrGracefulShutdownHandler {
-            try await server.value
+        await withTaskCancellationOrGracefulShutdownHandler {
+            await server.value
         } onCancelOrGracefulShutdown: {
             self.close()
         }
     }
 
     private func close() {
-        // Cancels the server only after its channel has closed, because an earlier cancellation can crash the process.
-        channel.closeFuture.whenComplete { [channel, server] _ in
-            channel.eventLoop.scheduleTask(in: .milliseconds(200)) { server.cancel() }
-        }
         channel.close(promise: nil)
         connections.close()
     }

@@ -1,12 +1,11 @@
 import BINHTTPClient
 import BINTransport
 import NIOCore
-import NIOHTTP1
 import NIOPosix
 
-/// The HTTP server of a test agent, on loopback. That of real agents would make each program compile Hummingbird.
+/// The HTTP server of a test agent, on loopback. That of real agents would make each program compile `BINWeb`.
 struct TestListener: Sendable {
-    private typealias Exchange = (request: HTTPRequest, channel: any Channel)
+    private typealias Exchange = (request: ReceivedRequest, channel: any Channel)
 
     private let channel: any Channel
     private let exchanges: AsyncStream<Exchange>
@@ -18,8 +17,9 @@ struct TestListener: Sendable {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
-                    try channel.pipeline.syncOperations.configureHTTPServerPipeline()
-                    try channel.pipeline.syncOperations.addHandler(Collector(continuation))
+                    try channel.readHTTPRequest(bodyBytes: 64 << 10) {
+                        if case .terminated = continuation.yield(($0, channel)) { channel.close(promise: nil) }
+                    }
                 }
             }
         do {
@@ -40,7 +40,7 @@ struct TestListener: Sendable {
             for await (request, channel) in exchanges {
                 tasks.addTask {
                     await withTaskCancellationHandler {
-                        try? await Self.write(await respond(request), to: channel)
+                        try? await request.send(request.response(respond), on: channel)
                     } onCancel: {
                         channel.close(promise: nil)
                     }
@@ -49,36 +49,5 @@ struct TestListener: Sendable {
             }
         }
         try? await channel.close()
-    }
-
-    private static func write(_ response: HTTPResponse, to channel: any Channel) async throws {
-        let fields = HTTPHeaders([("content-type", response.type), ("connection", "close")])
-        let head = HTTPResponseHead(version: .http1_1, status: response.status, headers: fields)
-        try await channel.writeAndFlush(HTTPServerResponsePart.head(head))
-        try await response.body.write { try await channel.writeAndFlush(HTTPServerResponsePart.body(.byteBuffer($0))) }
-        try await channel.writeAndFlush(HTTPServerResponsePart.end(nil))
-    }
-
-    private final class Collector: ChannelInboundHandler {
-        typealias InboundIn = HTTPServerRequestPart
-
-        private let exchanges: AsyncStream<Exchange>.Continuation
-        private var request: HTTPRequest?
-
-        init(_ exchanges: AsyncStream<Exchange>.Continuation) { self.exchanges = exchanges }
-
-        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            switch unwrapInboundIn(data) {
-            case .head(let head):
-                request = HTTPRequest(head.method, target: head.uri, body: [])
-                request?.headers["content-type"] = head.headers.first(name: "content-type")
-            case .body(let bytes):
-                request?.body += bytes.readableBytesView
-                if request?.body.count ?? 0 > 64 << 10 { request = nil }
-            case .end:
-                if let request, case .enqueued = exchanges.yield((request, context.channel)) { return }
-                context.close(promise: nil)
-            }
-        }
     }
 }

@@ -1,0 +1,101 @@
+package import NIOCore
+import NIOHTTP1
+
+/// The first request of an accepted connection.
+package struct ReceivedRequest: Sendable {
+    fileprivate let head: HTTPRequestHead
+    /// Nil if the body is too long.
+    fileprivate let body: [UInt8]?
+
+    package var hosts: [String] { head.headers["host"] }
+
+    /// Returns the response of `respond`, or an error for a request that it must not see. HEAD is answered like GET.
+    package func response(_ respond: @Sendable (HTTPRequest) async -> HTTPResponse) async -> HTTPResponse {
+        guard let body else { return .text(.payloadTooLarge, "the request body is too long") }
+        guard var request = HTTPRequest(head.method == .HEAD ? .GET : head.method, target: head.uri, body: body) else {
+            return .text(.badRequest, "the path is not valid")
+        }
+        for (name, value) in head.headers { request.headers[name.lowercased()] = value }
+        return await respond(request)
+    }
+
+    /// Writes a response, which announces the end of the connection.
+    /// - Parameter isWriting: called with true before each write, and with false after it.
+    package func send(
+        _ response: HTTPResponse, on channel: any Channel, isWriting: (Bool) -> Void = { _ in }
+    ) async throws {
+        func write(_ part: HTTPServerResponsePart) async throws {
+            isWriting(true)
+            try await channel.writeAndFlush(part)
+            isWriting(false)
+        }
+        var fields: HTTPHeaders = [
+            "Content-Type": response.type, "Connection": "close", "Cache-Control": "no-store",
+            "X-Content-Type-Options": "nosniff",
+        ]
+        for field in response.headers { fields.replaceOrAdd(name: field.name, value: field.value) }
+        if case .bytes(let bytes) = response.body {
+            fields.replaceOrAdd(name: "Content-Length", value: "\(bytes.count)")
+        }
+        try await write(.head(HTTPResponseHead(version: .http1_1, status: response.status, headers: fields)))
+        guard head.method != .HEAD else { return }
+        try await response.body.write { try await write(.body(.byteBuffer($0))) }
+        try await write(.end(nil))
+    }
+}
+
+extension Channel {
+    /// Makes this connection read one HTTP request, and discard the rest. Must run on its event loop.
+    package func readHTTPRequest(bodyBytes: Int, _ received: @escaping (ReceivedRequest) -> Void) throws {
+        var limits = NIOHTTPDecoderLimitConfiguration()
+        (limits.maxHeaderFieldSize, limits.maxHeaderListSize, limits.maxHeaderFieldCount) = (80 << 10, 80 << 10, 1000)
+        try pipeline.syncOperations.configureHTTPServerPipeline(
+            withPipeliningAssistance: false, withErrorHandling: false, withOutboundHeaderValidation: true,
+            withEncoderConfiguration: .init(), withDecoderLimitConfiguration: limits)
+        try pipeline.syncOperations.addHandler(HTTPRequestReader(bodyBytes, received))
+    }
+}
+
+private final class HTTPRequestReader: ChannelInboundHandler {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias OutboundOut = HTTPServerResponsePart
+
+    private let bodyBytes: Int
+    /// Nil after the request.
+    private var received: ((ReceivedRequest) -> Void)?
+    private var head: HTTPRequestHead?
+    private var body: [UInt8] = []
+
+    init(_ bodyBytes: Int, _ received: @escaping (ReceivedRequest) -> Void) {
+        (self.bodyBytes, self.received) = (bodyBytes, received)
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard received != nil else { return }
+        switch unwrapInboundIn(data) {
+        case .head(let first): head = first
+        case .body(let bytes) where body.count + bytes.readableBytes > bodyBytes: finish(body: nil)
+        case .body(let bytes): body += bytes.readableBytesView
+        case .end: finish(body: body)
+        }
+    }
+
+    private func finish(body: [UInt8]?) {
+        self.body = []
+        if let head { received.take()?(ReceivedRequest(head: head, body: body)) }
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        // A client may close its side after a complete request, and still read the response.
+        if case ChannelEvent.inputClosed = event, received != nil { context.close(promise: nil) }
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        if error is HTTPParserError, received.take() != nil {
+            let fields: HTTPHeaders = ["Connection": "close", "Content-Length": "0"]
+            let head = HTTPResponseHead(version: .http1_1, status: .badRequest, headers: fields)
+            context.writeAndFlush(wrapOutboundOut(.head(head)), promise: nil)
+        }
+        context.close(promise: nil)
+    }
+}
