@@ -5,13 +5,17 @@ import Synchronization
 /// Sends answers on an accepted connection. Buffers them up to a limit and never waits, because a peer that does not
 /// read must not block answers to other peers.
 final class AnswerWriter: Sendable {
-    private let channel: any Channel
+    let channel: any Channel
     private let peer: String
     private let configuration: TCPServer.Configuration
     private let counters: TransportCounters
     private let closing: CloseReasonBox
     private let pending = Atomic<Int>(0)
+    private let isClosing = Atomic(false)
     private let timer: NIOLoopBound<StallTimer>
+
+    /// The maximum time for sending the remaining answers after ``close()``.
+    private static let drainTimeout = TimeAmount.seconds(2)
 
     /// Must run on the event loop of the connection.
     init(
@@ -30,7 +34,7 @@ final class AnswerWriter: Sendable {
     func send(_ packet: [UInt8]) throws(SendError) {
         try PacketCheck.check(
             packet.span.bytes, framing: configuration.framing, maximum: configuration.limits.maximumPacketLength)
-        guard channel.isActive else { throw .closed }
+        guard channel.isActive, !isClosing.load(ordering: .relaxed) else { throw .closed }
         let count = packet.count
         guard pending.wrappingAdd(count, ordering: .relaxed).newValue <= configuration.limits.unsentBytes else {
             pending.wrappingSubtract(count, ordering: .relaxed)
@@ -38,6 +42,17 @@ final class AnswerWriter: Sendable {
         }
         let bytes = channel.allocator.buffer(bytes: packet)
         channel.eventLoop.execute { self.write(bytes) }
+    }
+
+    /// Refuses further answers, and closes the connection after the queued ones.
+    func close() {
+        guard !isClosing.exchange(true, ordering: .relaxed) else { return }
+        closing.set(.shutdown)
+        channel.eventLoop.execute { [channel] in
+            guard self.pending.load(ordering: .relaxed) > 0 else { return channel.close(promise: nil) }
+            channel.writeAndFlush(ByteBuffer()).whenComplete { _ in channel.closeGently() }
+            channel.eventLoop.scheduleTask(in: Self.drainTimeout) { channel.close(promise: nil) }
+        }
     }
 
     private func write(_ bytes: ByteBuffer) {
@@ -54,7 +69,8 @@ final class AnswerWriter: Sendable {
                 self.counters.add(.packetsSent)
                 self.counters.add(.bytesSent, count)
             case .failure:
-                self.counters.add(.packetsLost, reason: PacketLossReason.uncertain.rawValue)
+                let reason: PacketLossReason = self.isClosing.load(ordering: .relaxed) ? .shutdown : .uncertain
+                self.counters.add(.packetsLost, reason: reason.rawValue)
             }
         }
     }

@@ -11,6 +11,13 @@ extension Channel {
         try await closeFuture.get()
     }
 
+    /// Closes only the sending side, and gives the peer some time to close the other. Closing both sides while data from
+    /// the peer is unread could discard packets that the peer has not read yet.
+    func closeGently() {
+        close(mode: .output, promise: nil)
+        eventLoop.scheduleTask(in: .milliseconds(500)) { self.close(promise: nil) }
+    }
+
     /// Counts and logs connections that this listener cannot accept. If file descriptors or memory run out, also
     /// pauses the listener for 1 s, because SwiftNIO would retry thousands of times per second.
     package func watchFailedAccepts(_ counters: TransportCounters, _ logger: Logger) throws {

@@ -1,5 +1,4 @@
 import BINWire
-import NIOCore
 import Synchronization
 
 /// The open connections of a listener, with their number and packet rate per host (``IPAddress/hostPrefix``).
@@ -15,7 +14,7 @@ final class ConnectionRegistry: Sendable {
     }
 
     private struct State {
-        var channels: [ObjectIdentifier: (channel: any Channel, closing: CloseReasonBox)] = [:]
+        var open: [ObjectIdentifier: AnswerWriter] = [:]
         var peers: [IPAddress: Peer] = [:]
         var closed = false
     }
@@ -27,24 +26,24 @@ final class ConnectionRegistry: Sendable {
         self.limits = limits
     }
 
-    var count: Int { state.withLock { $0.channels.count } }
+    var count: Int { state.withLock { $0.open.count } }
 
     /// Registers a connection, or returns the limit that it would exceed.
-    func enter(_ channel: any Channel, address: IPAddress, closing: CloseReasonBox) -> Refusal? {
+    func enter(_ connection: AnswerWriter, address: IPAddress) -> Refusal? {
         state.withLock { state in
-            guard !state.closed, state.channels.count < limits.connections else { return .total }
+            guard !state.closed, state.open.count < limits.connections else { return .total }
             var peer = state.peers[address.hostPrefix] ?? Peer()
             guard peer.connections < limits.connectionsPerAddress else { return .address }
             peer.connections += 1
             state.peers[address.hostPrefix] = peer
-            state.channels[ObjectIdentifier(channel)] = (channel, closing)
+            state.open[ObjectIdentifier(connection)] = connection
             return nil
         }
     }
 
-    func leave(_ channel: any Channel, address: IPAddress) {
+    func leave(_ connection: AnswerWriter, address: IPAddress) {
         state.withLock { state in
-            guard state.channels.removeValue(forKey: ObjectIdentifier(channel)) != nil else { return }
+            guard state.open.removeValue(forKey: ObjectIdentifier(connection)) != nil else { return }
             guard var peer = state.peers[address.hostPrefix] else { return }
             peer.connections -= 1
             state.peers[address.hostPrefix] = peer.connections > 0 ? peer : nil
@@ -65,12 +64,14 @@ final class ConnectionRegistry: Sendable {
         }
     }
 
-    /// Refuses further connections and returns the open ones, for the caller to close.
-    func close() -> [any Channel] {
-        state.withLock { state in
+    /// Refuses further connections, and begins to close the open ones, which it returns.
+    @discardableResult
+    func close() -> [AnswerWriter] {
+        let open = state.withLock { state in
             state.closed = true
-            for entry in state.channels.values { entry.closing.set(.shutdown) }
-            return state.channels.values.map(\.channel)
+            return Array(state.open.values)
         }
+        for connection in open { connection.close() }
+        return open
     }
 }

@@ -8,6 +8,7 @@ final class DatagramHandler: ChannelDuplexHandler {
     typealias OutboundIn = AddressedEnvelope<ByteBuffer>
 
     private let inbox: PacketInbox
+    private let intake: PacketIntake
     private let configuration: UDPTransport.Configuration
     private let sender: DatagramSender
     private let counters: TransportCounters
@@ -38,6 +39,8 @@ final class DatagramHandler: ChannelDuplexHandler {
         counters: TransportCounters
     ) {
         self.inbox = inbox
+        intake = PacketIntake(
+            inbox: inbox, limits: configuration.limits, counters: counters, logger: configuration.logger)
         self.configuration = configuration
         self.sender = sender
         self.counters = counters
@@ -115,7 +118,7 @@ final class DatagramHandler: ChannelDuplexHandler {
         } catch {
             return drop(peer, error.code.metricName, offset: error.offset)
         }
-        guard isWithinRate(peer) else { return drop(peer, "rate_limit", offset: 0) }
+        guard isWithinRate(datagram, header, from: peer) else { return drop(peer, "rate_limit", offset: 0) }
         if current?.remoteAddress != peer {
             flush(context)
             current = connection(to: peer, context)
@@ -153,8 +156,6 @@ final class DatagramHandler: ChannelDuplexHandler {
 
     private func flush(_ context: ChannelHandlerContext) {
         guard let current, !entries.isEmpty else { return }
-        counters.add(.packetsReceived, entries.count)
-        counters.add(.bytesReceived, buffer.readableBytes)
         let bytes = buffer.compacted
         let batch = InboundPackets(connection: current, buffer: bytes, entries: entries)
         entries = []
@@ -164,7 +165,7 @@ final class DatagramHandler: ChannelDuplexHandler {
         } else {
             buffer = BufferPool.received.take()
         }
-        if !inbox.deliver(batch) {
+        if !intake.deliver(batch).hasRoom {
             paused = true
             counters.add(.readsPaused, reason: "unread")
         }
@@ -198,12 +199,13 @@ final class DatagramHandler: ChannelDuplexHandler {
         return connection
     }
 
-    private func isWithinRate(_ peer: SocketAddress) -> Bool {
+    private func isWithinRate(_ datagram: RawSpan, _ header: PacketHeader, from peer: SocketAddress) -> Bool {
         guard let perSecond = configuration.limits.packetsPerSecond else { return true }
         let now = ContinuousClock.now
         let key = IPAddress(peer).hostPrefix
         if rates.count >= configuration.trackedAddresses, rates[key] == nil { rates.removeAll() }
-        return rates[key, default: PacketRate(perSecond: perSecond, now: now)].takeOne(now: now)
+        let packets = Envelope.statedContent(datagram, header)?.packets ?? 1
+        return rates[key, default: PacketRate(perSecond: perSecond, now: now)].takeOne(of: packets, now: now)
     }
 
     private func drop(_ peer: SocketAddress, _ reason: String, offset: UInt32) {

@@ -11,7 +11,11 @@ public struct InboundPackets: Sendable {
     @usableFromInline
     let gathered: [UInt8]
     @usableFromInline
-    let entries: [Entry]
+    var entries: [Entry]
+    /// The memory that the batch occupies, in bytes.
+    private(set) var footprint: Int
+    /// Nil unless the batch has envelopes that are still to be unpacked.
+    private var intake: PacketIntake?
 
     @usableFromInline
     struct Entry: Sendable {
@@ -27,6 +31,7 @@ public struct InboundPackets: Sendable {
         self.buffer = PooledBuffer(buffer)
         self.gathered = gathered
         self.entries = entries
+        footprint = buffer.storageCapacity + gathered.count
     }
 
     /// The number of packets. Batches of a ``PacketInbox`` have at least one.
@@ -35,8 +40,22 @@ public struct InboundPackets: Sendable {
 
     public var byteCount: Int { entries.reduce(0) { $0 + $1.header.length } }
 
-    /// The memory that the batch occupies, in bytes.
-    var footprint: Int { buffer.bytes.storageCapacity + gathered.count }
+    var hasEnvelope: Bool {
+        let length = UInt32(Envelope.capability.utf8.count)
+        return entries.contains {
+            $0.header.capability.length == length && withBytes(of: $0, in: buffer.bytes) { Envelope.isEnvelope($1, $0) }
+        }
+    }
+
+    /// Returns some of the packets. All parts share one buffer, which counts for the last part.
+    func part(_ range: Range<Int>, unpackedBy intake: PacketIntake) -> InboundPackets {
+        var part = self
+        (part.entries, part.intake) = (Array(entries[range]), intake)
+        if range.upperBound < count { part.footprint = 0 }
+        return part
+    }
+
+    var unpacked: InboundPackets { intake?.unpack(self) ?? self }
 
     public func header(at index: Int) -> PacketHeader { entries[index].header }
 

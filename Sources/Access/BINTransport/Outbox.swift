@@ -17,10 +17,12 @@ final class Outbox: Sendable {
         var waiters = CircularBuffer<Waiter>()
         var nextWaiter: UInt64 = 0
         var wake: (@Sendable () -> Void)?
-        var drain: (@Sendable (Duration?) -> Void)?
         var wakeIsUnderWay = false
         var stopped = false
-        var drainTimeout: Duration??
+        var lastWrite: NIODeadline?
+        /// Whether the queue must be written without waiting for further packets.
+        var isUrgent = false
+        var envelopes: EnvelopePermission
     }
 
     private let framing: Framing
@@ -29,6 +31,8 @@ final class Outbox: Sendable {
     private let resends: Bool
     private let keepsQueue: Bool
     private let isPaced: Bool
+    /// The time for which packets wait to be compressed together.
+    private let delay: TimeAmount
     private let events: ClientEvents
     private let counters: TransportCounters
     private let state: Mutex<State>
@@ -38,6 +42,7 @@ final class Outbox: Sendable {
         maximumLength = configuration.limits.maximumPacketLength
         resends = configuration.resendsUncertain
         keepsQueue = configuration.keepsQueue
+        delay = TimeAmount(max(.zero, configuration.compression?.delay ?? .zero))
         self.events = events
         self.counters = counters
         let queue = SendQueue(
@@ -52,7 +57,7 @@ final class Outbox: Sendable {
             dropsOldest = true
         }
         isPaced = window != nil
-        state = Mutex(State(queue: queue, window: window))
+        state = Mutex(State(queue: queue, window: window, envelopes: EnvelopePermission(configuration)))
     }
 
     var queued: (packets: Int, bytes: Int) { state.withLock { ($0.queue.packets, $0.queue.bytes) } }
@@ -137,6 +142,14 @@ final class Outbox: Sendable {
         apply(effects)
     }
 
+    func changePermission(_ change: (inout EnvelopePermission) -> Void) {
+        state.withLock { state in
+            let wasGranted = state.envelopes.isGranted
+            change(&state.envelopes)
+            return wasGranted && !state.envelopes.isGranted ? state.wake : nil
+        }?()
+    }
+
     // MARK: Called with the lock held
 
     /// Actions to perform after the lock is released.
@@ -178,6 +191,13 @@ final class Outbox: Sendable {
     ) -> UInt64 {
         let number = state.queue.append(packets, count: count)
         if state.window?.admit(number) == true { effects.confirmationWanted = number }
+        // The delay for compression must neither limit the rate, nor hold back a PING.
+        if state.envelopes.isGranted, !state.isUrgent,
+            state.queue.bytes >= Self.worthAWrite || !state.queue.isHalfEmpty || effects.confirmationWanted != nil
+                || PacketCompressor.isUrgent(packets)
+        {
+            (state.isUrgent, state.wakeIsUnderWay) = (true, false)
+        }
         // If a write is in progress, its end triggers the next one.
         if !state.wakeIsUnderWay, state.queue.isIdle, let wake = state.wake {
             state.wakeIsUnderWay = true
@@ -209,75 +229,72 @@ final class Outbox: Sendable {
 
     // MARK: The connection
 
-    func attach(wake: @escaping @Sendable () -> Void, drain: @escaping @Sendable (Duration?) -> Void) {
-        let drainTimeout = state.withLock { state in
-            state.wake = wake
-            state.drain = drain
-            return state.drainTimeout
-        }
-        if let drainTimeout { drain(drainTimeout) }
-    }
+    func attach(wake: @escaping @Sendable () -> Void) { state.withLock { $0.wake = wake } }
 
     enum NextWrite {
-        case chunks([ByteBuffer])
-        /// Fewer bytes are queued than requested. The caller must try again later.
-        case later
+        case chunks([ByteBuffer], EnvelopePermission)
+        /// Few bytes are queued. The caller must try again at this time, unless it is woken earlier.
+        case later(NIODeadline)
         /// The queue is empty. The next packet wakes the caller.
         case nothing
+        /// The queue is empty, and accepts no further packets.
+        case end
     }
 
     /// The maximum number of chunks per write.
     private static let chunksPerWrite = 4
+    /// The minimum size of an immediate write, in bytes. Smaller writes wait until `gatheringTime`, or the delay for
+    /// compression, has passed since the last write, so that one system call sends many packets.
+    private static let worthAWrite = 65536
+    static let gatheringTime = TimeAmount.microseconds(50)
 
-    /// Returns the next chunks to write if at least `bytes` bytes are queued.
+    /// Returns the next chunks to write.
     ///
     /// Senders take the lock for each packet, so the connection takes it only once per write.
-    /// - Parameter written: the number of chunks of the last write, all of which the operating system has accepted.
-    func beginWrite(after written: Int, atLeast bytes: Int) -> NextWrite {
-        let (next, ended, effects) = state.withLock { state -> (NextWrite, (packets: Int, bytes: Int), Effects) in
+    /// - Parameter written: the part of the last write that the operating system has accepted.
+    func beginWrite(after written: (chunks: Int, bytes: Int), at now: NIODeadline) -> NextWrite {
+        let (next, packets, effects) = state.withLock { state -> (NextWrite, Int, Effects) in
             var effects = Effects()
-            let ended = endWrites(written, &state)
+            let ended = endWrites(written.chunks, &state)
             state.wakeIsUnderWay = state.queue.packets > 0
-            guard state.queue.packets > 0 else { return (.nothing, ended, effects) }
-            guard state.queue.bytes >= bytes else { return (.later, ended, effects) }
+            guard state.queue.packets > 0 else { return (state.stopped ? .end : .nothing, ended, effects) }
+            let due = state.lastWrite.map { $0 + (state.envelopes.isGranted ? delay : Self.gatheringTime) } ?? now
+            guard now >= due || state.queue.bytes >= Self.worthAWrite || state.isUrgent || state.stopped else {
+                return (.later(due), ended, effects)
+            }
             var chunks: [ByteBuffer] = []
             while chunks.count < Self.chunksPerWrite, let chunk = state.queue.beginWrite() { chunks.append(chunk) }
+            (state.lastWrite, state.isUrgent) = (now, state.isUrgent && state.queue.packets > 0)
             // Waiting callers continue only when the queue is half empty, so that each can queue many packets before it
             // waits again.
             if state.queue.isHalfEmpty { serveWaiters(&state, &effects) }
-            return (.chunks(chunks), ended, effects)
+            return (.chunks(chunks, state.envelopes), ended, effects)
         }
-        count(ended)
+        count(packets: packets, bytes: written.bytes)
         apply(effects)
         return next
     }
 
     /// Call this if the operating system has accepted chunks, and no further write begins.
-    func endWrites(_ chunks: Int) {
-        count(state.withLock { endWrites(chunks, &$0) })
+    func endWrites(_ written: (chunks: Int, bytes: Int)) {
+        count(packets: state.withLock { endWrites(written.chunks, &$0) }, bytes: written.bytes)
     }
 
-    private func endWrites(_ chunks: Int, _ state: inout State) -> (packets: Int, bytes: Int) {
-        var written = (packets: 0, bytes: 0)
-        for _ in 0..<chunks {
-            let (packets, bytes) = state.queue.endWrite()
-            written.packets += packets
-            written.bytes += bytes
-        }
-        return written
+    /// Returns the number of packets in the chunks.
+    private func endWrites(_ chunks: Int, _ state: inout State) -> Int {
+        (0..<chunks).reduce(0) { sum, _ in sum + state.queue.endWrite().packets }
     }
 
-    private func count(_ written: (packets: Int, bytes: Int)) {
-        guard written.packets > 0 else { return }
-        counters.add(.packetsSent, written.packets)
-        counters.add(.bytesSent, written.bytes)
+    private func count(packets: Int, bytes: Int) {
+        guard packets > 0 else { return }
+        counters.add(.packetsSent, packets)
+        counters.add(.bytesSent, bytes)
     }
 
     /// Prepares for the next connection after an attempt to connect failed.
     func detached() {
         state.withLock { state in
             state.wake = nil
-            state.drain = nil
             state.wakeIsUnderWay = false
             state.queue.putBack()
         }
@@ -294,8 +311,8 @@ final class Outbox: Sendable {
             let uncertain = resends ? nil : state.queue.giveUpWriting()
             state.queue.putBack()
             state.wake = nil
-            state.drain = nil
             state.wakeIsUnderWay = false
+            state.envelopes.connectionEnded()
             let written = state.queue.writtenThrough
             let confirmed = state.window?.confirmed ?? 0
             // The peer will not confirm packets of the old connection, so they no longer count as unconfirmed.
@@ -309,22 +326,21 @@ final class Outbox: Sendable {
 
     // MARK: Shutdown
 
-    /// Refuses further packets, sends the queue for at most `timeout`, then closes the connection. Nil closes it at
-    /// once.
-    func stop(draining timeout: Duration?) {
-        let (waiters, drain) = state.withLock { state in
+    /// Refuses further packets. The connection sends the queue, and then closes.
+    func stop() {
+        let (waiters, wake) = state.withLock { state in
             state.stopped = true
-            state.drainTimeout = .some(timeout)
-            let waiters = Array(state.waiters)
-            state.waiters.removeAll()
-            return (waiters, state.drain)
+            return (exchange(&state.waiters, with: []), state.wake)
         }
         for waiter in waiters { waiter.continuation.resume(returning: .failure(.closed)) }
-        drain?(timeout)
+        wake?()
     }
 
-    func finish() {
-        stop(draining: nil)
-        report(state.withLock { $0.queue.removeAll() }, .shutdown)
+    /// Drops the queued packets, and returns their number.
+    func finish() -> Int {
+        stop()
+        let lost = state.withLock { $0.queue.removeAll() }
+        report(lost, .shutdown)
+        return lost.reduce(0) { $0 + $1.count }
     }
 }

@@ -77,7 +77,7 @@ public enum SendError: Error, Hashable, Sendable, CustomStringConvertible {
     case closed
     /// The caller's task was cancelled before the packet was queued.
     case cancelled
-    /// The operating system refused the packet.
+    /// The operating system refused the packet, or queued packets could not be sent.
     case failed(String)
 
     public var description: String {

@@ -189,10 +189,10 @@ public final class PacketInbox: AsyncSequence, Sendable {
     public struct AsyncIterator: AsyncIteratorProtocol {
         let inbox: PacketInbox
 
-        public nonisolated(nonsending) mutating func next() async -> InboundPackets? { await inbox.next() }
+        public nonisolated(nonsending) mutating func next() async -> InboundPackets? { await inbox.next()?.unpacked }
 
         public mutating func next(isolation actor: isolated (any Actor)?) async -> InboundPackets? {
-            await inbox.next()
+            await inbox.next()?.unpacked
         }
     }
 

@@ -8,11 +8,9 @@ final class PacketReadHandler: ChannelDuplexHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = ByteBuffer
 
-    private let inbox: PacketInbox
+    private let intake: PacketIntake
     private let connection: PacketConnection
     private let address: IPAddress
-    private let limits: TransportLimits
-    private let counters: TransportCounters
     private let registry: ConnectionRegistry?
     private let closing: CloseReasonBox
     private var logger: Logger
@@ -31,23 +29,25 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private var failed = false
 
     init(
-        inbox: PacketInbox, connection: PacketConnection, framing: Framing, detectsFraming: Bool = false,
-        limits: TransportLimits, counters: TransportCounters, registry: ConnectionRegistry?, closing: CloseReasonBox,
+        intake: PacketIntake, connection: PacketConnection, framing: Framing, detectsFraming: Bool = false,
+        registry: ConnectionRegistry?, closing: CloseReasonBox,
         logger: Logger
     ) {
-        self.inbox = inbox
+        self.intake = intake
         self.connection = connection
         self.address = IPAddress(connection.remoteAddress)
-        self.limits = limits
-        self.counters = counters
         self.registry = registry
         self.closing = closing
         self.logger = logger
         self.logger[metadataKey: "peer"] = "\(connection.peer)"
-        self.splitter = StreamSplitter(framing: framing, maximumLength: limits.maximumPacketLength)
+        self.splitter = StreamSplitter(framing: framing, maximumLength: intake.limits.maximumPacketLength)
         self.probe = detectsFraming ? FramingProbe() : nil
-        self.idleTimer = StallTimer(limit: limits.idleTimeout)
+        self.idleTimer = StallTimer(limit: intake.limits.idleTimeout)
     }
+
+    private var inbox: PacketInbox { intake.inbox }
+    private var limits: TransportLimits { intake.limits }
+    private var counters: TransportCounters { intake.counters }
 
     /// The number of buffered bytes of an incomplete packet.
     private var pendingBytes: Int { probe?.pendingBytes ?? splitter.pendingBytes }
@@ -99,13 +99,12 @@ final class PacketReadHandler: ChannelDuplexHandler {
         let (batch, refusal) = splitter.split(buffer.compacted, from: connection)
         gathering.note(packets: batch.count, bytes: length)
         if batch.count > 0 {
-            counters.add(.packetsReceived, batch.count)
-            counters.add(.bytesReceived, batch.byteCount)
-            if !inbox.deliver(batch) {
+            let (packets, hasRoom) = intake.deliver(batch)
+            if !hasRoom {
                 unreadFull = true
                 counters.add(.readsPaused, reason: "unread")
             }
-            charge(batch.count, context)
+            charge(packets, context)
         }
         if let refusal { refuse(refusal, context) } else { watchPacket(context) }
     }

@@ -6,109 +6,94 @@ final class PacketWriteHandler: ChannelInboundHandler {
     typealias InboundIn = Never
     typealias OutboundOut = ByteBuffer
 
-    /// The minimum size of an immediate write, in bytes. Smaller writes wait until `gatheringTime` after the last
-    /// write, so that one system call sends many packets.
-    private static let worthAWrite = 65536
-    private static let gatheringTime = TimeAmount.microseconds(50)
-
     private let outbox: Outbox
     private let closing: CloseReasonBox
     private let logger: Logger
     private var context: ChannelHandlerContext?
     private let writeTimer: StallTimer
-    private var lastWrite = NIODeadline.uptimeNanoseconds(0)
-    /// The number of chunks that are being written, and of those that the operating system has accepted.
-    private var chunks = (begun: 0, written: 0)
-    private var gathering = false
-    private var draining = false
+    private var compressor: PacketCompressor?
+    /// The number of chunks that are being written.
+    private var begun = 0
+    /// The part of them that the operating system has accepted.
+    private var written = (chunks: 0, bytes: 0)
+    private var nextPump: (time: NIODeadline, task: Scheduled<Void>)?
     private var ended = false
 
-    init(outbox: Outbox, writeTimeout: Duration?, closing: CloseReasonBox, logger: Logger) {
+    init(outbox: Outbox, configuration: TCPClient.Configuration, closing: CloseReasonBox, logger: Logger) {
         self.outbox = outbox
-        self.writeTimer = StallTimer(limit: writeTimeout)
+        self.writeTimer = StallTimer(limit: configuration.writeTimeout)
         self.closing = closing
         self.logger = logger
+        if let compression = configuration.compression {
+            compressor = PacketCompressor(compression, maximumLength: configuration.limits.maximumPacketLength)
+        }
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         let eventLoop = context.eventLoop
-        outbox.attach(
-            wake: { eventLoop.execute { bound.value.pump() } },
-            drain: { timeout in eventLoop.execute { bound.value.drain(timeout) } })
+        outbox.attach { eventLoop.execute { bound.value.pump() } }
         eventLoop.execute { bound.value.pump() }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         writeTimer.cancel()
+        nextPump.take()?.task.cancel()
         self.context = nil
     }
 
     func channelInactive(context: ChannelHandlerContext) {
         ended = true
-        outbox.endWrites(chunks.written)
+        outbox.endWrites(written)
         context.fireChannelInactive()
     }
 
     /// Writes the queued packets, unless a write is in progress. After it, this method is called again.
     private func pump() {
-        guard let context, !ended, chunks.written == chunks.begun else { return }
-        let now = NIODeadline.now()
-        let due = lastWrite + Self.gatheringTime
-        let next = outbox.beginWrite(after: chunks.written, atLeast: now >= due ? 0 : Self.worthAWrite)
-        chunks = (0, 0)
+        guard let context, !ended, written.chunks == begun else { return }
+        let next = outbox.beginWrite(after: written, at: .now())
+        (begun, written) = (0, (0, 0))
         switch next {
-        case .chunks(let buffers):
-            lastWrite = now
-            chunks.begun = buffers.count
-            for buffer in buffers {
-                let promise = context.eventLoop.makePromise(of: Void.self)
-                promise.futureResult.assumeIsolated().whenSuccess { self.wrote() }
+        case .chunks(let chunks, let envelopes):
+            begun = chunks.count
+            for chunk in chunks {
+                let buffer = envelopes.isGranted ? compressed(chunk, envelopes) : chunk
+                let (promise, size) = (context.eventLoop.makePromise(of: Void.self), buffer.readableBytes)
+                promise.futureResult.assumeIsolated().whenSuccess { self.wrote(size, compressed: envelopes.isGranted) }
                 context.write(wrapOutboundOut(buffer), promise: promise)
             }
             writeTimer.start(on: context.eventLoop, isPending: { self.outbox.isWriting }, onTimeout: { self.timeOut() })
             context.flush()
-        case .later: gather(until: due, context)
-        case .nothing: endIfDrained()
+        case .later(let time): pump(at: time)
+        case .nothing: break
+        case .end:
+            ended = true
+            context.channel.closeGently()
         }
     }
 
-    private func gather(until due: NIODeadline, _ context: ChannelHandlerContext) {
-        guard !gathering else { return }
-        gathering = true
-        context.eventLoop.assumeIsolated().scheduleTask(deadline: due) {
-            self.gathering = false
+    private func compressed(_ chunk: ByteBuffer, _ envelopes: EnvelopePermission) -> ByteBuffer {
+        var buffer = ByteBuffer()
+        compressor?.compress(chunk.readableBytesSpan, routing: envelopes.routing) { buffer.writeBytes($0) }
+        return buffer.readableBytes > 0 ? buffer : chunk
+    }
+
+    private func pump(at time: NIODeadline) {
+        guard let context, time < nextPump?.time ?? .distantFuture else { return }
+        nextPump?.task.cancel()
+        let task = context.eventLoop.assumeIsolated().scheduleTask(deadline: time) {
+            self.nextPump = nil
             self.pump()
         }
+        nextPump = (time, task)
     }
 
-    private func wrote() {
+    private func wrote(_ bytes: Int, compressed: Bool) {
         writeTimer.reset()
-        chunks.written += 1
-        pump()
-    }
-
-    private func drain(_ timeout: Duration?) {
-        guard let context, !ended else { return }
-        guard let timeout else {
-            closing.set(.shutdown)
-            return context.close(promise: nil)
-        }
-        draining = true
-        context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(timeout)) { self.drain(nil) }
-        endIfDrained()
-    }
-
-    /// After the queue is sent, closes only the sending side and lets the peer close the other. Closing both sides
-    /// while data from the peer is unread could discard packets that the peer has not read yet.
-    private func endIfDrained() {
-        guard draining, !ended, outbox.isEmpty, let context else { return }
-        ended = true
-        closing.set(.shutdown)
-        context.close(mode: .output, promise: nil)
-        let channel = context.channel
-        context.eventLoop.scheduleTask(in: .milliseconds(500)) { channel.close(promise: nil) }
+        written = (written.chunks + 1, written.bytes + bytes)
+        // Compressing is so slow that the socket may never fill up. The other sockets of the event loop need a turn.
+        if compressed { pump(at: .now() + Outbox.gatheringTime) } else { pump() }
     }
 
     private func timeOut() {

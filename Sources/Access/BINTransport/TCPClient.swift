@@ -22,6 +22,10 @@ public final class TCPClient: Service {
     public struct Configuration: Sendable {
         /// The framing of the peer: 2.2, or 2.3 for all later releases.
         public var framing = Framing.v2_3
+        /// Nil sends the packets as they are.
+        public var compression: PacketCompression?
+        /// Whether compression waits for ``TCPClient/peerAccepts(envelopesWith:)`` on each connection.
+        package var negotiatesCompression = false
         /// The local address, with port 0. Use the IP address of this node's listener, because peers check the source
         /// address (TR-4).
         public var localAddress: SocketAddress?
@@ -38,7 +42,7 @@ public final class TCPClient: Service {
         public var connectTimeout: Duration = .seconds(5)
         /// How long the peer may leave data unread before the connection is closed; nil for no limit.
         public var writeTimeout: Duration? = .seconds(30)
-        /// The maximum time for sending the queue at a graceful shutdown.
+        /// The maximum time for connecting and sending the queue at a graceful shutdown.
         public var drainTimeout: Duration = .seconds(2)
         /// Limits on what the peer sends. By default there is no idle timeout.
         public var limits: TransportLimits
@@ -69,7 +73,12 @@ public final class TCPClient: Service {
     private let security: StreamSecurity
     private let ownsInbox: Bool
     private let eventLoopGroup: any EventLoopGroup
+    private let intake: PacketIntake
+    /// Set when no further packets are accepted.
     private let stop = StopSignal()
+    /// Set when no further packets are sent.
+    private let end = StopSignal()
+    private let isRunning = Atomic(false)
     /// The current connection, or the one being opened.
     private let current = Mutex<(any Channel)?>(nil)
 
@@ -91,6 +100,8 @@ public final class TCPClient: Service {
         self.security = try StreamSecurity(client: endpoint, configuration)
         self.counters = TransportCounters(transport: endpoint.transport == .bins ? "tls" : "tcp")
         self.outbox = Outbox(configuration, events: events, counters: counters)
+        self.intake = PacketIntake(
+            inbox: packets, limits: configuration.limits, counters: counters, logger: configuration.logger)
     }
 
     /// Queues one packet or, without pacing, several that follow each other. If the queue is full, waits or drops the oldest
@@ -125,31 +136,56 @@ public final class TCPClient: Service {
 
     /// Connects, sends and receives until the task is cancelled. A graceful shutdown first sends the queue, for at most
     /// ``Configuration/drainTimeout``.
+    /// - Throws: ``SendError/failed(_:)`` if a shutdown could not send all packets. Cancellation discards them without an error.
     public func run() async throws {
-        await withTaskCancellationHandler {
+        isRunning.store(true, ordering: .sequentiallyConsistent)
+        if stop.isSet { limitDraining() }
+        let (failure, loss) = await withTaskCancellationHandler {
             await withGracefulShutdownHandler {
                 await keepConnected()
             } onGracefulShutdown: {
                 self.shutdown()
             }
         } onCancel: {
-            stop.set()
-            outbox.stop(draining: nil)
-            current.withLock { $0 }?.close(promise: nil)
+            abort()
         }
-        outbox.finish()
+        let unsent = outbox.finish()
         events.finish()
         if ownsInbox { packets.finish() }
+        guard !Task.isCancelled else { return }
+        if unsent > 0 {
+            throw SendError.failed(
+                "\(unsent) of the packets for \(endpoint) stayed in the queue: \(failure ?? "the peer did not take them in time")"
+            )
+        }
+        if let loss { throw SendError.failed(loss) }
     }
 
-    /// Refuses further packets, sends the queue if connected, and ends ``run()``.
+    /// Refuses further packets. ``run()`` sends the queue, connecting first if necessary, and then ends. Wait for it.
     public func shutdown() {
+        outbox.stop()
         stop.set()
-        outbox.stop(draining: configuration.drainTimeout)
-        // A connection that is still being opened is also closed after ``Configuration/drainTimeout``.
-        guard let channel = current.withLock({ $0 }) else { return }
-        channel.eventLoop.scheduleTask(in: TimeAmount(configuration.drainTimeout)) { channel.close(promise: nil) }
+        if isRunning.load(ordering: .sequentiallyConsistent) { limitDraining() }
     }
+
+    private func limitDraining() {
+        eventLoopGroup.any().scheduleTask(in: TimeAmount(configuration.drainTimeout)) { [weak self] in self?.abort() }
+    }
+
+    /// Ends ``run()`` without sending the queue.
+    func abort() {
+        end.set()
+        stop.set()
+        current.withLock { $0 }?.close(promise: nil)
+        outbox.stop()
+    }
+
+    /// Says whether the peer of the present connection accepts envelopes.
+    /// - Parameter routing: the trailer of the envelopes; nil if the peer accepts none.
+    package func peerAccepts(envelopesWith routing: Routing?) { outbox.changePermission { $0.negotiated(routing) } }
+
+    /// Call this for each disconnection, after forgetting whether the peer accepts envelopes.
+    package func acknowledgeBreak() { outbox.changePermission { $0.acknowledgeBreak() } }
 
     package var isConnected: Bool { current.withLock { $0?.isActive == true } }
 
@@ -161,10 +197,21 @@ public final class TCPClient: Service {
         return path
     }
 
-    private func keepConnected() async {
+    private var hasWork: Bool { !end.isSet && !(stop.isSet && outbox.isEmpty) }
+
+    /// - Returns: why the last attempt to connect failed, and why a connection broke during the shutdown.
+    private func keepConnected() async -> (failure: String?, loss: String?) {
+        var (failure, loss): (String?, String?)
         var backoff = configuration.backoff
         var random = configuration.random
-        while !stop.isSet {
+        func pause(_ time: Duration) async {
+            guard hasWork else { return }
+            // A shutdown ends the pause, and begins again with short ones, because little time is left.
+            let wasStopped = stop.isSet
+            await (wasStopped ? end : stop).sleep(for: time, clock: configuration.clock)
+            if stop.isSet, !wasStopped { backoff.reset() }
+        }
+        while hasWork {
             var logger = configuration.logger
             logger[metadataKey: "peer"] = "\(endpoint)"
             let closing = CloseReasonBox()
@@ -175,26 +222,30 @@ public final class TCPClient: Service {
                 events.post(.connected(local: channel.localAddress, remote: channel.remoteAddress))
                 let began = ContinuousClock.now
                 try? await channel.closeFuture.get()
-                if stop.isSet { closing.set(.shutdown) }
-                outbox.disconnected(closing.value)
-                counters.add(.connectionsClosed, reason: closing.value.rawValue)
-                logger.info("disconnected", metadata: ["reason": "\(closing.value.rawValue)"])
+                let reason = stop.isSet && closing.value == .peer ? .shutdown : closing.value
+                failure = reason.loss(to: endpoint)
+                if stop.isSet { loss = loss ?? failure }
+                outbox.disconnected(reason)
+                counters.add(.connectionsClosed, reason: reason.rawValue)
+                logger.info("disconnected", metadata: ["reason": "\(reason.rawValue)"])
                 if ContinuousClock.now - began >= backoff.resetAfter { backoff.reset() }
-                if stop.isSet { break }
-                await stop.sleep(for: backoff.next(using: &random), clock: configuration.clock)
+                await pause(backoff.next(using: &random))
             } catch {
                 outbox.detached()
+                guard hasWork else { break }
                 var wait = backoff.next(using: &random)
                 // An attempt that has timed out was a pause itself.
                 if case ChannelError.connectTimeout = error { wait = max(.zero, wait - configuration.connectTimeout) }
                 let reason = SocketFailure(error).description
+                failure = reason
                 if counters.add(.connectsFailed).isWorthALine {
                     logger.notice("cannot connect", metadata: ["reason": "\(reason)"])
                 }
                 events.post(.connectFailed(reason: reason, retryIn: wait))
-                await stop.sleep(for: wait, clock: configuration.clock)
+                await pause(wait)
             }
         }
+        return (failure, loss)
     }
 
     private func connect(_ closing: CloseReasonBox, _ logger: Logger) async throws -> any Channel {
@@ -207,7 +258,7 @@ public final class TCPClient: Service {
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
                     self.current.withLock { $0 = channel }
-                    if self.stop.isSet { throw CancellationError() }
+                    if !self.hasWork { throw CancellationError() }
                     try self.security.addHandlers(to: channel)
                     try channel.pipeline.syncOperations.addHandler(
                         ConnectedHandler { try self.set(up: $0, closing, logger) })
@@ -235,10 +286,10 @@ public final class TCPClient: Service {
         try security.addIdentityHandler(to: channel, for: connection)
         try channel.pipeline.syncOperations.addHandlers([
             PacketReadHandler(
-                inbox: packets, connection: connection, framing: configuration.framing, limits: configuration.limits,
-                counters: counters, registry: nil, closing: closing, logger: logger),
+                intake: intake, connection: connection, framing: configuration.framing, registry: nil, closing: closing,
+                logger: logger),
             PacketWriteHandler(
-                outbox: outbox, writeTimeout: configuration.writeTimeout, closing: closing, logger: logger),
+                outbox: outbox, configuration: configuration, closing: closing, logger: logger),
             ErrorHandler.closing(closing) { logger.info("connection broke", metadata: ["reason": "\($0)"]) },
         ])
     }

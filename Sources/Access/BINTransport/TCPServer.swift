@@ -11,7 +11,7 @@ public import ServiceLifecycle
 /// try await withThrowingTaskGroup(of: Void.self) { group in
 ///     group.addTask { try await server.run() }
 ///     for await batch in server.packets {
-///         batch.forEach { bytes, header in … }
+///         batch.forEach { bytes, header in print(header.type, bytes.byteCount) }
 ///     }
 /// }
 /// ```
@@ -72,8 +72,10 @@ public final class TCPServer: Service {
         let registry = ConnectionRegistry(limits: configuration.limits)
         let packets = inbox ?? PacketInbox()
         let acceptor = Acceptor(
-            transport: endpoint.transport, configuration: configuration, registry: registry, inbox: packets,
-            counters: counters, security: security)
+            transport: endpoint.transport, configuration: configuration, registry: registry,
+            intake: PacketIntake(
+                inbox: packets, limits: configuration.limits, counters: counters, logger: configuration.logger),
+            security: security)
         let channel = try await ServerBootstrap(group: eventLoopGroup)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -105,18 +107,24 @@ public final class TCPServer: Service {
     public var connectionCount: Int { registry.count }
 
     /// Accepts connections until the task is cancelled, ``close()`` is called or a graceful shutdown begins.
+    /// - Throws: ``SendError/failed(_:)`` if closing has discarded answers, unless the task was cancelled.
     public func run() async throws {
         try await withClosing(close) { try await channel.readUntilClosed() }
         for connection in registry.close() {
-            try? await connection.close().get()
+            try? await connection.channel.closeFuture.get()
         }
         if ownsInbox { packets.finish() }
         logger.info("stopped listening", metadata: ["address": "\(localAddress.logName)"])
+        let lost = counters.value(.packetsLost, reason: PacketLossReason.shutdown.rawValue)
+        if lost > 0, !Task.isCancelled {
+            throw SendError.failed("peers had not read \(lost) answers when their connections were closed")
+        }
     }
 
+    /// Stops listening. Each connection is closed after its queued answers, or after 2 s.
     public func close() {
         channel.close(promise: nil)
-        for connection in registry.close() { connection.close(promise: nil) }
+        registry.close()
     }
 }
 

@@ -1,3 +1,4 @@
+import BINWire
 package import Metrics
 import Synchronization
 
@@ -16,7 +17,7 @@ public enum TransportMetric: String, Hashable, Sendable, CaseIterable {
     case acceptsFailed = "bin_accepts_failed"
     /// Failed attempts to connect.
     case connectsFailed = "bin_connects_failed"
-    /// Packets delivered to the inbox.
+    /// Packets delivered to the inbox. An unpacked envelope counts as its packets, but with its own bytes.
     case packetsReceived = "bin_packets_received"
     case bytesReceived = "bin_received_bytes"
     /// Refused packets. Reasons: the code of the `WireError`, and `rate_limit` for datagrams.
@@ -95,6 +96,12 @@ public enum CloseReason: String, Hashable, Sendable {
     case tls
     /// This side closed the connection.
     case shutdown
+
+    /// Returns a sentence if packets that the system had accepted may not have arrived; otherwise nil.
+    func loss(to peer: BINEndpoint) -> String? {
+        guard [.tls, .broken, .framing, .writeTimeout].contains(self) else { return nil }
+        return "the connection to \(peer) broke (\(rawValue)): packets may be lost"
+    }
 }
 
 extension Int {

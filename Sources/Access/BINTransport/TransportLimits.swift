@@ -23,6 +23,9 @@ public struct TransportLimits: Hashable, Sendable {
     public var unsentBytes = 1 << 20
     /// How long a peer may leave answers unread before its connection is closed; nil for no limit.
     public var writeTimeout: Duration? = .seconds(30)
+    /// Whether a compressed envelope is replaced by its packets. An envelope that is damaged, or exceeds the limits of the
+    /// specification, is logged, counted as refused, and delivered as it is.
+    public var unpacksEnvelopes = true
 
     public init() {}
 }
@@ -46,11 +49,11 @@ struct PacketRate: Sendable {
         return tokens >= 0 ? .zero : .seconds(-tokens / Double(perSecond))
     }
 
-    /// Takes one token. Returns false if none is available.
-    mutating func takeOne(now: ContinuousClock.Instant) -> Bool {
+    /// Takes the tokens for one datagram with `packets` packets. Returns false if no token is available.
+    mutating func takeOne(of packets: Int = 1, now: ContinuousClock.Instant) -> Bool {
         refill(now)
         guard tokens >= 1 else { return false }
-        tokens -= 1
+        tokens -= Double(packets)
         return true
     }
 

@@ -8,13 +8,16 @@ import Synchronization
 /// A UDP socket with one packet per datagram, for any number of peers: servers of release 2.1, or gossip members.
 ///
 /// A datagram that is not exactly one packet is dropped and counted in ``TransportMetric/packetsRefused``. If the
-/// consumer is slow, the system drops datagrams without counting them. If sending fails, SwiftNIO closes the socket,
-/// and this transport opens it again with the same address.
+/// consumer is slow, the system drops datagrams without counting them. If SwiftNIO closes the socket after an
+/// error, this transport opens it again with the same address.
 public final class UDPTransport: Service {
     public struct Configuration: Sendable {
         public var framing = Framing.v2_3
         /// Whether to detect the framing of each datagram. Sent packets still use ``framing``.
         public var detectsFraming = false
+        /// Nil sends the packets as they are. Otherwise `send` may return before they are sent, and the next `send`,
+        /// ``UDPTransport/flush()`` or the end of ``UDPTransport/run()`` throws their error.
+        public var compression: PacketCompression?
         /// Limits on what peers send. The unread limits apply to all peers together; those for connections are ignored.
         public var limits: TransportLimits
         /// The maximum size of a sent datagram in bytes, at most 65,507.
@@ -78,7 +81,7 @@ public final class UDPTransport: Service {
         let channel = try await bootstrap(on: eventLoopGroup, configuration, packets, sender, counters)
             .bind(to: .resolving(endpoint.host, port: endpoint.port)).get()
         guard let address = channel.localAddress else { throw ChannelError.inappropriateOperationForState }
-        sender.attach(channel)
+        try await channel.eventLoop.submit { [sender] in sender.attach(channel) }.get()
         configuration.logger.info("listening", metadata: ["address": "\(address.logName)"])
         let given = try await channel.getOption(.socketOption(.so_rcvbuf)).get()
         if Int(given) < configuration.receiveBuffer {
@@ -131,10 +134,14 @@ public final class UDPTransport: Service {
         try await sender.send(packets, to: peer)
     }
 
+    /// Sends the packets that wait for compression, and returns when the system has accepted them.
+    public func flush() async throws(SendError) { try await sender.flush() }
+
     /// Receives until the task is cancelled, ``close()`` is called or a graceful shutdown begins.
     public func run() async throws {
         try await withClosing(close) { try await receive() }
         if ownsInbox { packets.finish() }
+        try await flush()
     }
 
     private func receive() async throws {
@@ -153,7 +160,7 @@ public final class UDPTransport: Service {
             do {
                 let channel = try await Self.bootstrap(on: eventLoopGroup, configuration, packets, sender, counters)
                     .bind(to: localAddress).get()
-                sender.attach(channel)
+                try await channel.eventLoop.submit { [sender] in sender.attach(channel) }.get()
                 let isClosed = socket.withLock { socket in
                     socket.channel = channel
                     return socket.isClosed
@@ -171,11 +178,13 @@ public final class UDPTransport: Service {
         }
     }
 
+    /// Sends the packets that wait for compression, and closes the socket.
     public func close() {
         let channel = socket.withLock { socket in
             socket.isClosed = true
             return socket.channel
         }
-        channel.close(promise: nil)
+        guard let writes = sender.detach() else { return channel.close(promise: nil) }
+        writes.whenComplete { _ in channel.close(promise: nil) }
     }
 }

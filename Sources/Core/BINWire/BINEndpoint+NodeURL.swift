@@ -23,6 +23,12 @@ extension BINEndpoint {
         self = endpoint
     }
 
+    /// Parses the address of a node as a user types it: also with `tcp:` or `tls:`, or without a transport.
+    package init?(typedNodeURL text: String) {
+        guard let endpoint = try? BINEndpoint(parsing: text) else { return nil }
+        self.init(nodeURL: endpoint.description)
+    }
+
     private static func isHostName(_ text: String) -> Bool {
         text.utf8.allSatisfy { byte in
             (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte | 0x20) || byte == 0x2E || byte == 0x2D

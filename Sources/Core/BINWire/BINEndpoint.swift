@@ -11,6 +11,8 @@ public struct BINEndpoint: Hashable, Sendable {
 
         /// The default port. OpenSIPS itself has none for UDP.
         public var defaultPort: Int { self == .bins ? 5556 : 5555 }
+
+        fileprivate init?(word: String) { self.init(rawValue: ["tcp": "bin", "tls": "bins"][word] ?? word) }
     }
 
     /// The reason why a text is not a valid endpoint.
@@ -23,7 +25,7 @@ public struct BINEndpoint: Hashable, Sendable {
 
         public var description: String {
             switch self {
-            case .unknownTransport(let name): "unknown transport '\(name)': write bin:, bins: or udp:"
+            case .unknownTransport(let name): "unknown transport '\(name)': write tcp:, tls:, udp:, bin: or bins:"
             case .missingHost: "the host is missing: write for instance bin:10.0.0.1:5555"
             case .badBracket: "an IPv6 address is written in brackets, for instance bin:[::1]:5555"
             case .ambiguousAddress(let host): "'\(host)' looks like an IPv6 address: write it in brackets"
@@ -46,7 +48,7 @@ public struct BINEndpoint: Hashable, Sendable {
     }
 
     /// Parses texts such as `bin:host`, `bins:host:port` and `udp:[::1]:port`. Without a transport, `bin` is assumed,
-    /// as in OpenSIPS 2.3 and later.
+    /// as in OpenSIPS 2.3 and later. `tcp:` means `bin:`, and `tls:` means `bins:`.
     public init(parsing text: String) throws(ParsingError) {
         var transport = Transport.bin
         // Searches Unicode scalars, not characters: a colon and a combining mark after it form a single character.
@@ -55,7 +57,10 @@ public struct BINEndpoint: Hashable, Sendable {
         if let colon = scalars.firstIndex(of: ":"), scalars.first != "[" {
             let word = String(scalars[..<colon])
             let tail = scalars[scalars.index(after: colon)...]
-            if let known = Transport(rawValue: word.lowercased()) {
+            // In `tcp:5555`, the word is the name of a host.
+            if let known = Transport(word: word.lowercased()),
+                word.lowercased() == known.rawValue || UInt16(String(tail)) == nil
+            {
                 transport = known
                 rest = tail
             } else if tail.contains(":"), word.contains(where: { !$0.isHexDigit }) {

@@ -4,6 +4,10 @@ extension RawSpan {
 }
 
 extension [UInt8] {
+    /// Copies borrowed bytes, such as a received packet, so that they can be kept.
+    @inlinable
+    public init(copying bytes: RawSpan) { self = bytes.array }
+
     @inlinable
     package mutating func append(_ bytes: RawSpan) {
         unsafe bytes.withUnsafeBytes { unsafe append(contentsOf: $0) }

@@ -1,6 +1,15 @@
 /// Builds packets in a buffer that is reused from packet to packet.
 ///
-/// Call ``begin(capability:type:version:framing:undefinedBytes:)``, append the fields, then call ``finish(routing:)``.
+/// Begin a packet, append its fields, then finish it:
+///
+/// ```swift
+/// var writer = PacketWriter()
+/// try writer.begin(capability: "acme-tariff", type: 1)
+/// try writer.write("49")
+/// try writer.write(3)
+/// try writer.finish(routing: Routing(cluster: 1, source: 1, destination: 2))
+/// try await connection.send(writer.copyBytes())
+/// ```
 ///
 /// The buffer is raw memory of a fixed size, because an array would check its uniqueness on every store. This is safe:
 /// every offset is checked before a store, and no pointer leaves this file.
@@ -179,6 +188,11 @@
     public mutating func patch(_ value: Int32, at offset: Int) {
         precondition(offset >= 0 && offset <= count - 4, "only written bytes can be patched")
         store32(UInt32(bitPattern: value), at: offset)
+    }
+
+    /// Overwrites the version in the header of an unfinished packet.
+    package mutating func patch(version: Int16) {
+        if framing != .v2_1 { store16(UInt16(bitPattern: version), at: 8) }
     }
 
     /// Discards the finished packet, so that ``bytes`` is empty until the next one.

@@ -3,9 +3,11 @@
 /// Copies only packets that span several chunks. After a framing error, every further call throws the same error.
 ///
 /// ```swift
-/// var position = 0
+/// var splitter = StreamSplitter()     // once for each stream
+///
+/// var position = 0                    // for each chunk
 /// while let frame = try splitter.next(in: chunk, at: &position) {
-///     handle(splitter.bytes(of: frame, in: chunk), frame.header)
+///     print(frame.header.type, splitter.bytes(of: frame, in: chunk).byteCount)
 /// }
 /// ```
 public struct StreamSplitter: Sendable {

@@ -1,5 +1,5 @@
 public import BINMessages
-import BINWire
+package import BINWire
 
 // The capabilities that nodes announce (Spec/clusterer.md, CAP_UPDATE).
 
@@ -83,6 +83,7 @@ extension ClusterMember {
             guard isNew || update.path.isDirect else { throw Refusal(.staleUpdate, node: source) }
             guard isNew else {
                 // When a link comes up again, the neighbour repeats its last update and still expects a reply.
+                takeUnknownCapabilities(update, index, opened)
                 replyIfAsked(update, index)
                 return
             }
@@ -91,7 +92,7 @@ extension ClusterMember {
         if isSequenced {
             table[index].capabilityRule.store(update.sequence, update.timestamp, at: now)
             // Number 0 marks the first update after a restart (CL-21). Earlier capabilities no longer apply.
-            if update.sequence == 0 { table[index].capabilities = [] }
+            if update.sequence == 0 { (table[index].capabilities, table[index].acceptsEnvelopes) = ([], false) }
         }
         var namesStranger = false
         for (id, name, isSynced) in read where id != configuration.node {
@@ -102,6 +103,10 @@ extension ClusterMember {
             // What a node announced itself takes precedence over what other nodes report about it.
             guard id == source || table[other].isReachable && !table[other].announcesItself else { continue }
             if id == source { (table[other].announcesItself, table[other].mayHaveRestarted) = (true, false) }
+            // A forwarded update may be older than the link.
+            if id == source, name == .envelopes, update.path.isDirect || !isSynced {
+                table[other].acceptsEnvelopes = isSynced
+            }
             switch table[other].announce(name, isSynced: isSynced) {
             case true?: actions.append(.event(.capabilityChanged(node: id, name, isSynced: isSynced)))
             case false?: break
@@ -121,6 +126,7 @@ extension ClusterMember {
         let id = table[index].id
         guard update.path.isDirect, table[index].announcesItself else { return }
         for (node, name, isSynced) in (try? Self.capabilities(in: update, opened, of: id)) ?? [] where node == id {
+            defer { if name == .envelopes { table[index].acceptsEnvelopes = isSynced && table[index].hasSynced(name) } }
             guard !table[index].capabilities.contains(where: { $0.name == name }),
                 table[index].announce(name, isSynced: isSynced) == true
             else { continue }
@@ -151,6 +157,19 @@ extension ClusterMember {
         sendCapabilities(to: index, requiresReply: false)
     }
 
+    /// Returns the trailer of envelopes for a neighbour; nil if the neighbour must not get any (DX-2).
+    package func envelopeRouting(to id: Int32) -> Routing? {
+        guard let index = table.index(of: id), table[index].isNeighbour, table[index].acceptsEnvelopes else {
+            return nil
+        }
+        return Routing(cluster: configuration.cluster, source: configuration.node, destination: id)
+    }
+
+    /// Call this when the connection to a node has ended. Another program may answer the next one.
+    package mutating func forgetEnvelopes(of id: Int32) {
+        if let index = table.index(of: id) { table[index].acceptsEnvelopes = false }
+    }
+
     /// Enables or disables a capability of this node. If disabled, its packets are neither sent nor accepted (CL-46).
     public mutating func setCapability(_ name: WireName, isEnabled: Bool, at now: Instant) {
         self.now = now
@@ -178,4 +197,8 @@ extension ClusterMember {
         let others = table.nodes.filter { $0.isReachable && $0.isEnabled && $0.hasSynced(name) }
         return (others.count { $0.id < configuration.node }, others.count + 1)
     }
+}
+
+extension WireName {
+    package static let envelopes = WireName(Envelope.capability)
 }

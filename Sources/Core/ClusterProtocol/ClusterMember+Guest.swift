@@ -58,7 +58,8 @@ extension ClusterMember {
 
     /// The capabilities of this node as it announces them.
     var announcement: [(name: WireName, isSynced: Bool)] {
-        let own = capabilities.filter(\.configuration.isAnnounced).map { (name: $0.name, isSynced: $0.announcedState) }
+        var own = capabilities.filter(\.configuration.isAnnounced).map { (name: $0.name, isSynced: $0.announcedState) }
+        if configuration.acceptsEnvelopes { own.append((.envelopes, true)) }
         if let contacts = standbyContacts {
             return own.filter { $0.name != contacts.name }
                 + [(contacts.name, standsIn), (GuestMark.standby, contacts.announcedState)]

@@ -57,6 +57,7 @@ extension ClusterMember {
         let after = table[index].link.state
         guard before != after else { return result }
         actions.append(.event(.linkChanged(table[index].id, after)))
+        table[index].acceptsEnvelopes = false
         if after == .up { linkCameUp(index, listed: listed) }
         if before == .up { linkWentDown(index) }
         if after == .down {
@@ -176,6 +177,7 @@ extension ClusterMember {
         table[index].acceptsConnections = true
         table[index].life.refuses = false
         noteSignOfLife(index)
+        if configuration.acceptsEnvelopes, table[index].isNeighbour { requestCapabilities(from: index) }
         pingFailedNode(index)
         settle()
     }

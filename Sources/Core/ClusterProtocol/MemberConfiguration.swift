@@ -38,6 +38,8 @@ public struct MemberConfiguration: Hashable, Sendable {
     /// Whether this node keeps a copy of the records. It then takes no server's word that a node runs, and asks for the
     /// SIP addresses of the nodes.
     package var followsRecords = false
+    /// Whether this node announces `ext-deflate` (DX-1). The transport must then unpack envelopes.
+    package var acceptsEnvelopes = false
     public var capabilities: [CapabilityConfiguration] = []
     /// Whether this node declares itself synced if it finds no donor within ``ClusterTiming/seedFallback`` (CL-51).
     public var isSeed = false

@@ -38,6 +38,8 @@ struct Node: Hashable, Sendable {
     private(set) var hasShownCapabilities = false
     /// Whether the node itself announced its capabilities. If another node did, they may be outdated.
     var announcesItself = false
+    /// Whether the node itself has announced `ext-deflate` since its link or its connection last changed (DX-2).
+    var acceptsEnvelopes = false
     /// Whether the link from the node to the local member is up. Only then can the node send packets of its modules.
     var linksBack = false
     /// When the local member began to wait for a link back from the node, in nanoseconds. `Int64.max` before that, and
@@ -155,7 +157,7 @@ struct Node: Hashable, Sendable {
     /// Forgets the capabilities of the node, because it may have restarted without data.
     mutating func forgetCapabilities() {
         capabilities = []
-        (announcesItself, mayHaveRestarted) = (false, false)
+        (announcesItself, mayHaveRestarted, acceptsEnvelopes) = (false, false, false)
     }
 }
 

@@ -64,13 +64,20 @@ public struct PacketFilter: Sendable {
         "capability", "message", "type", "version", "layout", "length", "node", "cluster", "source", "destination",
         "time",
     ]
-    /// The names of the fields of all messages.
-    private static let fields: [String] = {
-        let messages = Catalogue.declared.capabilities.flatMap { $0.families.flatMap(\.candidates) }
-        let fields = messages.flatMap(\.fields).flatMap(\.flattened).filter(\.children.isEmpty)
-        return Set(fields.map(\.name)).sorted()
-    }()
-    private static let normalisedKeys = Set((packetKeys + fields).map(normalised))
+
+    /// The keys that terms may have: those of packets, and the names of all fields of a catalogue.
+    private struct Keys {
+        let names: [String]
+        let normalised: Set<String>
+
+        static let declared = Keys(packetKeys, Catalogue.declared.candidates)
+
+        init(_ known: [String], _ messages: [MessageCandidate]) {
+            let fields = messages.flatMap(\.fields).flatMap(\.flattened).filter(\.children.isEmpty)
+            names = known + Set(fields.map(\.name)).sorted()
+            normalised = Set(names.map(PacketFilter.normalised))
+        }
+    }
 
     private var expressions: [Expression] = []
 
@@ -78,10 +85,15 @@ public struct PacketFilter: Sendable {
     public var isEmpty: Bool { expressions.isEmpty }
 
     /// - Parameter texts: the filter expressions. A packet must match all of them.
-    public init(_ texts: [String]) throws(SyntaxError) {
+    public init(_ texts: [String]) throws(SyntaxError) { try self.init(texts, catalogue: .declared) }
+
+    package init(_ texts: [String], catalogue: Catalogue) throws(SyntaxError) {
+        guard !texts.isEmpty else { return }
+        let custom = catalogue.candidates.filter(\.isCustom)
+        let keys = custom.isEmpty ? .declared : Keys(Keys.declared.names, custom)
         for text in texts {
             var rest = Substring(text)
-            expressions.append(try PacketFilter.alternatives(&rest, depth: 0))
+            expressions.append(try PacketFilter.alternatives(&rest, keys, depth: 0))
             guard rest.isEmpty else {
                 throw SyntaxError(description: "in the filter '\(text)', '&&' or '||' is missing after ')'")
             }
@@ -90,24 +102,27 @@ public struct PacketFilter: Sendable {
 
     // MARK: Parsing
 
-    private static func alternatives(_ rest: inout Substring, depth: Int) throws(SyntaxError) -> Expression {
-        var parts = [try conjunction(&rest, depth: depth)]
-        while skip(["||", " or "], &rest) { parts.append(try conjunction(&rest, depth: depth)) }
+    private static func alternatives(_ rest: inout Substring, _ keys: Keys, depth: Int) throws(SyntaxError)
+        -> Expression
+    {
+        var parts = [try conjunction(&rest, keys, depth: depth)]
+        while skip(["||", " or "], &rest) { parts.append(try conjunction(&rest, keys, depth: depth)) }
         return parts.count == 1 ? parts[0] : .any(parts)
     }
 
-    private static func conjunction(_ rest: inout Substring, depth: Int) throws(SyntaxError) -> Expression {
-        var parts = [try factor(&rest, depth: depth)]
-        while skip(["&&", " and "], &rest) { parts.append(try factor(&rest, depth: depth)) }
+    private static func conjunction(_ rest: inout Substring, _ keys: Keys, depth: Int) throws(SyntaxError) -> Expression
+    {
+        var parts = [try factor(&rest, keys, depth: depth)]
+        while skip(["&&", " and "], &rest) { parts.append(try factor(&rest, keys, depth: depth)) }
         return parts.count == 1 ? parts[0] : .all(parts)
     }
 
-    private static func factor(_ rest: inout Substring, depth: Int) throws(SyntaxError) -> Expression {
+    private static func factor(_ rest: inout Substring, _ keys: Keys, depth: Int) throws(SyntaxError) -> Expression {
         rest = rest.drop(while: \.isWhitespace)
         guard depth < 32 else { throw SyntaxError(description: "the filter has more than 32 nested parentheses") }
-        if skip(["!"], &rest) { return .not(try factor(&rest, depth: depth + 1)) }
-        guard skip(["("], &rest) else { return .term(try term(termText(&rest, depth: depth))) }
-        let expression = try alternatives(&rest, depth: depth + 1)
+        if skip(["!"], &rest) { return .not(try factor(&rest, keys, depth: depth + 1)) }
+        guard skip(["("], &rest) else { return .term(try term(termText(&rest, depth: depth), keys)) }
+        let expression = try alternatives(&rest, keys, depth: depth + 1)
         guard skip([")"], &rest) else { throw SyntaxError(description: "the filter has a '(' without ')'") }
         // Keeps a space before a word such as "and", which needs it.
         if let next = rest.firstIndex(where: { !$0.isWhitespace }), !rest[next...].hasPrefix("and "),
@@ -141,7 +156,7 @@ public struct PacketFilter: Sendable {
         return String(rest[..<end])
     }
 
-    private static func term(_ text: String) throws(SyntaxError) -> Term {
+    private static func term(_ text: String, _ keys: Keys) throws(SyntaxError) -> Term {
         let characters = Array(text)
         for index in characters.indices {
             let rest = String(characters[index...])
@@ -149,8 +164,8 @@ public struct PacketFilter: Sendable {
             let name = trimmed(String(characters[..<index]))
             guard !name.isEmpty else { break }
             let key = normalised(name)
-            guard normalisedKeys.contains(key) else {
-                let nearest = name.nearest(in: packetKeys + fields).map { "did you mean '\($0)'?" }
+            guard keys.normalised.contains(key) else {
+                let nearest = name.nearest(in: keys.names).map { "did you mean '\($0)'?" }
                 throw SyntaxError(
                     description: "filters have no key '\(name)': "
                         + (nearest
@@ -222,6 +237,11 @@ public struct PacketFilter: Sendable {
     private func holds(
         _ term: Term, _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, _ time: CaptureTime?
     ) -> Bool {
+        // A user's field hides a key of packets with the same name, such as `destination`.
+        if description.candidate?.isCustom == true, term.key != "time" {
+            let fields = description.nodes.filter { $0.isField && Self.normalised("\($0.name)") == term.key }
+            if !fields.isEmpty { return fields.contains { matches(term, $0, bytes) } }
+        }
         switch term.key {
         case "time":
             guard let time else { return false }
@@ -280,8 +300,9 @@ public struct PacketFilter: Sendable {
             {
                 return true
             }
-            let value = node.meaning == .contactID ? Int64(clamping: UInt64(bitPattern: node.value)) : node.value
-            return matches(term, number: value)
+            guard node.isUnsigned, node.value < 0 else { return matches(term, number: node.value) }
+            return [.greater, .atLeast].contains(term.comparison)
+                || matches(term, text: "\(UInt64(bitPattern: node.value))")
         }
     }
 

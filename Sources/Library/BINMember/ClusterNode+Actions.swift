@@ -93,6 +93,9 @@ extension ClusterNode {
         metrics.sent.increment(by: packets.count)
         // The connection sends all packets with one write, which also wakes the receiver only once.
         let bytes = packets.count == 1 ? packets[0] : packets.reduce(into: []) { $0 += $1 }
+        if configuration.compression != nil {
+            connections.client(to: url)?.peerAccepts(envelopesWith: member.envelopeRouting(to: node))
+        }
         let isQueued = connections.offer(bytes, to: url) { client in
             start(client)
             tasks.start { await self.watch(client, of: node) }
@@ -120,7 +123,10 @@ extension ClusterNode {
                 explainClose(by: node)
                 if reason == SocketFailure.refusal { member.connectionRefused(by: node) }
                 act { $0.sendFailed(to: node, at: $1) }
-            case .disconnected(let reason, _, _) where reason != .shutdown: noteClose(by: node)
+            case .disconnected(let reason, _, _):
+                member.forgetEnvelopes(of: node)
+                client.acknowledgeBreak()
+                if reason != .shutdown { noteClose(by: node) }
             default: break
             }
         }

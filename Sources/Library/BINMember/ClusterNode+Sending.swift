@@ -1,4 +1,4 @@
-import BINMessages
+public import BINMessages
 import BINTransport
 import BINWire
 public import ClusterProtocol
@@ -26,6 +26,17 @@ extension ClusterNode {
         return try attempt { member, now throws(SendFailure) in
             try member.broadcast(packet.span.bytes, to: scope, at: now)
         }
+    }
+
+    /// Queues a message of your own capability for a node.
+    public func send(_ message: some CustomMessage, to node: Int32) throws {
+        try send(message.packet(trailer: nil), to: node)
+    }
+
+    /// Queues a message of your own capability for every reachable node in `scope`, and returns the IDs of these nodes.
+    @discardableResult
+    public func broadcast(_ message: some CustomMessage, to scope: BroadcastScope = .all) throws -> [Int32] {
+        try broadcast(message.packet(trailer: nil), to: scope)
     }
 
     /// Sends a packet of a bulk transfer. Waits while too many packets are unconfirmed, because nodes of release 4.0

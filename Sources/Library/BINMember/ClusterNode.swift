@@ -23,6 +23,8 @@ public actor ClusterNode: Service, MemberNode {
         public var listen: BINEndpoint?
         /// Limits on the connections and packets of peers.
         public var limits = TransportLimits()
+        /// Compresses the packets for those neighbours that also have this option. OpenSIPS servers get them as they are.
+        public var compression: PacketCompression?
         /// The maximum number of bytes queued for one peer. When the queue is full, sending fails.
         public var queuedBytes = 32 << 20
         /// The maximum pause between attempts to connect to a peer.
@@ -92,6 +94,12 @@ public actor ClusterNode: Service, MemberNode {
         var configuration = configuration
         configuration.limits.maximumPacketLength = min(
             configuration.limits.maximumPacketLength, try configuration.member.largestPacket)
+        // A program with a handler for envelopes unpacks them itself.
+        if handlers.contains(where: { $0.capability == Envelope.capability }) {
+            configuration.limits.unpacksEnvelopes = false
+        }
+        configuration.member.acceptsEnvelopes =
+            configuration.compression != nil && configuration.limits.unpacksEnvelopes
         self.configuration = configuration
         self.handlers = Dictionary(handlers.map { (WireName($0.capability), $0) }) { $1 }
         self.others = others
@@ -99,6 +107,7 @@ public actor ClusterNode: Service, MemberNode {
         metrics = NodeMetrics(cluster: configuration.member.cluster)
         var client = TCPClient.Configuration()
         client.framing = member.dialect.framing
+        (client.compression, client.negotiatesCompression) = (configuration.compression, true)
         client.queuedBytes = configuration.queuedBytes
         client.backoff = Backoff(initial: .milliseconds(100), maximum: configuration.longestReconnect)
         client.drainTimeout = .milliseconds(200)

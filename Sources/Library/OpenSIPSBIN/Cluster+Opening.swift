@@ -138,7 +138,7 @@ extension Cluster {
     }
 
     static func endpoint(_ text: String) throws(ClusterError) -> BINEndpoint {
-        if let url = try? BINEndpoint(parsing: text), let url = BINEndpoint(nodeURL: "\(url)") { return url }
+        if let url = BINEndpoint(typedNodeURL: text) { return url }
         throw ClusterError(
             .invalidSetting, "'\(text.printable)' is not the address of a node, such as bin:10.0.0.1:5555")
     }

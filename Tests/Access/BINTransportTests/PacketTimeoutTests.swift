@@ -20,8 +20,10 @@ import Testing
         try await loop.executeInContext {
             try channel.pipeline.syncOperations.addHandler(
                 PacketReadHandler(
-                    inbox: inbox, connection: connection, framing: .v2_3, limits: configuration,
-                    counters: TransportCounters(transport: "tcp"), registry: nil, closing: CloseReasonBox(),
+                    intake: PacketIntake(
+                        inbox: inbox, limits: configuration, counters: TransportCounters(transport: "tcp"),
+                        logger: Logger(label: "test")),
+                    connection: connection, framing: .v2_3, registry: nil, closing: CloseReasonBox(),
                     logger: Logger(label: "test")))
         }
         try await channel.connect(to: address)

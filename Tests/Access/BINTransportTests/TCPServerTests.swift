@@ -103,7 +103,12 @@ import Testing
             for (text, refusal) in cases {
                 let address = try #require(IPAddress(text))
                 let peer = try await RawPeer(to: server.localAddress)
-                #expect(registry.enter(peer.channel, address: address, closing: CloseReasonBox()) == refusal, "\(text)")
+                let writer = try await peer.channel.eventLoop.submit {
+                    AnswerWriter(
+                        channel: peer.channel, peer: text, configuration: .init(), counters: server.counters,
+                        closing: CloseReasonBox())
+                }.get()
+                #expect(registry.enter(writer, address: address) == refusal, "\(text)")
             }
         }
     }

@@ -80,7 +80,7 @@ import Testing
         let one = try cluster.node(1, knows: []) { $0.nodes = [cluster.misplaced(9)] }
         var configuration = PacketDelivery.Configuration(target: cluster.url(1))
         configuration.member = cluster.configuration(9, knows: [1]).member
-        configuration.connectTimeout = .seconds(3)
+        configuration.sender.connectTimeout = .seconds(3)
         let delivery = PacketDelivery(configuration)
         let supply = Supply(packet: try packet(), limit: 1, interval: .zero)
         let outcome = try await running([one]) { try await delivery.send(supply) { _ in } }

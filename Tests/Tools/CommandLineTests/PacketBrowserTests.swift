@@ -1,5 +1,6 @@
 import BINCapture
 import BINFormats
+import BINMessages
 import BINWire
 import Testing
 
@@ -9,7 +10,7 @@ import Testing
     /// Opens a capture in a terminal of 80 × 24 characters.
     private func browser(_ capture: String, rows: Int = 24, columns: Int = 80) throws -> PacketBrowser {
         var sink = InteractiveInspection.Sink(
-            browser: PacketBrowser(title: capture, layout: PacketColumns(), release: nil))
+            browser: PacketBrowser(title: capture, layout: PacketColumns(), interpreter: Interpreter()))
         try PacketAssembler.read("\(Tool.captures)/\(capture).pcap", into: &sink)
         sink.browser.resize(rows: rows, columns: columns)
         while sink.browser.examine(100) {}
@@ -117,7 +118,7 @@ import Testing
     }
 
     @Test func `a view without packets ignores keys`() {
-        var browser = PacketBrowser(title: "lo", layout: PacketColumns(), release: nil, follows: true)
+        var browser = PacketBrowser(title: "lo", layout: PacketColumns(), interpreter: Interpreter(), follows: true)
         type("\nsx", into: &browser)
         for key in [Key.up, .down, .end, .pageUp, .left, .right, .escape] { press(key, in: &browser) }
         #expect(text(&browser)[0] == "lo  no packets")

@@ -16,7 +16,8 @@ import Testing
         let columns = PacketColumns(width: width, showsSize: showsSize)
         var sink = InspectSink(
             output, .text(PacketText(output, Terminal(hasColour: false), .line, columns)),
-            filter: try PacketFilter(filter.isEmpty ? [] : [filter]), release: nil, verifies: false, statistics: false,
+            filter: try PacketFilter(filter.isEmpty ? [] : [filter]), interpreter: Interpreter(), verifies: false,
+            statistics: false,
             flushesEachPacket: false)
         try PacketAssembler.read("\(Tool.captures)/\(capture).pcap", into: &sink)
         sink.flush()

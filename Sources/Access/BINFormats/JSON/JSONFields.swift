@@ -32,7 +32,7 @@ package struct JSONFields: FieldSource {
             guard strings.count == array.count else { return nil }
             return names.value(of: strings).map(Int64.init)
         }
-        return meaning == .contactID ? value.bits64 : value.integer
+        return meaning == .contactID || meaning == .bits ? value.bits64 : value.integer
     }
 
     package func bytes(_ name: String, _ meaning: Meaning) -> [UInt8]? {

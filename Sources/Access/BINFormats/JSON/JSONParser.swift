@@ -21,6 +21,24 @@ package enum JSONParser {
         return value
     }
 
+    /// Returns where a value begins in valid JSON.
+    /// - Parameter path: the index of the member or element at each depth.
+    static func offset(of path: [Int], in bytes: [UInt8]) -> Int {
+        var scanner = JSONScanner(bytes.span.bytes)
+        skipSpaces(&scanner)
+        for index in path {
+            // In an object, the names are skipped like values.
+            let skipped = scanner.take(UInt8(ascii: "[")) || !scanner.take(UInt8(ascii: "{")) ? index : 2 * index + 1
+            for _ in 0..<skipped {
+                _ = try? value(&scanner, depth: 0, false)
+                skipSpaces(&scanner)
+                _ = scanner.take(UInt8(ascii: ",")) || scanner.take(UInt8(ascii: ":"))
+            }
+            skipSpaces(&scanner)
+        }
+        return scanner.position
+    }
+
     private static func error(_ reason: String, _ scanner: borrowing JSONScanner) -> JSONError {
         JSONError(offset: scanner.position, reason: reason)
     }

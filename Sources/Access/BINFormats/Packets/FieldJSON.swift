@@ -87,7 +87,7 @@ package struct FieldJSON {
                 output.append(node.value)
             }
         case .value64:
-            if node.meaning == .contactID {
+            if node.isUnsigned {
                 output.append(UInt64(bitPattern: node.value))
             } else {
                 output.append(node.value)

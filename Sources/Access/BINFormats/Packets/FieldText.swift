@@ -38,6 +38,7 @@ package struct FieldText {
             output.append(" (contact \(parts.contactLabel), record \(parts.recordLabel), AoR hash \(parts.aorHash))")
             return
         }
+        if node.isUnsigned { return output.append(UInt64(bitPattern: node.value)) }
         output.append(node.value)
         switch node.meaning {
         case .unixTime where node.value > 10:

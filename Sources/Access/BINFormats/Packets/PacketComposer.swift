@@ -1,5 +1,5 @@
 package import BINCapture
-import BINMessages
+package import BINMessages
 package import BINWire
 
 /// Composes packets from the JSON objects that `inspect --json` prints.
@@ -17,23 +17,26 @@ package final class PacketComposer {
         package var origin: PacketOrigin
     }
 
+    private let catalogue: Catalogue
     private var writer = PacketWriter()
     /// The field that was looked up last, with the kind of value that it takes.
     var latestField: (name: String, value: JSONValue?, expected: StaticString)?
 
-    package init() {}
+    package init(_ catalogue: Catalogue = .declared) { self.catalogue = catalogue }
 
     /// Composes a packet that is to be sent or stored. Also refuses misspelt members, and those that contradict each other.
     package func composeWhole(_ object: JSONValue) throws(Failure) -> Composed {
-        try PacketObject(object).checkSpelling()
+        let members = PacketObject(object)
+        try members.checkSpelling()
         let composed = try compose(object)
-        try PacketObject(object).checkAgreement()
+        if members.unknownBody(catalogue) == nil { try members.checkAgreement(with: catalogue) }
         return composed
     }
 
     package func compose(_ object: JSONValue) throws(Failure) -> Composed {
         let members = PacketObject(object)
         let identity = try members.identity()
+        if let body = members.unknownBody(catalogue) { return try compose(body, identity, members) }
         if case .object? = object["error"] {
             throw Failure(
                 "\(identity.capability) type \(identity.type ?? 0) could not be read to its last byte, "
@@ -42,9 +45,12 @@ package final class PacketComposer {
         let routing = try members.routing()
         let inner = inner(of: object)
         do throws(CompositionFailure) {
-            try Catalogue.declared.compose(
+            try catalogue.compose(
                 identity, from: JSONFields(object["fields"] ?? .object([]), inner), routing: routing, into: &writer)
         } catch {
+            guard catalogue.has(capability: identity.capability) else {
+                throw Failure("\(error); name its schema with --schema")
+            }
             guard let field = inner.latestField, error == .noValue(field: field.name) else { throw Failure("\(error)") }
             let given = field.value.map { ", not \($0.text.prefix(40))" } ?? ""
             throw Failure("\(error): it needs \(field.expected)\(given)")
@@ -52,10 +58,26 @@ package final class PacketComposer {
         return Composed(bytes: writer.copyBytes(), framing: identity.framing, origin: try members.origin())
     }
 
+    private func compose(_ body: [UInt8], _ identity: PacketIdentity, _ members: PacketObject) throws(Failure)
+        -> Composed
+    {
+        let routing = try members.routing()
+        do throws(WireError) {
+            try writer.begin(
+                capability: identity.capability, type: identity.type ?? 0, version: identity.version ?? 0,
+                framing: identity.framing)
+            try writer.writeRaw(body.span.bytes)
+            try writer.finish(routing: routing)
+        } catch {
+            throw Failure("\(error)")
+        }
+        return Composed(bytes: writer.copyBytes(), framing: identity.framing, origin: try members.origin())
+    }
+
     /// Returns another composer for the packets and chunks inside `object`, because ``writer`` is in use. The layout of
     /// the chunks is the part after the `/` in `layout`.
     private func inner(of object: JSONValue) -> PacketComposer {
-        let composer = PacketComposer()
+        let composer = PacketComposer(catalogue)
         let parts = (object["layout"]?.string ?? "").split(separator: "/", maxSplits: 1)
         composer.chunkLayouts = parts.count > 1 ? parts[1].split(separator: "|").map(String.init) : []
         return composer
@@ -77,9 +99,12 @@ package final class PacketComposer {
             if !isEmpty(chunk, sized: sized) {
                 let fields = sized ? chunk.withoutFirst("size") : chunk
                 do throws(CompositionFailure) {
-                    content = try Catalogue.declared.composeContent(identity, from: JSONFields(fields, self))
+                    content = try catalogue.composeContent(identity, from: JSONFields(fields, self))
                 } catch {
-                    return nil
+                    guard !Catalogue.declared.has(capability: capability), let body = fields.soleBody else {
+                        return nil
+                    }
+                    content = body
                 }
             }
             SyncChunks.append(content.span.bytes, isSized: sized, to: &bytes)
@@ -97,6 +122,6 @@ package final class PacketComposer {
     /// Composes the packet that a dialog variable contains; returns nil if `value` is not a packet.
     package func embedded(_ value: JSONValue) -> [UInt8]? {
         guard value["capability"] != nil, value["fields"] != nil else { return nil }
-        return try? PacketComposer().compose(value).bytes
+        return try? PacketComposer(catalogue).compose(value).bytes
     }
 }

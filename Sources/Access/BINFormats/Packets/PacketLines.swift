@@ -1,4 +1,5 @@
 package import BINCapture
+package import BINMessages
 
 /// Reads packets from a file of JSON lines, as `inspect --json` prints them. Objects may also be indented.
 package final class PacketLines {
@@ -9,11 +10,12 @@ package final class PacketLines {
     /// The maximum length of a line in MB. The JSON of the largest packet is far shorter.
     package static let megabytes = 16
 
-    private let composer = PacketComposer()
+    private let composer: PacketComposer
     private var lines: JSONLines
 
     /// - Parameter path: a file; `-` is standard input.
-    package init(path: String) throws(CaptureError) {
+    package init(path: String, catalogue: Catalogue = .declared) throws(CaptureError) {
+        composer = PacketComposer(catalogue)
         lines = JSONLines(try ByteInput(path: path), limit: Self.megabytes << 20)
     }
 

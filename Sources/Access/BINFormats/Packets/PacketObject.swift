@@ -49,6 +49,16 @@ struct PacketObject {
             destination: try endpoint(text("destination") ?? "127.0.0.2:5555"))
     }
 
+    /// Returns the body of a packet that was shown as bytes, because its capability was unknown; nil for other packets.
+    func unknownBody(_ catalogue: Catalogue) -> [UInt8]? {
+        // A line that was printed without a schema is also valid with one.
+        let known = object["message"] == .null ? .declared : catalogue
+        guard let name = object["capability"]?.string, !known.has(capability: name), value("message") == nil else {
+            return nil
+        }
+        return object["fields"]?.soleBody
+    }
+
     /// Refuses a member that resembles a missing one, whose default would take its place. Other members are ignored.
     func checkSpelling() throws(Failure) {
         guard case .object(let members) = object else { return }
@@ -62,16 +72,16 @@ struct PacketObject {
     }
 
     /// Refuses an object whose packet would be another message than it names, or could not be decoded.
-    func checkAgreement() throws(Failure) {
+    func checkAgreement(with catalogue: Catalogue) throws(Failure) {
         let identity = try identity()
-        let names = Catalogue.declared.messageNames(for: identity)
+        let names = catalogue.messageNames(for: identity)
         let name = names.joined(separator: " or ")
         if let message = try text("message"), !names.contains(where: { $0.lowercased() == message.lowercased() }) {
             throw Failure(
                 "message and type disagree: type \(identity.type ?? 0) is \(name), not \(message.prefix(60)); "
                     + "correct the type, or leave out the message")
         }
-        switch (Catalogue.declared.hasTrailer(identity), value("routing") != nil) {
+        switch (catalogue.hasTrailer(identity), value("routing") != nil) {
         case (true, false):
             throw Failure(#"\#(name) needs routing, such as "routing":{"cluster":1,"source":1,"destination":2}"#)
         case (false, true): throw Failure("\(name) has no routing in framing \(identity.framing); leave it out")
@@ -142,4 +152,9 @@ struct PacketObject {
         }
         return number
     }
+}
+
+extension JSONValue {
+    /// The bytes of an object whose only member is `body`.
+    var soleBody: [UInt8]? { withoutFirst("body") == .object([]) ? self["body"]?.bytes : nil }
 }

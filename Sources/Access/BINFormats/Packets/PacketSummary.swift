@@ -53,6 +53,7 @@ package struct PacketSummary {
         for description: PacketDescription, _ bytes: RawSpan, at time: CaptureTime
     ) -> [String] {
         var summary = PacketSummary(time: time)
+        if description.candidate?.isCustom == true { return summary.allFields(of: description, bytes) }
         summary.addFields(of: description, bytes)
         summary.add(packets: description.packets)
         // Fields of the same rank stay in wire order.
@@ -60,6 +61,32 @@ package struct PacketSummary {
     }
 
     private init(time: CaptureTime) { self.time = time }
+
+    /// Returns a phrase for each field of a user's message, because their importance is unknown.
+    private func allFields(of description: PacketDescription, _ bytes: RawSpan) -> [String] {
+        var phrases: [String] = []
+        // The number of elements so far in each open list or group, and whether it is a list.
+        var open: [(count: Int, isList: Bool)] = []
+        for node in description.nodes where node.kind != .count {
+            let closes = [.endList, .endRecords, .endRecord, .endGroup].contains(node.kind)
+            let closed = closes ? open.popLast() : nil
+            if !closes, !open.isEmpty { open[open.count - 1].count += 1 }
+            if !closes, open.isEmpty { phrases.append("") }
+            let isList = closed?.isList ?? [.beginList, .beginRecords].contains(node.kind)
+            var words = isList ? "]" : "}"
+            if !closes {
+                words = (open.last?.count ?? 1) > 1 ? ", " : ""
+                if open.last?.isList != true { words += "\(node.name)=" }
+                words += node.isField ? value(node, bytes) : isList ? "[" : "{"
+            }
+            if let closed, closed.isList, closed.count > Self.shownElements { words = ", …]" }
+            if !open.contains(where: { $0.isList && $0.count > Self.shownElements }) {
+                phrases[phrases.count - 1] += words
+            }
+            if !closes, !node.isField { open.append((0, isList)) }
+        }
+        return phrases
+    }
 
     private mutating func addFields(of description: PacketDescription, _ bytes: RawSpan) {
         var depth = 0
@@ -169,8 +196,11 @@ package struct PacketSummary {
             text.output.truncate(to: 0)
             text.plain(value.extracting(0..<(end ?? value.byteCount)))
             return text.output.string
-        case .bytes: return "\(node.length) bytes"
-        default: break
+        case .bytes:
+            guard let value = try? node.text.bytes(in: bytes), !value.isEmpty else { return "0 bytes" }
+            return
+                "\(node.length) bytes: \(value.extracting(first: 32).array.hexadecimal)\(node.length > 32 ? "…" : "")"
+        default: if node.isUnsigned { return "\(UInt64(bitPattern: node.value))" }
         }
         if let names = node.meaning.flagNames?.names(in: Int32(truncatingIfNeeded: node.value)) {
             if !names.isEmpty { return names.joined(separator: " ") }

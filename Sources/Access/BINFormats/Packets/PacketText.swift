@@ -43,7 +43,10 @@ package final class PacketText {
     ) {
         add(PacketLine(bytes, header, description, from: origin))
         switch detail {
-        case .line: break
+        case .line:
+            for packet in description.packets {
+                add(PacketLine(packet.bytes.span.bytes, packet.header, packet.description, from: origin))
+            }
         case .fields: fields(bytes, header, description)
         case .bytes: HexListing(output: output, text: text).append(bytes, header, description)
         }
@@ -153,6 +156,9 @@ package final class PacketText {
                 output.append(": " as StaticString)
                 text.value(node, bytes)
                 output.append(UInt8(ascii: "\n"))
+                if node.kind == .bytes, description.message == nil {
+                    HexListing(output: output, text: text).dump(bytes, node.text.range, "    ")
+                }
                 switch node.meaning {
                 case .variableName: variable = node.text
                 case .variableValue: embedded(variable, node.text, bytes, description, depth)

@@ -26,6 +26,43 @@ public struct Catalogue: Sendable {
         index = CatalogueIndex(capabilities)
     }
 
+    /// All messages in all their layouts.
+    package var candidates: [MessageCandidate] { index.families.flatMap(\.candidates) }
+
+    package func has(capability name: String) -> Bool { name.withBytes { index.capability(named: $0) != nil } }
+
+    /// Returns a catalogue that also has the messages of a schema. A message may repeat a known one, but not change it.
+    package func adding(_ messages: [MessageSchema]) throws(SchemaFault) -> Catalogue {
+        var catalogue = self
+        for (index, message) in messages.enumerated() {
+            do { try catalogue.add(message) } catch {
+                throw SchemaFault(cause: error.cause, message: index, fields: error.fields)
+            }
+        }
+        catalogue.index = CatalogueIndex(catalogue.capabilities)
+        return catalogue
+    }
+
+    private mutating func add(_ message: MessageSchema) throws(SchemaFault) {
+        let identity = message.identity
+        let known = capabilities.filter { $0.name == identity.capability }.flatMap(\.families).flatMap(\.candidates)
+        let rivals = known.filter {
+            ($0.identity.type, $0.identity.version, $0.framing) == (identity.type, identity.version, message.framing)
+        }
+        if rivals.contains(where: { ("\($0.name)", $0.identity, $0.fields) == (message.name, identity, message.fields) }
+        ) {
+            return
+        }
+        if let rival = rivals.first {
+            throw SchemaFault(cause: "\(identity.capability)/\(rival.name) already has this packet type and version")
+        }
+        let candidate = try SchemaCompiler.candidate(for: message)
+        if let routing = [candidate].routing, let other = known.routing, routing != other {
+            throw SchemaFault(cause: "the routing must be '\(other)', as in the other messages of the capability")
+        }
+        add(candidate)
+    }
+
     /// Returns the messages that a release has, in the order of their declaration.
     func roles(in release: Release) -> [MessageRole] { Catalogue.messages.compactMap { $0.type.role(in: release) } }
 
@@ -62,6 +99,11 @@ public struct Catalogue: Sendable {
     }
 }
 
+extension [MessageCandidate] {
+    /// The routing of these messages of one capability in framing 2.3; nil if they have no such packets.
+    fileprivate var routing: RoutingKind? { first { $0.identity.type != nil && $0.framing == .v2_3 }?.identity.routing }
+}
+
 /// An index of messages by capability and packet type. Each received packet needs a lookup, so lookups copy nothing.
 struct CatalogueIndex: Sendable {
     private struct Capability {
@@ -90,7 +132,8 @@ struct CatalogueIndex: Sendable {
             capabilities.append(
                 Capability(
                     nameEnd: names.count, familiesEnd: families.count,
-                    routing: packets?.candidates.last?.identity.routing ?? .trailer,
+                    routing: capability.families.flatMap(\.candidates).routing ?? packets?.candidates.last?.identity
+                        .routing ?? .trailer,
                     belongsToCluster: packets?.candidates.contains { $0.kind.belongsToCluster } ?? false))
         }
     }

@@ -13,7 +13,7 @@ public struct DecodingFailure: Error, Hashable, Sendable {
         case reencodesDifferently
         /// The releases that the sender may run have no layout that fits the packet.
         case wrongRelease(ReleaseSet)
-        /// A text is not UTF-8. Only ``ReplicationConsumer`` reports this.
+        /// A text is not UTF-8. Only ``ReplicationConsumer`` and ``CustomMessage`` report this.
         case notUTF8
     }
 

@@ -15,6 +15,9 @@ public struct Interpreter: Sendable {
     /// earlier packets.
     public static let senderLimit = 4096
 
+    package private(set) var catalogue = Catalogue.declared
+    /// Whether the body of an unknown capability is only bytes, and not an error.
+    private var acceptsUnknown = false
     private let forced: ReleaseSet?
     /// The entry of ``senders`` for the sender of the last packet. Most packets change nothing in it.
     private var latest: (sender: Sender, releases: ReleaseSet)?
@@ -24,6 +27,12 @@ public struct Interpreter: Sendable {
     public init(release: Release? = nil) {
         self.forcedRelease = release
         self.forced = release.map { ReleaseSet($0) }
+    }
+
+    /// Creates an interpreter for tools, which show the packets of other capabilities than those of `catalogue` as bytes.
+    package init(release: Release?, showing catalogue: Catalogue) {
+        self.init(release: release)
+        (self.catalogue, acceptsUnknown) = (catalogue, true)
     }
 
     /// Reads one packet into `description`, which can be reused. `address` identifies senders without a node id.
@@ -45,7 +54,7 @@ public struct Interpreter: Sendable {
         description.reset()
         description.sender = .address(address)
         do throws(WireError) {
-            let packet = try OpenedPacket(bytes, header)
+            let packet = try OpenedPacket(bytes, header, in: catalogue.index)
             if let cluster = packet.cluster, let node = packet.node {
                 description.sender = .node(cluster: cluster, node: node)
             }
@@ -69,7 +78,7 @@ public struct Interpreter: Sendable {
         _ packet: OpenedPacket, listsFields: Bool, into description: inout PacketDescription
     ) {
         let (bytes, header, body) = (packet.bytes, packet.header, packet.body)
-        guard let family = packet.family.map({ Catalogue.declared.index.families[$0] }) else {
+        guard let family = packet.family.map({ catalogue.index.families[$0] }) else {
             let reason = packet.isDeclared ? DecodingFailure.Reason.undeclaredType(header.type) : .undeclaredCapability
             return refuse(bytes, header, reason, &description)
         }
@@ -148,7 +157,14 @@ public struct Interpreter: Sendable {
         _ description: inout PacketDescription
     ) {
         description.nodes.append(FieldNode(body: description.body))
+        if header.length <= bytes.byteCount, isAcceptedUnknown(header.capability, bytes) { return }
         description.fail(reason, at: offset ?? header.typeOffset, Interpreter.name(header.capability, bytes))
+    }
+
+    private func isAcceptedUnknown(_ capability: Text, _ bytes: RawSpan) -> Bool {
+        guard acceptsUnknown, let name = capability.string(in: bytes) else { return false }
+        // Control characters show that the name is damaged.
+        return name.printable == name && !catalogue.has(capability: name)
     }
 
     private static func name(_ capability: Text, _ bytes: RawSpan) -> String {
@@ -258,11 +274,12 @@ public struct Interpreter: Sendable {
         let isSized = node.meaning == .chunks
         var reader = SyncReader(range: node.text.range, isSized: isSized)
         let capability = description.nodes.first?.text ?? Text()
+        if isAcceptedUnknown(capability, bytes) { reader.refusal = nil }
         if !reader.range.isEmpty, let name = try? capability.bytes(in: bytes),
-            let family = Catalogue.declared.index.chunks(of: name)
+            let family = catalogue.index.chunks(of: name)
         {
             let version = isSized ? description.nodes.last.map { Int16(truncatingIfNeeded: $0.value) } : nil
-            let candidates = Catalogue.declared.index.families[family].candidates
+            let candidates = catalogue.index.families[family].candidates
             if let choice = choose(
                 candidates, { !isSized || $0.identity.version == version }, description.releases,
                 { reader.check($0, bytes) })

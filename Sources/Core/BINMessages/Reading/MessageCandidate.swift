@@ -19,6 +19,9 @@ public final class MessageCandidate: Sendable {
     /// Whether the message is an extension of this package. Its senders can run beside servers of any release.
     public var isExtension: Bool { releases.isEmpty }
 
+    /// Whether the message comes from a user's schema.
+    package var isCustom: Bool { message == SchemaMessage.self }
+
     /// The releases that a sender of this message may run; all releases for an extension.
     let senderReleases: ReleaseSet
 
@@ -33,9 +36,16 @@ public final class MessageCandidate: Sendable {
     package let fill: @Sendable (inout Filler, inout PacketWriter) throws(WireError) -> Void
 
     /// Creates a candidate for one layout of a message; nil if the layout does not have the message.
-    init?<M: Message>(_ message: M.Type, _ kind: MessageKind, in layout: M.Layout) {
+    convenience init?<M: Message>(_ message: M.Type, _ kind: MessageKind, in layout: M.Layout) {
         guard let identity = M.identity(in: layout) else { return nil }
-        self.name = M.name
+        self.init(message, kind, in: layout, M.name, identity, Recorder.fields(of: M.self, in: layout))
+    }
+
+    init<M: Message>(
+        _ message: M.Type, _ kind: MessageKind, in layout: M.Layout, _ name: StaticString, _ identity: MessageIdentity,
+        _ fields: [FieldDeclaration]
+    ) {
+        self.name = name
         self.message = message
         self.kind = kind
         self.identity = identity
@@ -43,7 +53,7 @@ public final class MessageCandidate: Sendable {
         self.releases = M.releases(in: layout)
         self.senderReleases = releases.isEmpty ? .all : releases
         self.layouts = [(M.layoutName(in: layout), releases)]
-        self.fields = Recorder.fields(of: M.self, in: layout)
+        self.fields = fields
         self.check = { bytes, range in
             guard let message = try? M(decoding: bytes, range: range, in: layout) else { return .fails }
             return message.isPlausible(in: layout, source: bytes) ? .fits : .fitsByLength

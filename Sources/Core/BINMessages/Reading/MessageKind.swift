@@ -32,7 +32,7 @@ public enum MessageKind: UInt8, Sendable {
     public var name: String { Self.names[self] ?? "other" }
 
     private static let names = Dictionary(
-        Catalogue.declared.index.families.flatMap(\.candidates).filter { $0.kind != .other }
+        Catalogue.declared.candidates.filter { $0.kind != .other }
             .map { ($0.kind, $0.name.description) }
     ) { first, _ in first }
 }

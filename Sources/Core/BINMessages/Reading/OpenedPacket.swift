@@ -5,13 +5,13 @@ public import BINWire
 /// The next step, decoding, requires the sender's release, which determines the numbers and layouts of messages:
 ///
 /// ```swift
-/// let messages = ReleaseMessages(release)             // once for each release of a peer
+/// let messages = ReleaseMessages(Release(4, 0, 1))    // once for each release of a peer
 ///
 /// let packet = try OpenedPacket(bytes, header)        // for each packet
 /// switch messages.kind(of: packet) {
-/// case .ping: let ping = try Ping(decoding: packet, in: layout)
-/// case .syncPacket: …
-/// case nil: …                                         // the release has no such message
+/// case .pipeCounters: print(try PipeCounters(decoding: packet, in: .d).pipes.count)
+/// case nil: print("the release has no such message")
+/// default: break
 /// }
 /// ```
 ///
@@ -40,16 +40,22 @@ public struct OpenedPacket: ~Escapable {
     /// Opens the packet at the beginning of `bytes`. Throws an error if the packet or its trailer is incomplete.
     @_lifetime(copy bytes)
     public init(_ bytes: RawSpan, _ header: PacketHeader) throws(WireError) {
+        try self.init(bytes, header, in: Catalogue.declared.index)
+    }
+
+    @inline(always)
+    @_lifetime(copy bytes)
+    init(_ bytes: RawSpan, _ header: PacketHeader, in index: CatalogueIndex) throws(WireError) {
         guard header.length <= bytes.byteCount, header.bodyOffset <= header.length else {
             throw WireError(.lengthMismatch, at: 4)
         }
         let packet = bytes.extracting(0..<header.length)
-        let capability = Catalogue.declared.index.capability(named: packet.extracting(header.capability.range))
+        let capability = index.capability(named: packet.extracting(header.capability.range))
         self.bytes = packet
         self.header = header
-        belongsToCluster = Catalogue.declared.index.belongsToCluster(capability)
+        belongsToCluster = index.belongsToCluster(capability)
         isDeclared = capability != nil
-        family = capability.flatMap { Catalogue.declared.index.family(header.type, of: $0) }
+        family = capability.flatMap { index.family(header.type, of: $0) }
         /// Returns the 32-bit integer with this index in the body; nil if the packet is too short.
         func number(_ index: Int) -> Int32? {
             let offset = header.bodyOffset + 4 * index
@@ -59,7 +65,7 @@ public struct OpenedPacket: ~Escapable {
         case .v2_1: (cluster, node, routing) = (nil, nil, nil)
         case .v2_2: (cluster, node, routing) = (nil, number(0), nil)
         case .v2_3:
-            switch Catalogue.declared.index.routing(of: capability) {
+            switch index.routing(of: capability) {
             case .none: (cluster, node, routing) = (nil, nil, nil)
             case .leading: (cluster, node, routing) = (number(0), number(1), nil)
             case .trailer:

@@ -23,7 +23,7 @@ public struct PacketDescription: Sendable {
     public internal(set) var contradictsEarlierPackets = false
 
     /// The packets inside, if this packet is an envelope.
-    public internal(set) var packets: [EnvelopedPacket] = []
+    public package(set) var packets: [EnvelopedPacket] = []
 
     /// The message and layout in which the body was read.
     package var candidate: MessageCandidate?

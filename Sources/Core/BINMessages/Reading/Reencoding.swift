@@ -22,7 +22,7 @@ extension PacketDescription {
 
     /// Encodes the packet again and sets ``failure`` if the bytes differ.
     public mutating func verify(_ bytes: RawSpan, _ header: PacketHeader, using writer: inout PacketWriter) {
-        guard !hasFailure else { return }
+        guard !hasFailure, candidate != nil else { return }
         guard let offset = firstDifference(bytes, header, using: &writer) else { return }
         failure = DecodingFailure(
             .reencodesDifferently, offset: offset, capability: header.capability.string(in: bytes) ?? "",

@@ -8,7 +8,7 @@ struct SyncReader {
     /// The message and layout in which the chunks are read; nil if no declared one fits.
     var candidate: MessageCandidate?
     /// The error to report if ``candidate`` is nil.
-    var refusal = DecodingFailure.Reason.undeclaredCapability
+    var refusal: DecodingFailure.Reason? = .undeclaredCapability
 
     init(range: Range<Int>, isSized: Bool) {
         self.range = range
@@ -83,7 +83,7 @@ struct SyncReader {
     ) -> Failure? {
         guard let describer else {
             nodes.append(FieldNode(body: content))
-            return Failure(reason: refusal, offset: content.lowerBound)
+            return refusal.map { Failure(reason: $0, offset: content.lowerBound) }
         }
         let part = describer(bytes, content, &nodes)
         guard let error = part.error ?? (part.end < content.upperBound ? WireError(.trailingBytes, at: part.end) : nil)

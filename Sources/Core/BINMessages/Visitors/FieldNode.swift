@@ -81,6 +81,10 @@ public struct FieldNode: Hashable, Sendable {
         return Text(offset: UInt32(truncatingIfNeeded: content), length: UInt32(content >> 32))
     }
 
+    /// Whether ``value`` has the bits of a number without a sign.
+    @inlinable
+    package var isUnsigned: Bool { kind == .value64 && (meaning == .contactID || meaning == .bits) }
+
     /// Whether the node is a field. Otherwise it begins or ends a list or group.
     @inlinable
     public var isField: Bool { kind.rawValue <= Kind.bytes.rawValue }

@@ -42,6 +42,10 @@ public struct FieldDeclaration: Hashable, Sendable {
     /// One line that describes the value, including its unit.
     public let note: String
 
+    package init(name: String, shape: Shape, meaning: Meaning, note: String) {
+        (self.name, self.shape, self.meaning, self.note) = (name, shape, meaning, note)
+    }
+
     /// The fields inside a list element, condition or group; empty for other fields.
     package var children: [FieldDeclaration] {
         switch shape {

@@ -19,7 +19,19 @@ public enum Envelope {
         return isCapability(capabilityBytes, header, bytes)
     }
 
-    static func isCapability(_ name: [UInt8], _ header: PacketHeader, _ bytes: RawSpan) -> Bool {
+    /// Returns whether a packet belongs to `clusterer-internal`. Such packets are neither delayed nor compressed (DX-7).
+    package static func measuresLink(_ header: PacketHeader, _ bytes: RawSpan) -> Bool {
+        (try? header.capability.bytes(in: bytes))?.isEqual("clusterer-internal") == true
+    }
+
+    /// Returns the size that an envelope states, cut to the limits, without inflating it; nil for other packets.
+    package static func statedContent(_ bytes: RawSpan, _ header: PacketHeader) -> (packets: Int, bytes: Int)? {
+        guard isEnvelope(header, bytes), let fields = try? EnvelopeOpener.fields(bytes, header) else { return nil }
+        let size = max(header.length, min(Int(fields.inflatedSize), header.length * InflationLimits().maximumRatio))
+        return (max(1, min(Int(fields.packetCount), size / Framing.v2_3.minimumLength, maximumPackets)), size)
+    }
+
+    private static func isCapability(_ name: [UInt8], _ header: PacketHeader, _ bytes: RawSpan) -> Bool {
         guard let found = try? header.capability.bytes(in: bytes) else { return false }
         return found.isEqual(name)
     }

@@ -2,7 +2,7 @@
 ///
 /// Checks an envelope completely before it delivers the first packet (Spec/extensions/deflate.md, DX-9 to DX-15). One
 /// opener can serve many connections.
-public struct EnvelopeOpener: ~Copyable {
+public struct EnvelopeOpener: ~Copyable, Sendable {
     /// The fields of an envelope before its payload.
     public struct Fields: Hashable, Sendable {
         /// The Adler-32 of the compression dictionary; 0 if none was used.

@@ -3,12 +3,15 @@
 /// ```swift
 /// var packer = EnvelopePacker(routing: Routing(cluster: 1, source: 3, destination: 2))
 /// packer.peerAccepts = true                      // the peer announced the capability `ext-deflate`
-/// for packet in packets { try packer.add(packet) { connection.send($0) } }
-/// packer.flush { connection.send($0) }
+/// var output: [[UInt8]] = []
+/// for packet in packets { try packer.add(packet.span.bytes) { output.append(Array(copying: $0)) } }
+/// packer.flush { output.append(Array(copying: $0)) }
+/// for packet in output { try await connection.send(packet) }
 /// ```
 ///
 /// The packer has no clock. Call ``flush(_:)`` when packets have waited long enough, and after the last packet.
-public struct EnvelopePacker: ~Copyable {
+/// The transports of this package do all this if they have the option `compression`.
+public struct EnvelopePacker: ~Copyable, Sendable {
     /// The settings of a packer.
     public struct Policy: Hashable, Sendable {
         /// The compression level, 1 (fast) to 9 (small).
@@ -17,6 +20,8 @@ public struct EnvelopePacker: ~Copyable {
         public var dictionary: DeflateDictionary? = .bin1
         /// The maximum size of an envelope in bytes.
         public var maximumLength = Framing.maximumLengthSince4_0
+        /// The maximum size of an envelope with more than one packet.
+        package var sharedLength = Int.max
         /// The maximum number of bytes that are compressed together. Deflate finds repetitions only within 32 KiB, so
         /// more than 64 KiB gains little.
         public var batchSize = 65_536
@@ -43,7 +48,7 @@ public struct EnvelopePacker: ~Copyable {
 
     public let policy: Policy
     /// The routing trailer of each envelope. The packets inside keep their own trailers.
-    public let routing: Routing
+    public package(set) var routing: Routing
     /// Whether the peer accepts envelopes. Otherwise each packet is sent immediately and uncompressed. After setting
     /// this to false, call ``flush(_:)`` to send the packets that still wait.
     public var peerAccepts = false
@@ -70,8 +75,6 @@ public struct EnvelopePacker: ~Copyable {
         writer = PacketWriter(maximumLength: policy.maximumLength)
     }
 
-    private static let internalCapability = Array("clusterer-internal".utf8)
-
     /// Adds a packet. If the batch would become too large, sends the waiting packets first.
     ///
     /// Packets of `clusterer-internal` must not wait, because they measure links (DX-7). They and envelopes are sent at
@@ -83,7 +86,7 @@ public struct EnvelopePacker: ~Copyable {
         let header = try PacketHeader(datagram: packet, framing: .v2_3)
         let goesPlain =
             !peerAccepts || packet.byteCount > policy.limits.maximumSize || Envelope.isEnvelope(header, packet)
-            || Envelope.isCapability(EnvelopePacker.internalCapability, header, packet)
+            || Envelope.measuresLink(header, packet)
         if goesPlain || batch.count + packet.byteCount > policy.batchSize || ends.count == Envelope.maximumPackets {
             flush(send)
         }
@@ -145,7 +148,7 @@ public struct EnvelopePacker: ~Copyable {
     private mutating func envelope(_ bytes: RawSpan, count: Int) -> Attempt {
         guard peerAccepts, bytes.byteCount >= policy.smallestBatch else { return .savesNothing }
         let overhead = Envelope.overhead - 12 + routing.size
-        let room = policy.maximumLength - overhead
+        let room = Swift.min(policy.maximumLength, count > 1 ? policy.sharedLength : .max) - overhead
         let worthwhile = bytes.byteCount - bytes.byteCount / policy.smallestSaving - overhead
         guard worthwhile > 0 else { return .savesNothing }
         let limit = Swift.min(room, worthwhile)

@@ -26,12 +26,13 @@ final class MemberRoute: DeliveryRoute {
         var configuration = ClusterNode.Configuration(member: member)
         configuration.window = delivery.window
         configuration.sendsDirectly = true
-        configuration.logger = delivery.logger
+        configuration.logger = delivery.sender.logger
+        configuration.compression = delivery.sender.compression
         configuration.observePacket = { [crashGuard] packet, header, _ in
             crashGuard.act { $0.learn(from: packet, header) }
         }
         #if TLS
-            configuration.tls = delivery.tls
+            configuration.tls = delivery.sender.tls
         #endif
         session = try ClusterSession(configuration)
     }
@@ -41,6 +42,8 @@ final class MemberRoute: DeliveryRoute {
         do {
             try await session.run { [target, delivery] node in
                 try await node.reach(target, directly: true, within: delivery.answerTimeout)
+                // The target announces its capabilities shortly after the link has come up.
+                if delivery.sender.compression != nil { _ = try? await node.settle(target) }
                 if await feed() { try await node.confirmAll(of: target) }
             }
         } catch {

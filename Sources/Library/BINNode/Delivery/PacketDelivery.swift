@@ -1,8 +1,6 @@
 package import BINTransport
 package import BINWire
 package import ClusterProtocol
-package import Logging
-package import NIOCore
 import Synchronization
 
 package struct OutgoingPacket: Sendable {
@@ -42,27 +40,17 @@ package struct UnusablePacket: Error, CustomStringConvertible {
 /// Sends packets to one target: as datagrams, over a TCP or TLS connection, or as a member of the target's cluster.
 package final class PacketDelivery: Sendable {
     package struct Configuration: Sendable {
-        package var target: BINEndpoint
-        /// The local address to send from; nil to let the system choose.
-        package var source: SocketAddress?
+        package var sender: PacketSender
         /// The cluster member that sends the packets. Its only other node is the target. If nil, no cluster is joined.
         package var member: MemberConfiguration?
         /// The maximum number of unconfirmed packets. Used only when sending as a member.
         package var window = 200
-        /// The timeout for the first connection to the target.
-        package var connectTimeout: Duration = .milliseconds(2500)
         /// The timeout for the answer of the target. Used only when sending as a member.
         package var answerTimeout: Duration = .seconds(20)
-        /// The maximum time for sending the remaining queued packets at the end.
-        package var drainTimeout: Duration = .seconds(30)
         /// Whether packets that crash servers are left out.
         package var protectsServers = true
-        package var logger = Logger(label: "bin.delivery")
-        #if TLS
-            package var tls: TLSOptions?
-        #endif
 
-        package init(target: BINEndpoint) { self.target = target }
+        package init(target: BINEndpoint) { sender = PacketSender(to: target) }
     }
 
     package struct Outcome: Sendable {
@@ -126,12 +114,12 @@ package final class PacketDelivery: Sendable {
     private func route(_ framing: Framing) async throws(DeliveryFailure) -> any DeliveryRoute {
         do {
             if let member = configuration.member { return try MemberRoute(configuration, member, framing: framing) }
-            if configuration.target.transport == .udp {
-                return try await DatagramRoute(configuration, framing: framing)
-            }
-            return try StreamRoute(configuration, framing: framing) { self.state.withLock { $0.isStopped } }
+            var sender = configuration.sender
+            sender.framing = framing
+            return DirectRoute(
+                framing: framing, outlet: try await sender.outlet { self.state.withLock { $0.isStopped } })
         } catch {
-            throw DeliveryFailure(description: "cannot send to \(configuration.target): \(SocketFailure(error))")
+            throw DeliveryFailure(description: "cannot send to \(configuration.sender.target): \(SocketFailure(error))")
         }
     }
 }

@@ -147,6 +147,8 @@ public actor GossipNode: Service, MemberNode {
         client.writeTimeout = .seconds(10)
         client.drainTimeout = .milliseconds(500)
         client.limits = configuration.limits
+        // Gossip has no envelopes, and inflating those of a stranger could delay a lease.
+        client.limits.unpacksEnvelopes = false
         client.logger = configuration.logger
         #if TLS
             client.tls = configuration.tls
@@ -178,6 +180,7 @@ public actor GossipNode: Service, MemberNode {
         if url.transport == .bin {
             var socket = UDPTransport.Configuration()
             socket.limits = configuration.limits
+            socket.limits.unpacksEnvelopes = false
             socket.receiveBuffer = 256 << 10
             socket.datagramsARead = 8
             socket.logger = configuration.logger

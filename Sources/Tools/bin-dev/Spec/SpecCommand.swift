@@ -30,7 +30,7 @@ struct SpecExportCommand: ParsableCommand {
         let tables = [
             ("kaitai/opensips_bin.ksy", KaitaiExport.tables), ("wireshark/opensips-bin.lua", WiresharkExport.tables),
         ]
-        var files = [("layouts.json", LayoutExport.text), ("conformance/cases.md", ConformanceExport.text)]
+        var files = [("layouts.json", try LayoutExport.text()), ("conformance/cases.md", ConformanceExport.text)]
         for (path, tables) in tables {
             let file = URL(fileURLWithPath: directory).appendingPathComponent(path)
             files.append((path, try String(contentsOf: file, encoding: .utf8).replacing(tables)))

@@ -59,11 +59,11 @@ struct PacketBrowser {
     var showsBytes = false
 
     /// - Parameter follows: whether to show the newest packet, as for live traffic.
-    init(title: String, layout: PacketColumns, release: Release?, query: String = "", follows: Bool = false) {
+    init(title: String, layout: PacketColumns, interpreter: Interpreter, query: String = "", follows: Bool = false) {
         self.title = title
         self.layout = layout
         self.follows = follows
-        interpreter = Interpreter(release: release)
+        self.interpreter = interpreter
         search(query)
     }
 
@@ -197,7 +197,7 @@ struct PacketBrowser {
     private mutating func search(_ text: String) {
         query = text
         do throws(PacketFilter.SyntaxError) {
-            condition = try PacketQuery(text)
+            condition = try PacketQuery(text, catalogue: interpreter.catalogue)
             problem = nil
         } catch {
             problem = error.description

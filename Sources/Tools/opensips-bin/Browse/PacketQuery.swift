@@ -9,9 +9,9 @@ enum PacketQuery {
     case text(SearchedText)
     case filter(PacketFilter)
 
-    init(_ text: String) throws(PacketFilter.SyntaxError) {
+    init(_ text: String, catalogue: Catalogue) throws(PacketFilter.SyntaxError) {
         if text.contains(where: { "=<>~".contains($0) }) {
-            self = .filter(try PacketFilter([text]))
+            self = .filter(try PacketFilter([text], catalogue: catalogue))
         } else {
             self = SearchedText(text).map { .text($0) } ?? .all
         }

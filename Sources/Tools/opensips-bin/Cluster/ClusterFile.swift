@@ -41,7 +41,7 @@ extension Provisioning {
             node = id
         }
         if let listen = ClusterFile.environment("LISTEN") {
-            guard let endpoint = BINEndpoint(nodeURL: listen) else {
+            guard let endpoint = BINEndpoint(typedNodeURL: listen) else {
                 throw ValidationError("OPENSIPS_BIN_LISTEN: '\(listen)' is not an address of a node")
             }
             url = endpoint
@@ -56,7 +56,7 @@ extension Provisioning {
                 "no configuration file describes node \(id): write ID=URL, such as 1=bin:127.0.0.1:5555")
         }
         let parts = text.split(separator: "=", maxSplits: 1)
-        guard parts.count == 2, let id = Int32(parts[0]), let url = BINEndpoint(nodeURL: parts[1]) else {
+        guard parts.count == 2, let id = Int32(parts[0]), let url = BINEndpoint(typedNodeURL: String(parts[1])) else {
             throw ValidationError("'\(text)' is not a node: write ID=URL, such as 1=bin:127.0.0.1:5555")
         }
         return NodeConfiguration(node: id, url: url)

@@ -87,6 +87,9 @@ struct JoinCommand: Joining {
     @Option(help: "Activate this sharing tag; may be repeated.")
     var tag: [String] = []
 
+    @Flag(help: "Compress the packets to and from members that also have this option.")
+    var compress = false
+
     @OptionGroup(title: "GOSSIP") var gossip: GossipBesideArguments
 
     func validate() throws {
@@ -115,9 +118,11 @@ struct JoinCommand: Joining {
     func run() async throws {
         let member = try member()
         let printer = EventPrinter(
-            isJSON: json, release: member.release, filter: noPackets ? nil : try selection.filter,
+            isJSON: json, interpreter: try selection.interpreter(for: member.release),
+            filter: noPackets ? nil : try selection.filter,
             hep: try hep?.open())
         var configuration = try membership.configuration(member)
+        configuration.compression = compress ? .deflate : nil
         configuration.runCommand = { printer.show(EventReport(command: $0, $1, from: $2)) }
         let runner = membership.log.runner(at: gossip.http)
         var parts: [ServicePart] = []

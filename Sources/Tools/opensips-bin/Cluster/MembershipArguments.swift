@@ -118,7 +118,7 @@ struct MembershipArguments: ParsableArguments {
         cluster.cluster = self.cluster ?? cluster.cluster ?? 1
         cluster.node = id ?? cluster.node
         if let listen {
-            guard let url = BINEndpoint(nodeURL: listen) else {
+            guard let url = BINEndpoint(typedNodeURL: listen) else {
                 throw ValidationError("'\(listen)' is not an address of a node, such as bin:127.0.0.1:5555")
             }
             cluster.url = url

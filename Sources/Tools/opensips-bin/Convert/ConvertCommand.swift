@@ -27,6 +27,8 @@ struct ConvertCommand: ParsableCommand {
     @Option(help: "Write the bare packets, without anything between them, to this file; '-' is standard output.")
     var raw: String?
 
+    @OptionGroup var schemas: SchemaArguments
+
     func validate() throws {
         if (pcap == nil) == (raw == nil) { throw ValidationError("name one target: --pcap FILE or --raw FILE") }
         if let target = pcap ?? raw, target != "-", WholeFile(target).isSame(as: input == "-" ? "/dev/stdin" : input) {
@@ -37,7 +39,7 @@ struct ConvertCommand: ParsableCommand {
     func run() throws {
         var failures = 0
         var count = 0
-        let bytes = try convert(try PacketLines(path: input), &count, &failures)
+        let bytes = try convert(try PacketLines(path: input, catalogue: schemas.catalogue), &count, &failures)
         let target = pcap ?? raw ?? "-"
         // In a pipeline, the target may be the file that the previous command has failed to read.
         if target != "-", count == 0, WholeFile(target).isFilled {

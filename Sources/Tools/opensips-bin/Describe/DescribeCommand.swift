@@ -12,7 +12,7 @@ struct DescribeCommand: ParsableCommand {
 
             Without an argument: a list of all messages. With a capability, or capability/message: the fields of each layout.
 
-            Exit status: 0 printed, 2 wrong usage.
+            Exit status: 0 printed, 1 a schema is not valid, 2 wrong usage.
             """)
 
     @Argument(help: "CAPABILITY or CAPABILITY/MESSAGE, such as usrloc-contact-repl/contact-insert.")
@@ -24,26 +24,26 @@ struct DescribeCommand: ParsableCommand {
     @Flag(help: "Print one JSON object per line: a message and, if its capability is given, its fields.")
     var json = false
 
+    @OptionGroup var schemas: SchemaArguments
+
     func validate() throws {
-        if let name, found(name).isEmpty {
+        if let name, let catalogue = try? schemas.catalogue, found(name, among: catalogue.candidates).isEmpty {
             let capability = name.split(separator: "/").first.map(String.init) ?? ""
-            let known = Catalogue.declared.capabilities.map(\.name)
+            let known = catalogue.capabilities.map(\.name)
             guard known.contains(capability) else {
                 throw ValidationError(
                     "there is no capability '\(capability)'; there are: \(known.joined(separator: ", "))")
             }
-            let messages = Set(candidates.filter { $0.identity.capability == capability }.map(\.name.description))
-                .sorted()
+            let messages = Set(
+                catalogue.candidates.filter { $0.identity.capability == capability }.map(\.name.description)
+            )
+            .sorted()
             throw ValidationError("'\(name)' is not declared; \(capability) has: \(messages.joined(separator: ", "))")
         }
     }
 
-    private var candidates: [MessageCandidate] {
-        Catalogue.declared.capabilities.flatMap { $0.families.flatMap(\.candidates) }
-    }
-
     /// Returns the messages that match CAPABILITY or CAPABILITY/MESSAGE. In MESSAGE, case, `-` and `_` do not matter.
-    private func found(_ name: String) -> [MessageCandidate] {
+    private func found(_ name: String, among candidates: [MessageCandidate]) -> [MessageCandidate] {
         let parts = name.split(separator: "/", maxSplits: 1).map(String.init)
         return candidates.filter { candidate in
             candidate.identity.capability == parts.first
@@ -53,14 +53,15 @@ struct DescribeCommand: ParsableCommand {
     }
 
     private func isWanted(_ candidate: MessageCandidate) -> Bool {
-        release.map { candidate.releases.contains($0) } ?? true
+        release.map { candidate.isCustom || candidate.releases.contains($0) } ?? true
     }
 
     func run() throws {
+        let candidates = try schemas.catalogue.candidates
         let output = OutputBuffer()
         defer { output.flush() }
         guard let name else { return list(candidates.filter(isWanted), to: output) }
-        let wanted = found(name).filter(isWanted)
+        let wanted = found(name, among: candidates).filter(isWanted)
         if wanted.isEmpty, let release {
             Terminal.complain("\(release) does not send \(name)")
             throw ExitCode(3)

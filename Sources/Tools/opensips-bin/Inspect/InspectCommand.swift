@@ -12,7 +12,8 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
             opensips-bin inspect capture.pcap
             opensips-bin inspect --interface any --filter 'aor=alice'
 
-            Reads pcap and pcapng files, and merges them by time. BIN traffic is recognised by its content, on any port.
+            Reads pcap and pcapng files, and merges them by time. BIN traffic is recognised by its content, on any port. \
+            The body of an unknown capability is shown as bytes, unless --schema describes it.
 
             Lines are as wide as the terminal, or as the environment variable COLUMNS says. In a pipe or file they are complete.
 
@@ -103,7 +104,8 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
         if interactive { return try browse() }
         let output = OutputBuffer()
         var sink = InspectSink(
-            output, style(output), filter: try selection.filter, release: release, verifies: verify,
+            output, style(output), filter: try selection.filter, interpreter: try selection.interpreter(for: release),
+            verifies: verify,
             statistics: stats, flushesEachPacket: interface != nil)
         sink.hep = try hep?.open()
         var isReadable = true
@@ -154,7 +156,8 @@ struct InspectCommand: ParsableCommand, CapturesLocally {
     private func browse() throws {
         let expressions = selection.expressions
         let browser = PacketBrowser(
-            title: interface ?? files.joined(separator: " "), layout: display.columns, release: release,
+            title: interface ?? files.joined(separator: " "), layout: display.columns,
+            interpreter: try selection.interpreter(for: release),
             query: expressions.count > 1 ? "(\(expressions.joined(separator: ") && (")))" : expressions.first ?? "",
             follows: interface != nil)
         var failure: CaptureError?

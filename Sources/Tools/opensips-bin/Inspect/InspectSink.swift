@@ -38,14 +38,14 @@ struct InspectSink: PacketSink {
     }
 
     init(
-        _ output: OutputBuffer, _ style: Style, filter: PacketFilter, release: Release?, verifies: Bool,
+        _ output: OutputBuffer, _ style: Style, filter: PacketFilter, interpreter: Interpreter, verifies: Bool,
         statistics: Bool, flushesEachPacket: Bool
     ) {
         self.output = output
         self.style = style
         self.filter = filter
         isFruitless = !filter.isEmpty
-        self.interpreter = Interpreter(release: release)
+        self.interpreter = interpreter
         self.verifier = verifies ? Verifier() : nil
         self.statistics = statistics ? TrafficStatistics() : nil
         self.flushesEachPacket = flushesEachPacket
@@ -55,7 +55,9 @@ struct InspectSink: PacketSink {
     mutating func beginNextCapture() {
         misreadings = MisreadingWatch()
         // With `--stats`, the releases are kept, because they are printed at the end.
-        if statistics == nil { interpreter = Interpreter(release: interpreter.forcedRelease) }
+        if statistics == nil {
+            interpreter = Interpreter(release: interpreter.forcedRelease, showing: interpreter.catalogue)
+        }
     }
 
     mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
@@ -72,6 +74,11 @@ struct InspectSink: PacketSink {
         if case .text(let text) = style { text.learn(description, from: origin) }
         guard filter.isEmpty || filter.matches(bytes, header, description, at: origin.time) else { return }
         isFruitless = false
+        if !filter.isEmpty, !description.packets.isEmpty {
+            description.packets = description.packets.filter {
+                filter.matches($0, inside: bytes, header, description, at: origin.time)
+            }
+        }
         if statistics != nil { count(bytes, header, description, from: origin) }
         hep?.send(bytes, header, description, from: origin)
         switch style {
@@ -111,10 +118,7 @@ struct InspectSink: PacketSink {
         _ bytes: RawSpan, _ header: PacketHeader, _ description: PacketDescription, from origin: PacketOrigin
     ) {
         statistics?.add(bytes, header, description, from: origin)
-        for packet in description.packets
-        where filter.isEmpty || filter.matches(packet, inside: bytes, header, description, at: origin.time) {
-            statistics?.add(packet)
-        }
+        for packet in description.packets { statistics?.add(packet) }
     }
 
     mutating func refuse(

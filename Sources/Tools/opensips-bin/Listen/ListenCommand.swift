@@ -4,7 +4,6 @@ import BINFormats
 import BINMessages
 import BINTransport
 import BINWire
-import NIOCore
 import ServiceLifecycle
 import UnixSignals
 
@@ -57,7 +56,7 @@ struct ListenCommand: AsyncParsableCommand {
         transform: Release.init(argument:))
     var release: Release?
 
-    @Option(help: "End after this number of packets.")
+    @Option(help: "End after this number of packets. An envelope counts as the packets in it.")
     var count: Int?
 
     @OptionGroup(title: "Limits") var limits: LimitArguments
@@ -79,11 +78,10 @@ struct ListenCommand: AsyncParsableCommand {
 
     func run() async throws {
         let inbox = PacketInbox()
-        let recorder = try write.map { try CaptureRecorder(path: $0) }
-        var listeners: [any Listener] = []
+        let packets = try ReceivedPackets(self, inbox: inbox)
+        var listeners: [PacketListener] = []
         for endpoint in try endpoints() { listeners.append(try await listen(on: endpoint, inbox)) }
         for listener in listeners { Terminal.complain("listening on \(listener.endpoint)") }
-        let packets = try ReceivedPackets(self, inbox: inbox, recorder: recorder)
         // Services stop in reverse order. The output stops last, so that it prints all received packets.
         var services = [
             ServiceGroupConfiguration.ServiceConfiguration(
@@ -111,42 +109,14 @@ struct ListenCommand: AsyncParsableCommand {
         return .text(PacketText(output, display.terminal, verbose ? .fields : .line, display.columns))
     }
 
-    private func listen(on endpoint: BINEndpoint, _ inbox: PacketInbox) async throws -> any Listener {
-        do {
-            if endpoint.transport == .udp {
-                var configuration = UDPTransport.Configuration()
-                configuration.detectsFraming = true
-                configuration.limits.packetsPerSecond = limits.maxRate
-                configuration.logger = limits.log.logger
-                return try await UDPTransport.bind(to: endpoint, configuration: configuration, inbox: inbox)
-            }
-            var configuration = TCPServer.Configuration()
-            configuration.detectsFraming = true
-            configuration.limits = limits.limits
-            configuration.logger = limits.log.logger
-            try certificates.apply(to: &configuration)
-            return try await TCPServer.bind(to: endpoint, configuration: configuration, inbox: inbox)
-        } catch {
-            throw CommandFailure("cannot listen on \(endpoint): \(SocketFailure(error))")
-        }
+    private func listen(on endpoint: BINEndpoint, _ inbox: PacketInbox) async throws -> PacketListener {
+        var configuration = TCPServer.Configuration()
+        configuration.detectsFraming = true
+        configuration.limits = limits.limits
+        // The output shows each envelope with its packets, and the capture file keeps it as it arrived.
+        configuration.limits.unpacksEnvelopes = false
+        configuration.logger = limits.log.logger
+        try certificates.apply(to: &configuration)
+        return try await PacketListener(on: endpoint, configuration: configuration, inbox: inbox)
     }
-}
-
-private protocol Listener: Service {
-    var counters: TransportCounters { get }
-    var transport: BINEndpoint.Transport { get }
-    var localAddress: SocketAddress { get }
-}
-
-extension Listener {
-    /// The address on which the listener receives. If port 0 was given, it has the port that the system chose.
-    fileprivate var endpoint: BINEndpoint {
-        BINEndpoint(transport, host: localAddress.ipAddress ?? "\(localAddress)", port: localAddress.port ?? 0)
-    }
-}
-
-extension TCPServer: Listener {}
-
-extension UDPTransport: Listener {
-    fileprivate var transport: BINEndpoint.Transport { .udp }
 }

@@ -11,14 +11,16 @@ final class ReceivedPackets: Service {
     private let command: ListenCommand
     private let inbox: PacketInbox
     private let filter: PacketFilter
+    private let interpreter: Interpreter
     private let recorder: CaptureRecorder?
     private let state = Mutex((received: 0, hasFailed: false))
 
-    init(_ command: ListenCommand, inbox: PacketInbox, recorder: CaptureRecorder?) throws {
+    init(_ command: ListenCommand, inbox: PacketInbox) throws {
         self.command = command
         self.inbox = inbox
-        self.recorder = recorder
         filter = try command.selection.filter
+        interpreter = try command.selection.interpreter(for: command.release)
+        recorder = try command.write.map { try CaptureRecorder(path: $0) }
     }
 
     /// The number of received packets, and whether writing to the capture file failed.
@@ -40,7 +42,7 @@ final class ReceivedPackets: Service {
     private func show() async throws(CaptureRecorder.Failure) {
         let output = OutputBuffer()
         var sink = InspectSink(
-            output, command.style(output), filter: filter, release: command.release, verifies: false,
+            output, command.style(output), filter: filter, interpreter: interpreter, verifies: false,
             statistics: false, flushesEachPacket: false)
         let isQuiet = command.quiet
         var remaining = command.count ?? .max
@@ -49,9 +51,10 @@ final class ReceivedPackets: Service {
             let origin = PacketOrigin(
                 time: .now, transport: connection.transport == .udp ? .udp : .tcp,
                 source: IPEndpoint(connection.remoteAddress), destination: IPEndpoint(connection.localAddress))
-            let count = min(batch.count, remaining)
-            for index in 0..<count {
+            var count = 0
+            for index in 0..<batch.count where count < remaining {
                 batch.withPacket(at: index) { bytes, header in
+                    count += Envelope.statedContent(bytes, header)?.packets ?? 1
                     if !isQuiet { sink.receive(bytes, header, from: origin) }
                     do throws(CaptureError) { try recorder?.append(bytes, from: origin) } catch {
                         Terminal.complain("a packet from \(origin.source) is not recorded: \(error)")
@@ -62,7 +65,7 @@ final class ReceivedPackets: Service {
             remaining -= count
             sink.flush()
             try recorder?.flush()
-            if remaining == 0 || output.isClosed { break }
+            if remaining <= 0 || output.isClosed { break }
         }
     }
 }

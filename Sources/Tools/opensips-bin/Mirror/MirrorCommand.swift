@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINFormats
+import BINMessages
 import BINProvisioning
 import BINServices
 import BINStore
@@ -99,7 +100,8 @@ struct MirrorCommand: Joining {
     func run() async throws {
         let settings = try membership.provisioning()
         let runner = membership.log.runner(at: http)
-        let printer = EventPrinter(isJSON: json, release: settings.ownRelease, hep: try hep?.open())
+        let printer = EventPrinter(
+            isJSON: json, interpreter: Interpreter(release: settings.ownRelease), hep: try hep?.open())
         var mirror = MirrorService(
             restore ? .restore : replace ? .replace : .sweep, release: settings.release, matchesCallID: matchCallID)
         // The printer sees the packets only to send them to Homer.

@@ -20,10 +20,10 @@ final class EventPrinter: CapabilityHandler {
         var description = PacketDescription()
         var packets: UInt64 = 0
 
-        init(_ release: Release?) {
+        init(_ interpreter: Interpreter) {
             json = PacketJSON(output)
             text = PacketText(output, Terminal(), .line, PacketColumns(width: Terminal.width))
-            interpreter = Interpreter(release: release)
+            self.interpreter = interpreter
         }
     }
 
@@ -33,13 +33,13 @@ final class EventPrinter: CapabilityHandler {
     private let hep: HEPSender?
     private let state: Mutex<State>
 
-    /// Detects the release of the senders if `release` is nil. Prints no packets if `filter` is nil.
+    /// Prints no packets if `filter` is nil.
     /// - Parameter hep: also gets the packets that are printed, or all if `filter` is nil.
-    init(isJSON: Bool, release: Release? = nil, filter: PacketFilter? = nil, hep: HEPSender? = nil) {
+    init(isJSON: Bool, interpreter: Interpreter = Interpreter(), filter: PacketFilter? = nil, hep: HEPSender? = nil) {
         self.isJSON = isJSON
         self.filter = filter
         self.hep = hep
-        state = Mutex(State(release))
+        state = Mutex(State(interpreter))
     }
 
     /// The number of received packets, including those that are not printed.

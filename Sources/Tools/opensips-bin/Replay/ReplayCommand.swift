@@ -11,7 +11,7 @@ struct ReplayCommand: AsyncParsableCommand {
 
             All packets go to one target, whatever their original receiver was; --filter selects packets. A node accepts only \
             packets from nodes that it knows and that are addressed to itself: --id, --to-node and --cluster change these ids. \
-            The packets of an envelope are then sent one by one.
+            With one of these options, envelopes are unpacked.
 
             Exit status: 0 all selected packets were sent or a signal ended the command, 1 a file could not be read or packets could not be sent, 2 wrong \
             usage, 3 some packets were left out, because they are too long or their framing differs from that of the first one.
@@ -30,7 +30,7 @@ struct ReplayCommand: AsyncParsableCommand {
     @OptionGroup var selection: FilterArguments
 
     func run() async throws {
-        let packets = ReplayedPackets(files, try selection.filter, nodes.rewrite, speed)
+        let packets = try ReplayedPackets(files, selection, nodes.rewrite, speed)
         try await target.send(packets, nodes)
     }
 }

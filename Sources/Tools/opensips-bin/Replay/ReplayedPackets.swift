@@ -13,9 +13,9 @@ final class ReplayedPackets: PacketSupply {
     private let speed: ReplaySpeed
     private var firstTime: Int64?
 
-    init(_ paths: [String], _ filter: PacketFilter, _ rewrite: NodeRewrite, _ speed: ReplaySpeed) {
+    init(_ paths: [String], _ selection: FilterArguments, _ rewrite: NodeRewrite, _ speed: ReplaySpeed) throws {
         files = CaptureFiles(CaptureSet(paths, for: .streaming, showing: progress))
-        sink = Sink(filter: filter, rewrite: rewrite)
+        sink = try Sink(filter: selection.filter, rewrite: rewrite, interpreter: selection.interpreter(for: nil))
         self.speed = speed
     }
 
@@ -42,13 +42,18 @@ final class ReplayedPackets: PacketSupply {
         var packets: [(packet: OutgoingPacket, time: CaptureTime)] = []
         /// The index in `packets` of the next packet to send.
         var position = 0
-        var interpreter = Interpreter()
+        var interpreter: Interpreter
         var description = PacketDescription()
 
         mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
             if !filter.isEmpty {
                 interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
                 guard filter.matches(bytes, header, description, at: origin.time) else { return }
+                for packet in description.packets
+                where filter.matches(packet, inside: bytes, header, description, at: origin.time) {
+                    append(packet.bytes.span.bytes, packet.header, origin.time)
+                }
+                guard description.packets.isEmpty else { return }
             }
             guard !rewrite.isIdentity, Envelope.isEnvelope(header, bytes) else {
                 append(bytes, header, origin.time)

@@ -42,6 +42,8 @@ struct SendLinesCommand: AsyncParsableCommand {
     @Argument(help: "The file with JSON lines; '-' is standard input.")
     var input = "-"
 
+    @OptionGroup var schemas: SchemaArguments
+
     @OptionGroup var target: TargetArguments
 
     @OptionGroup(title: "Nodes") var nodes: NodeArguments
@@ -62,6 +64,7 @@ struct SendLinesCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try await target.send(Packets(lines: try PacketLines(path: input), rewrite: nodes.rewrite), nodes)
+        try await target.send(
+            Packets(lines: try PacketLines(path: input, catalogue: schemas.catalogue), rewrite: nodes.rewrite), nodes)
     }
 }

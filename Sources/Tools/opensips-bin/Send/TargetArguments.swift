@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINFormats
 import BINNode
+import BINTransport
 import BINWire
 import NIOCore
 
@@ -21,6 +22,12 @@ struct TargetArguments: ParsableArguments {
 
     @Flag(help: "Also send packets that crash OpenSIPS servers, to test another implementation.")
     var unchecked = false
+
+    @Flag(
+        help:
+            "Compress the packets. OpenSIPS drops compressed packets, so --as-member compresses only for a target that accepts them."
+    )
+    var compress = false
 
     @OptionGroup(title: "TLS") var certificates: TLSArguments
 
@@ -47,7 +54,7 @@ struct TargetArguments: ParsableArguments {
         }
     }
 
-    private var endpoint: BINEndpoint { get throws { try TransportTarget.parse(target) } }
+    private var endpoint: BINEndpoint { get throws { try BINEndpoint(parsing: target) } }
 
     private var source: SocketAddress? {
         get throws {
@@ -65,20 +72,21 @@ struct TargetArguments: ParsableArguments {
     /// Sends packets to the target. Throws the exit status that `send --help` describes.
     func send(_ packets: sending any PacketSupply, _ nodes: NodeArguments) async throws {
         var configuration = PacketDelivery.Configuration(target: try endpoint)
-        configuration.source = try source
-        configuration.member = try nodes.member(to: configuration.target)
+        configuration.sender.source = try source
+        configuration.sender.compression = compress ? .deflate : nil
+        configuration.member = try nodes.member(to: configuration.sender.target)
         if configuration.member != nil { JoinWarning.print() }
         configuration.protectsServers = !unchecked
         configuration.window = nodes.window
         configuration.answerTimeout = .seconds(timeout)
         if let connectTimeout {
-            (configuration.connectTimeout, configuration.answerTimeout) = (
+            (configuration.sender.connectTimeout, configuration.answerTimeout) = (
                 .seconds(connectTimeout), .seconds(connectTimeout)
             )
         }
         // A member refuses the packets of nodes other than the target, which is no news to the user.
-        configuration.logger = configuration.member == nil ? log.logger : log.quietLogger
-        try certificates.apply(to: &configuration)
+        configuration.sender.logger = configuration.member == nil ? log.logger : log.quietLogger
+        try certificates.apply(to: &configuration.sender)
         let delivery = PacketDelivery(configuration)
         Interruption.watch { delivery.stop() }
         let outcome = try await delivery.send(packets) { Terminal.complain($0) }

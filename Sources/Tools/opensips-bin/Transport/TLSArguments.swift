@@ -81,6 +81,6 @@ protocol SecuredConfiguration {
 }
 
 extension TCPServer.Configuration: SecuredConfiguration {}
-extension PacketDelivery.Configuration: SecuredConfiguration {}
+extension PacketSender: SecuredConfiguration {}
 extension ClusterNode.Configuration: SecuredConfiguration {}
 extension GossipNode.Configuration: SecuredConfiguration {}

@@ -2,25 +2,16 @@ import ArgumentParser
 import BINWire
 
 enum TransportTarget {
-    /// Like ``BINEndpoint/init(parsing:)``, but also accepts `tcp:` for `bin:`, and `tls:` for `bins:`.
-    static func parse(_ text: String) throws(BINEndpoint.ParsingError) -> BINEndpoint {
-        for (word, transport) in [("tcp:", BINEndpoint.Transport.bin), ("tls:", .bins)]
-        where text.lowercased().hasPrefix(word) {
-            return try BINEndpoint(parsing: "\(transport.rawValue):\(text.dropFirst(word.count))")
-        }
-        return try BINEndpoint(parsing: text)
-    }
-
     /// Parses an endpoint whose transport is known, such as `127.0.0.1:5555`, `tcp:127.0.0.1:5555` or `[::1]`.
     static func parse(_ text: String, as transport: BINEndpoint.Transport) throws -> BINEndpoint {
-        if let endpoint = try? parse(text), endpoint.transport == transport { return endpoint }
+        if let endpoint = try? BINEndpoint(parsing: text), endpoint.transport == transport { return endpoint }
         return try BINEndpoint(parsing: "\(transport.rawValue):\(text)")
     }
 }
 
 extension BINEndpoint {
     init(nodeArgument text: String) throws {
-        guard let url = BINEndpoint(nodeURL: text) else {
+        guard let url = BINEndpoint(typedNodeURL: text) else {
             throw ValidationError("'\(text)' is not the address of a node, such as bin:127.0.0.1:5555")
         }
         self = url

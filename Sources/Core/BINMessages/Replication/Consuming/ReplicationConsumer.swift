@@ -4,8 +4,8 @@ public import BINWire
 ///
 /// ```swift
 /// var consumer = ReplicationConsumer(release: Release(3, 4, 18))
-/// for event in try consumer.events(of: bytes, header) {
-///     if case .contactInserted(let contact) = event.change { … }
+/// for event in try consumer.events(of: packet) {
+///     if case .contactInserted(let contact) = event.change { print(contact.uri) }
 /// }
 /// ```
 ///
@@ -41,7 +41,7 @@ public struct ReplicationConsumer: Sendable {
         self.interpreter = release == nil ? Interpreter() : nil
     }
 
-    /// Returns the events of a packet. Packets of a contact sync can have any number of events, all others have one.
+    /// Returns the events of a packet. Envelopes and packets of a contact sync can have any number of events, all others have one.
     /// - Parameter address: the source of the packet. Used only if ``release`` is nil, for senders that name no node.
     /// - Throws: ``DecodingFailure``. If the packet belongs to a sync, the sync is then incomplete.
     public mutating func events(
@@ -68,8 +68,40 @@ public struct ReplicationConsumer: Sendable {
                 if let change = try reader.change() { return single(change, from: origin) }
             }
         }
+        if Envelope.isEnvelope(header, bytes) { return try events(inside: packet, from: address) }
         let capability = unsafe packet.capability.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) }
         return [ReplicationEvent(.other(capability: capability, type: header.type), from: origin)]
+    }
+
+    /// Returns the events of exactly one packet, in any framing.
+    public mutating func events(of packet: [UInt8]) throws(DecodingFailure) -> [ReplicationEvent] {
+        let bytes = unsafe packet.span.bytes
+        var framing = release?.framing ?? .v2_3
+        if release == nil, case .packet(let detected) = Framing.detect(datagram: bytes) { framing = detected }
+        let header: PacketHeader
+        do { header = try PacketHeader(datagram: bytes, framing: framing) } catch {
+            throw DecodingFailure(.wire(error.code), offset: Int(error.offset), capability: "the header")
+        }
+        return try events(of: bytes, header)
+    }
+
+    private mutating func events(inside envelope: OpenedPacket, from address: IPAddress) throws(DecodingFailure)
+        -> [ReplicationEvent]
+    {
+        var opener = EnvelopeOpener()
+        var packets: [(bytes: [UInt8], header: PacketHeader)] = []
+        do { try opener.open(envelope.bytes, envelope.header) { packets.append(($0.array, $1)) } } catch {
+            throw DecodingFailure(.wire(error.code), envelope, at: Int(error.offset))
+        }
+        var all: [ReplicationEvent] = []
+        do throws(DecodingFailure) {
+            for (bytes, header) in packets { all += unsafe try events(of: bytes.span.bytes, header, from: address) }
+        } catch {
+            // The events of the other packets are lost, too.
+            syncs[ReplicationOrigin(envelope)]?.summary.refusedPackets += 1
+            throw error
+        }
+        return all
     }
 
     /// Forgets the unfinished syncs of a node, for example after its link went down. The next sync is counted from 0.

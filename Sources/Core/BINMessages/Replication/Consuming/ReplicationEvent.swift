@@ -65,7 +65,7 @@ public enum ReplicationChange: Hashable, Sendable {
     case pipeCounts([PipeCount])
     /// Pipe counts of another cluster, each summed over all nodes of that cluster.
     case bridgeAggregate(BridgeAggregate)
-    /// Any other packet, such as one about dialogs. Its body was not read. Open envelopes with `EnvelopeOpener` first.
+    /// Any other packet, such as one about dialogs. Its body was not read.
     case other(capability: String, type: Int32)
 }
 

@@ -3,12 +3,11 @@ public import BINWire
 /// Encodes the answer to a SYNC_REQ for contacts (Spec/usrloc.md, sync; CL-53 to CL-58).
 ///
 /// ```swift
-/// var sync = try ContactSyncProducer(for: release, routing: routing)
-/// for (record, contacts) in table {
-///     try sync.add(record) { packets.append(copy($0)) }
-///     for contact in contacts { try sync.add(contact) { packets.append(copy($0)) } }
-/// }
-/// try sync.end { packets.append(copy($0)) }
+/// var sync = try ContactSyncProducer(for: Release(4, 0, 1), routing: Routing(cluster: 1, source: 7, destination: 2))
+/// var output: [[UInt8]] = []
+/// try sync.add(AoRRecord(AddressOfRecord("alice"))) { output.append(Array(copying: $0)) }
+/// for contact in contacts { try sync.add(contact) { output.append(Array(copying: $0)) } }
+/// try sync.end { output.append(Array(copying: $0)) }
 /// ```
 ///
 /// Add each AoR before its contacts. The closure receives every complete packet. Call ``end(_:)`` even if there are no

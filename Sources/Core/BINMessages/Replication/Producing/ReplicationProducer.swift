@@ -5,7 +5,7 @@ public import BINWire
 /// ```swift
 /// var producer = try ReplicationProducer(
 ///     for: Release(3, 4, 18), routing: Routing(cluster: 1, source: 7, destination: 2))
-/// let packet = try producer.insert(contact)              // returns a new array
+/// try await client.send(producer.insert(contact))        // returns a new array
 ///
 /// try producer.writeInsert(contact)                      // or without an allocation per packet
 /// try client.offer(producer.packet)

@@ -1,0 +1,90 @@
+public import BINWire
+public import Logging
+public import NIOCore
+
+/// Sends packets to one address, over UDP, TCP or TLS.
+///
+/// ```swift
+/// try await PacketSender(to: "tcp:127.0.0.1:5555", compression: .deflate).withConnection { connection in
+///     try await connection.send(packet)
+/// }
+/// ```
+///
+/// For a service that outlives its receiver, use ``TCPClient`` or ``UDPTransport``.
+public struct PacketSender: Sendable {
+    /// The way to the receiver. It is valid inside ``PacketSender/withConnection(_:)``.
+    public struct Connection: Sendable {
+        fileprivate let outlet: any PacketOutlet
+
+        /// Queues a packet. Waits while the queue is full.
+        public nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) {
+            try await outlet.send(packet)
+        }
+
+        public nonisolated(nonsending) func send(_ packets: [[UInt8]]) async throws(SendError) {
+            for packet in packets { try await outlet.send(packet) }
+        }
+    }
+
+    public var target: BINEndpoint
+    /// Nil sends the packets as they are.
+    public var compression: PacketCompression?
+    public var framing = Framing.v2_3
+    /// The local address to send from; nil to let the system choose.
+    public var source: SocketAddress?
+    /// The time after which the sender stops trying to open its first connection.
+    public var connectTimeout: Duration = .milliseconds(2500)
+    /// The maximum time for replacing a broken connection, and for sending the queue at the end.
+    public var drainTimeout: Duration = .seconds(30)
+    public var logger = Logger(label: "bin.sender")
+    #if TLS
+        /// The certificates for `tls:`.
+        public var tls: TLSOptions?
+    #endif
+
+    public init(to target: BINEndpoint, compression: PacketCompression? = nil) {
+        (self.target, self.compression) = (target, compression)
+        logger.logLevel = .warning
+    }
+
+    /// - Parameter address: a text such as `udp:10.0.0.7:5555`, `tcp:[::1]:5555` or `tls:example.org:5556`.
+    public init(to address: String, compression: PacketCompression? = nil) throws(BINEndpoint.ParsingError) {
+        self.init(to: try BINEndpoint(parsing: address), compression: compression)
+    }
+
+    /// Runs `body`, and returns when the operating system has accepted all its packets.
+    /// - Throws: ``SendError/failed(_:)`` if packets were not sent, or if the connection broke; otherwise the error of `body`.
+    public nonisolated(nonsending) func withConnection(
+        _ body: nonisolated(nonsending) (Connection) async throws -> Void
+    ) async throws {
+        let outlet = try await outlet()
+        var failure: (any Error)?
+        let report = await outlet.run {
+            do { try await body(Connection(outlet: outlet)) } catch { failure = error }
+        }
+        try Task.checkCancellation()
+        // The report has the reason why the connection is closed.
+        if let failure, failure as? SendError != .closed || report.failure == nil { throw failure }
+        if let reason = report.failure { throw SendError.failed(reason) }
+    }
+
+    /// - Parameter isStopped: whether to give up after the next failed attempt to connect.
+    package func outlet(isStopped: @escaping @Sendable () -> Bool = { false }) async throws -> any PacketOutlet {
+        target.transport == .udp ? try await DatagramOutlet(self) : try StreamOutlet(self, isStopped: isStopped)
+    }
+}
+
+/// The socket of a ``PacketSender``.
+package protocol PacketOutlet: Sendable {
+    /// Calls `feed`, and then sends the remaining packets and closes the socket.
+    nonisolated(nonsending) func run(_ feed: nonisolated(nonsending) () async -> Void) async -> OutletReport
+
+    nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError)
+}
+
+package struct OutletReport: Sendable {
+    package var sent = 0
+    package var lost = 0
+    /// The first reason why packets may be lost.
+    package var failure: String?
+}

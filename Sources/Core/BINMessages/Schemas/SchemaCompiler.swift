@@ -1,0 +1,143 @@
+import BINWire
+
+/// Checks the fields of one message of a schema, and resolves the references between them.
+struct SchemaCompiler {
+    /// The surroundings of a field.
+    private struct Scope {
+        /// The earlier fields that a condition may test.
+        var visible: [String: SchemaField] = [:]
+        var path: [Int] = []
+        /// Whether nothing can follow in the packet.
+        var isAtEnd = true
+    }
+
+    private var slots = 0
+
+    /// The meanings that leave the JSON of a value unchanged. Elements of lists can have no others.
+    private static let listMeanings: Set<Meaning> = [
+        .plain, .boolean, .unixTime, .seconds, .node, .cluster, .bits, .opaque, .socket, .uri, .addressOfRecord,
+    ]
+
+    static func candidate(for message: MessageSchema) throws(SchemaFault) -> MessageCandidate {
+        let identity = message.identity
+        let layoutName = message.layouts.first?.name ?? "v\(identity.version ?? 1)"
+        for name in [identity.capability, message.name, layoutName] { try check(name: name, at: []) }
+        guard identity.type == nil || (identity.version == nil) == (message.framing == .v2_1) else {
+            throw SchemaFault(cause: "the version must be null in framing 2.1, and a number in the others")
+        }
+        guard identity.routing == .none || identity.type != nil && message.framing == .v2_3 else {
+            throw SchemaFault(cause: "the routing must be 'none' for a sync chunk, and before framing 2.3")
+        }
+        var (compiler, names) = (SchemaCompiler(), Set<String>())
+        let layout = SchemaMessage.Layout(
+            name: layoutName, identity: identity, framing: message.framing,
+            fields: try compiler.compile(message.fields, in: Scope(), names: &names))
+        return MessageCandidate(
+            SchemaMessage.self, .other, in: layout, StaticString(interning: message.name), identity, message.fields)
+    }
+
+    /// Names appear without escapes in JSON, filters and terminals.
+    private static func check(name: String, at path: [Int]) throws(SchemaFault) {
+        let isPlain = name.unicodeScalars.allSatisfy {
+            $0.properties.isAlphabetic || "0123456789-_.:".unicodeScalars.contains($0)
+        }
+        guard !isPlain || name.isEmpty || name.utf8.count > SchemaLimits.nameBytes else { return }
+        throw SchemaFault(
+            cause:
+                "the name '\(name.prefix(70))' must have 1 to \(SchemaLimits.nameBytes) bytes of letters, digits and -_.:",
+            fields: path)
+    }
+
+    /// - Parameter names: the names that are taken in the JSON object of these fields.
+    private mutating func compile(
+        _ declarations: [FieldDeclaration], in outer: Scope, names: inout Set<String>
+    ) throws(SchemaFault) -> [SchemaField] {
+        var (scope, fields) = (outer, [SchemaField]())
+        var count: (slot: Int, unused: SchemaFault)?
+        for (index, declaration) in declarations.enumerated() {
+            (scope.path, scope.isAtEnd) = (outer.path + [index], outer.isAtEnd && index == declarations.count - 1)
+            func fault(_ cause: String) -> SchemaFault { SchemaFault(cause: cause, fields: scope.path) }
+            slots += 1
+            if let cause = flaw(of: declaration, in: scope) { throw fault(cause) }
+            let name = declaration.name
+            var slot = slots
+            switch declaration.shape {
+            case .count:
+                if let count { throw count.unused }
+                count = (slot, fault("the count '\(name)' needs its list at the same level, before the next count"))
+            case .integers, .texts, .records(counted: true, _):
+                guard let used = count.take() else {
+                    throw fault("the list '\(name)' needs a count of its own before it")
+                }
+                slot = used.slot
+            case .condition, .textCondition: slot = scope.visible[name]?.slot ?? slot
+            default: break
+            }
+            if !declaration.isOptional {
+                try Self.check(name: name, at: scope.path)
+                guard names.insert(name).inserted else { throw fault("two fields have the name '\(name)'") }
+            }
+            let label = FieldLabel(StaticString(interning: name), "", declaration.meaning)
+            var field = SchemaField(label: label, shape: declaration.shape, slot: slot)
+            field.children = try children(of: declaration, in: scope, names: &names)
+            if !declaration.isOptional { scope.visible[name] = field }
+            fields.append(field)
+        }
+        if let count { throw count.unused }
+        return fields
+    }
+
+    private mutating func children(
+        of field: FieldDeclaration, in scope: Scope, names: inout Set<String>
+    ) throws(SchemaFault) -> [SchemaField] {
+        if field.isOptional { return try compile(field.children, in: scope, names: &names) }
+        var (inner, ownNames) = (scope, Set<String>())
+        if case .records = field.shape { inner.isAtEnd = false }
+        return try compile(field.children, in: inner, names: &ownNames)
+    }
+
+    private func flaw(of field: FieldDeclaration, in scope: Scope) -> String? {
+        guard slots <= SchemaLimits.fields else { return "a message may have at most \(SchemaLimits.fields) fields" }
+        guard scope.path.count <= SchemaLimits.depth + 1 else { return SchemaLimits.tooDeep }
+        if [.chunks, .unsizedChunks, .chunkMarker].contains(field.meaning) {
+            return "the meaning '\(field.meaning)' is reserved for sync packets"
+        }
+        if field.reachesEnd, !scope.isAtEnd {
+            return "a field that takes the remaining bytes must be last, and outside lists"
+        }
+        switch field.shape {
+        case .fixedText(let number), .count(let number): return number < 0 ? "a size or limit cannot be negative" : nil
+        case .integers, .texts:
+            return Self.listMeanings.contains(field.meaning) ? nil : "a list cannot have the meaning '\(field.meaning)'"
+        case .records, .group, .remainder:
+            // An element without bytes would let a list go on forever.
+            let takesBytes = field.children.contains { !$0.isOptional && !$0.reachesEnd }
+            return takesBytes ? nil : "a list, group or remainder needs a field that is always present"
+        case .condition:
+            if [.integer, .value32].contains(scope.visible[field.name]?.shape) { return nil }
+            return "the condition needs an earlier 32-bit integer named '\(field.name.prefix(70))'"
+        case .textCondition:
+            switch scope.visible[field.name]?.shape {
+            case .text, .fixedText: return nil
+            default: return "the condition needs an earlier text named '\(field.name.prefix(70))'"
+            }
+        default: return nil
+        }
+    }
+}
+
+extension FieldDeclaration {
+    fileprivate var isOptional: Bool {
+        switch shape {
+        case .condition, .textCondition, .remainder: true
+        default: false
+        }
+    }
+
+    fileprivate var reachesEnd: Bool {
+        switch shape {
+        case .rest, .remainder, .records(counted: false, _): true
+        default: false
+        }
+    }
+}

@@ -1,0 +1,96 @@
+import BINWire
+
+/// A field of a schema, ready for visitors.
+struct SchemaField: Sendable {
+    let label: FieldLabel
+    let shape: FieldDeclaration.Shape
+    /// The key of the field's value. A list shares it with its count, and a condition with the field that it tests.
+    let slot: Int
+    var children: [SchemaField] = []
+}
+
+/// A message or list element whose fields come from a schema. All visitors treat it like a declared one.
+struct SchemaMessage: Message {
+    struct Layout: WireLayout {
+        let name: String
+        let identity: MessageIdentity
+        let framing: Framing
+        var fields: [SchemaField]
+        /// The values around a list element, which its conditions may test.
+        var outer: [[Int: Value]] = []
+
+        static var allCases: [Layout] { [] }
+        var releases: ReleaseSet { ReleaseSet() }
+
+        static func == (left: Self, right: Self) -> Bool { (left.name, left.identity) == (right.name, right.identity) }
+        func hash(into hasher: inout Hasher) { hasher.combine(identity) }
+    }
+
+    /// The value of one field. The shape of the field decides which property holds it.
+    struct Value: Sendable {
+        var integer: Int32 = 0
+        var wide: UInt64 = 0
+        var text = Text()
+        var integers: [Int32] = []
+        var texts = TextList()
+        var records: [SchemaMessage] = []
+        var isPresent = false
+    }
+
+    static let name: StaticString = "custom"
+
+    /// Absent fields have no entry, so that memory grows with the packet and not with the schema.
+    private var values: [Int: Value] = [:]
+
+    static func identity(in layout: Layout) -> MessageIdentity? { layout.identity }
+
+    mutating func fields(_ visitor: inout some Visitor, in layout: Layout) throws(WireError) {
+        try visit(layout.fields, &visitor, layout)
+    }
+
+    private mutating func visit(_ fields: [SchemaField], _ visitor: inout some Visitor, _ layout: Layout)
+        throws(WireError)
+    {
+        for field in fields {
+            let label = field.label
+            var value = values[field.slot] ?? layout.outer.lazy.compactMap { $0[field.slot] }.first ?? Value()
+            switch field.shape {
+            case .integer: try visitor.integer(label, &value.integer)
+            case .text: try visitor.text(label, &value.text)
+            case .fixedText(let size): try visitor.fixedText(label, &value.text, size: size)
+            case .value64: try visitor.value64(label, &value.wide)
+            case .value32: try visitor.value32(label, &value.integer)
+            case .rest: try visitor.rest(label, &value.text)
+            case .count(let limit):
+                value.integer = Int32(clamping: value.integers.count + Int(value.texts.count) + value.records.count)
+                try visitor.count(label, &value.integer, atMost: limit)
+            case .integers: try visitor.integers(label, &value.integers, count: value.integer)
+            case .texts: try visitor.texts(label, &value.texts, count: value.integer)
+            case .records(let isCounted, _):
+                var inner = layout
+                (inner.fields, inner.outer) = (field.children, layout.outer + [values])
+                try visitor.records(label, &value.records, count: isCounted ? value.integer : nil, in: inner)
+            case .condition(let test, _):
+                if visitor.begin(test, on: label.name, value: value.integer) { try enter(field, &visitor, layout) }
+                continue
+            case .textCondition(let test, _):
+                if visitor.begin(test, on: label.name, text: value.text) { try enter(field, &visitor, layout) }
+                continue
+            case .remainder: if visitor.beginRemainder(&value.isPresent) { try enter(field, &visitor, layout) }
+            case .group:
+                visitor.beginGroup(label.name)
+                try visit(field.children, &visitor, layout)
+                visitor.endGroup()
+                continue
+            }
+            values[field.slot] = value
+        }
+    }
+
+    private mutating func enter(_ condition: SchemaField, _ visitor: inout some Visitor, _ layout: Layout)
+        throws(WireError)
+    {
+        try visit(condition.children, &visitor, layout)
+        visitor.endCondition()
+    }
+}
