@@ -15,7 +15,9 @@ public struct ConformanceRunner: Sendable {
     /// Selects the cases for this kind of target. Hostile cases run only if `target.isHostile` is true.
     public init(target: ConformanceTarget, cases: [ConformanceCase] = ConformanceCase.all) {
         self.target = target
-        self.cases = cases.filter { ($0.isGossip == target.speaksGossip) && (target.isHostile || !$0.isHostile) }
+        self.cases = cases.filter {
+            ($0.isGossip == target.speaksGossip) && (target.isHostile || !$0.isHostile) && target.level.includes($0)
+        }
     }
 
     /// The reason why the runner cannot test the target.

@@ -15,6 +15,7 @@ public struct ConformanceTarget: Sendable {
     /// The port of the runner's first node; 0 lets the system choose. The second node uses the same port if it has
     /// another address, and otherwise the next port.
     public var port = 0
+    package var level = ConformanceLevel.full
     /// Whether to run cases with invalid packets, which may crash a target with bugs.
     public var isHostile = false
     /// Whether the target is a gossip member (`Spec/extensions/gossip.md`) instead of an OpenSIPS cluster member.

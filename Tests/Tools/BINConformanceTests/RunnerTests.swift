@@ -53,6 +53,13 @@ import Testing
         #expect(results.count { $0.verdict.name == "passed" } == cases.count - 5)
     }
 
+    @Test func `a node that neither relays nor admits new nodes passes the minimum level`() async throws {
+        let node = try OwnNode(Release(4, 0, 1), isClosed: true, relays: false)
+        let results = try await node.run(ConformanceCase.all) { $0.level = .minimum }
+        #expect(results.filter { $0.verdict.name != "passed" }.map { "\($0.test.id) \($0.verdict)" } == [])
+        #expect(Set(results.flatMap(\.test.rules)).isSuperset(of: ["CL-75", "CL-77", "CL-80", "CL-81"]))
+    }
+
     @Test func `cases with unknown nodes are skipped for a node that accepts only configured members`() async throws {
         let cases = ConformanceCase.all.filter { [.join, .routing, .sequence].contains($0.group) }
         let results = try await OwnNode(Release(3, 6, 8), isClosed: true).run(cases) { _ in }

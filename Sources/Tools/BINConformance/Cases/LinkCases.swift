@@ -85,6 +85,9 @@ extension ConformanceCase {
                         (path: $0.path.nodes, url: packet.text($0.properties.url))
                     }
                 }
+                if answer == nil, conversation.target.level == .minimum {
+                    return .skipped("the target does not describe itself, so it needs a row in the tables of its peers")
+                }
                 guard let answer else { return .failed("no NODE_DESCRIPTION in time") }
                 guard answer.path == [conversation.targetNode] else { return .failed("the path is \(answer.path)") }
                 guard (try? BINEndpoint(parsing: answer.url)) != nil else {
@@ -131,7 +134,11 @@ extension ConformanceCase {
                 .link, 11, ["CL-77", "CL-9"], sent: "CAP_UPDATE that requests a reply",
                 expected: "CAP_UPDATE that requests no reply"
             ) { conversation in
-                try conversation.requireSecondNode()
+                if conversation.target.level == .full {
+                    try conversation.requireSecondNode()
+                } else if conversation.capabilities.isEmpty {
+                    return .skipped("the target has no capabilities")
+                }
                 let first = conversation.first
                 let update = try await first.send(
                     try first.make { try $0.capabilities([(PacketScript.privateCapability, 1)], requiresReply: true) }
@@ -140,6 +147,25 @@ extension ConformanceCase {
                 // node's capability.
                 guard let update else { return .failed("no CAP_UPDATE in time") }
                 return .check(update.requiresReply == 0, "CAP_UPDATE with requireReply \(update.requiresReply)")
+            },
+            ConformanceCase(
+                .link, 12, ["CL-75"], sent: "PONG to a PING that requests the node list",
+                expected: "FULL_TOP_UPDATE and CAP_UPDATE of the target"
+            ) { conversation in
+                let (log, own, target) = (conversation.first.log, conversation.targetNode, conversation.target)
+                let firstPing = try await log.first(after: 0, within: target.patience) { $0.message(Ping.self) }
+                guard firstPing != nil else { return .failed("no PING within \(target.patience)") }
+                guard log.packets().contains(where: { $0.message(Ping.self)?.requestsNodeList == 1 }) else {
+                    return .skipped("the link of the target was already up")
+                }
+                let topology = try await log.first(after: 0, within: target.promptness) {
+                    $0.message(FullTopologyUpdate.self)?.origin.source == own ? true : nil
+                }
+                guard topology != nil else { return .failed("no FULL_TOP_UPDATE in time") }
+                let capabilities = try await log.first(after: 0, within: target.promptness) {
+                    $0.message(CapabilityUpdate.self)?.origin.source == own ? true : nil
+                }
+                return .check(capabilities != nil, "FULL_TOP_UPDATE, \(capabilities == nil ? "no " : "")CAP_UPDATE")
             },
         ]
     }

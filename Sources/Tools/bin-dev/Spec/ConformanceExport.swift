@@ -12,10 +12,10 @@ enum ConformanceExport {
             """
         for group in ConformanceGroup.allCases {
             let cases = ConformanceCase.all.filter { $0.group == group }
-            text += "\n## \(group.title)\n\n| case | rules | sent | expected |\n|---|---|---|---|\n"
+            text += "\n## \(group.title)\n\n| case | rules | sent | expected | level |\n|---|---|---|---|---|\n"
             for test in cases {
                 let rules = test.rules.map { "[\($0)](../\(file(of: $0)).md#\($0))" }.joined(separator: ", ")
-                text += "| \(test.id) | \(rules) | \(test.sent) | \(test.expected) |\n"
+                text += "| \(test.id) | \(rules) | \(test.sent) | \(test.expected) | \(ConformanceLevel(of: test)) |\n"
             }
         }
         return text + byRule

@@ -6,6 +6,8 @@ import BINWire
 import LibC
 import Synchronization
 
+extension ConformanceLevel: ExpressibleByArgument {}
+
 struct ConformanceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "conformance",
@@ -20,7 +22,7 @@ struct ConformanceCommand: AsyncParsableCommand {
             with a fixed list of members needs entries for both ids. Cases that need more nodes are skipped.
 
             With --json each line is an object: case, rules, sent, expected, verdict (passed, failed, skipped), seen and seconds. \
-            The last line has the numbers passed, failed and skipped. --list --json prints case, rules, sent, expected and hostile.
+            The last line has the numbers passed, failed and skipped. --list --json prints case, rules, sent, expected, hostile and level.
 
             Exit status: 0 no case failed, 1 a case failed, 2 wrong usage, 3 the target cannot be reached or does not accept the \
             runner as a member, 4 the report cannot be written.
@@ -50,6 +52,9 @@ struct ConformanceCommand: AsyncParsableCommand {
             the target, with the node id as the last number.
             """)
     var listen: String?
+
+    @Option(help: "How much to require: minimum tests a member that need not flood, relay or admit new nodes.")
+    var level = ConformanceLevel.full
 
     @Option(help: "Run only a group or a case, such as framing or join/3; may be repeated.")
     var only: [String] = []
@@ -93,7 +98,7 @@ struct ConformanceCommand: AsyncParsableCommand {
     var list = false
 
     private var cases: [ConformanceCase] {
-        let all = ConformanceCase.all
+        let all = ConformanceCase.all.filter(level.includes)
         return only.isEmpty ? all : all.filter { only.contains($0.id) || only.contains($0.group.rawValue) }
     }
 
@@ -111,6 +116,10 @@ struct ConformanceCommand: AsyncParsableCommand {
         for name in only where !ConformanceCase.all.contains(where: { $0.id == name || $0.group.rawValue == name }) {
             throw ValidationError("there is no case or group '\(name)'; --list prints them")
         }
+        for name in only where !cases.contains(where: { $0.id == name || $0.group.rawValue == name }) {
+            throw ValidationError("\(name) needs --level full")
+        }
+        if level != .full, gossip || hostile { throw ValidationError("--gossip and --hostile need --level full") }
         if !list { _ = try settings() }
     }
 
@@ -133,6 +142,7 @@ struct ConformanceCommand: AsyncParsableCommand {
             endpoint: endpoint, release: release, cluster: cluster, node: node, host: own.host, unixTime: seconds)
         // Uses the same port in every run, because the target remembers the address of each node.
         settings.port = own.port
+        settings.level = level
         settings.activeTag = activeTag
         settings.sipSocket = sipSocket
         settings.seed = seed ?? UInt64.random(in: 0...UInt64.max)
@@ -153,7 +163,7 @@ struct ConformanceCommand: AsyncParsableCommand {
     }
 
     private static func endpoint(_ text: String) throws -> BINEndpoint {
-        do { return try TransportTarget.parse(text) } catch { throw ValidationError("'\(text)': \(error)") }
+        do { return try BINEndpoint(parsing: text) } catch { throw ValidationError("'\(text)': \(error)") }
     }
 
     private static func defaultListener(_ target: BINEndpoint, _ node: Int32) -> BINEndpoint? {
@@ -199,7 +209,10 @@ struct ConformanceCommand: AsyncParsableCommand {
         var group: ConformanceGroup?
         for test in cases {
             if json {
-                Terminal.write(JSONValue.object(test.json + [("hostile", .bool(test.isHostile))]).text + "\n")
+                Terminal.write(
+                    JSONValue.object(
+                        test.json + [("hostile", .bool(test.isHostile)), ("level", "\(ConformanceLevel(of: test))")]
+                    ).text + "\n")
                 continue
             }
             Terminal.write((test.group == group ? "" : "\(test.group.title)\n") + test.line)
