@@ -59,3 +59,13 @@ let package = Package(
         ),
     ]
 )
+
+// Only 'make benchmark' sets this, because swift-protobuf takes minutes to build.
+if Context.environment["BENCHMARK_PROTOBUF"] != nil {
+    package.dependencies.append(.package(url: "https://github.com/apple/swift-protobuf", from: "1.30.0"))
+    package.targets.append(
+        .executableTarget(
+            name: "protobuf-benchmark",
+            dependencies: ["Measuring", .product(name: "SwiftProtobuf", package: "swift-protobuf")]
+                + products("BINMessages")))
+}

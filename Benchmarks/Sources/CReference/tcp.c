@@ -39,7 +39,7 @@ int c_listen(int type, uint16_t *port, int *socket_out) {
     return 0;
 }
 
-static int dial(uint16_t port, int *socket_out) {
+int c_dial(uint16_t port, int *socket_out) {
     struct sockaddr_in address = loopback(port);
     int on = 1;
     int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -49,7 +49,7 @@ static int dial(uint16_t port, int *socket_out) {
     return 0;
 }
 
-static int write_all(int fd, const char *bytes, size_t count) {
+int c_write_all(int fd, const char *bytes, size_t count) {
     while (count > 0) {
         ssize_t written = write(fd, bytes, count);
         if (written < 0) {
@@ -72,16 +72,16 @@ static char *stamp(char *place, const c_stamped *packet, uint32_t source, uint32
 int c_tcp_send(const c_stamped *packet, uint16_t port, uint64_t count) {
     static char buffer[BUFFER];
     char *end = buffer;
-    int fd, error = dial(port, &fd);
+    int fd, error = c_dial(port, &fd);
     if (error) return error;
     for (uint64_t number = 0; number < count; number++) {
         if (end + packet->size > buffer + BUFFER) {
-            if ((error = write_all(fd, buffer, (size_t)(end - buffer)))) return error;
+            if ((error = c_write_all(fd, buffer, (size_t)(end - buffer)))) return error;
             end = buffer;
         }
         end = stamp(end, packet, 0, (uint32_t)number);
     }
-    error = write_all(fd, buffer, (size_t)(end - buffer));
+    error = c_write_all(fd, buffer, (size_t)(end - buffer));
     close(fd);
     return error;
 }
@@ -144,7 +144,7 @@ int c_tcp_send_fragments(const c_stamped *packet, uint16_t port, int connections
     int open = connections, error = 0;
     if (connections > C_SOURCES) return EINVAL;
     for (int index = 0; index < connections; index++) {
-        if ((error = dial(port, &peers[index].fd))) return error;
+        if ((error = c_dial(port, &peers[index].fd))) return error;
     }
     while (open > 0) {
         int index = (int)(next_random(&random) % (uint64_t)connections);
@@ -165,7 +165,7 @@ int c_tcp_send_fragments(const c_stamped *packet, uint16_t port, int connections
             }
         }
         if (piece > peers[index].end - peers[index].start) piece = peers[index].end - peers[index].start;
-        if ((error = write_all(peers[index].fd, peers[index].buffer + peers[index].start, piece))) return error;
+        if ((error = c_write_all(peers[index].fd, peers[index].buffer + peers[index].start, piece))) return error;
         peers[index].start += piece;
     }
     return 0;

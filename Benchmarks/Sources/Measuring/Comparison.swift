@@ -54,12 +54,12 @@ package struct Comparison {
     package var medianRatio: Double { ours.median / theirs.median }
 
     /// Prints the times, and notes their ratio.
-    package func report() {
+    package func report(reference: String = "plain C") {
         print(
             """
             \(name)
                 Swift  \(decimals(ours.best)) (\(decimals(ours.median))) \(unit)
-                plain C  \(decimals(theirs.best)) (\(decimals(theirs.median))) \(unit)
+                \(reference)  \(decimals(theirs.best)) (\(decimals(theirs.median))) \(unit)
                 ratio  \(decimals(ratio)) (\(decimals(medianRatio)))
             """)
         note(name, ratio)

@@ -14,6 +14,9 @@ struct Benchmarks {
             switch CommandLine.arguments.dropFirst().first {
             case "child": try await TransportRoles.run(CommandLine.arguments.dropFirst(2))
             case "transport": try TransportBenchmark().run()
+            case "tcp": try TransportBenchmark().runTCP()
+            case "udp": try TransportBenchmark().runBothSidesOfUDP()
+            case "compressed": try TransportBenchmark().runCompressed()
             case "inspect" where CommandLine.arguments.count == 3:
                 try inspect(with: CommandLine.arguments[2], ContactPacket())
             default: try measure()

@@ -9,6 +9,8 @@ struct TransportBenchmark {
         try runTCP()
         try runSoak()
         try runUDP()
+        try runBothSidesOfUDP()
+        try runCompressed()
     }
 
     private struct Run {
@@ -17,9 +19,11 @@ struct TransportBenchmark {
         /// The processor time per packet, in nanoseconds.
         var sending = 0.0
         var receiving = 0.0
+
+        var both: Double { sending + receiving }
     }
 
-    private func runTCP() throws {
+    func runTCP() throws {
         let pairs = [("c", "c"), ("c", "swift"), ("swift", "c"), ("swift", "swift")]
         var best = [Run](repeating: Run(), count: pairs.count)
         for _ in 0..<trials {
@@ -41,7 +45,7 @@ struct TransportBenchmark {
                 """)
         }
         note("packets over TCP between two processes", best[0].rate / best[3].rate)
-        let ratio = (best[3].sending + best[3].receiving) / (best[0].sending + best[0].receiving)
+        let ratio = best[3].both / best[0].both
         print("    processor time of both sides, Swift to C: \(decimals(ratio))")
         note("packets over TCP, processor time", ratio)
     }
@@ -80,6 +84,46 @@ struct TransportBenchmark {
         guard UInt64(result[0]) == total, result[1] == 0, result[2] == 0, result[4] - result[3] < 16 else {
             throw ChildProcess.Failure(description: "the soak failed")
         }
+    }
+
+    func runBothSidesOfUDP() throws {
+        let count: UInt64 = 300_000
+        try compare("packets over UDP, processor time") { language in
+            let receiving = try ChildProcess("udp-receive-\(language)", count)
+            let sending = try ChildProcess("udp-send-\(language)", UInt64(receiving.numbers(1)[0]), count, 200_000, 20)
+            let received = try receiving.numbers(3)[0]
+            return try Run(
+                sending: sending.finish() / Double(count) * 1e9, receiving: receiving.finish() / received * 1e9)
+        }
+    }
+
+    func runCompressed() throws {
+        let count = 200 * VariedContacts.count
+        var share = 0.0
+        try compare("a compressed stream of contacts, processor time") { language in
+            let receiving = try ChildProcess(language == "c" ? "inflate-receive-c" : "tcp-receive-swift", count)
+            let sending = try ChildProcess("deflate-send-\(language)", UInt64(receiving.numbers(1)[0]), count)
+            guard try receiving.numbers(3)[0] == Double(count) else {
+                throw ChildProcess.Failure(description: "packets are missing")
+            }
+            if language != "c" { share = try sending.numbers(1)[0] }
+            return try Run(
+                sending: sending.finish() / Double(count) * 1e9, receiving: receiving.finish() / Double(count) * 1e9)
+        }
+        print("    bytes, compressed to uncompressed: \(decimals(share))")
+        note("a compressed stream of contacts, bytes", share)
+    }
+
+    /// Runs both languages in turn, and compares the least processor time of each.
+    private func compare(_ name: String, _ transfer: (_ language: String) throws -> Run) throws {
+        let runs = try (0..<trials).map { _ in try ["c", "swift"].map(transfer) }
+        let best = [0, 1].compactMap { side in runs.map { $0[side] }.min { $0.both < $1.both } }
+        print(name)
+        for (language, run) in zip(["C", "Swift"], best) {
+            print("    \(language)  sender \(decimals(run.sending)) ns, receiver \(decimals(run.receiving)) ns")
+        }
+        print("    ratio  \(decimals(best[1].both / best[0].both))")
+        note(name, best[1].both / best[0].both)
     }
 
     private func runUDP() throws {

@@ -3,6 +3,7 @@ import BINTransport
 import BINWire
 import CReference
 import Logging
+import NIOCore
 
 #if canImport(Darwin)
     import Darwin
@@ -36,6 +37,12 @@ enum TransportRoles {
         case ("tcp-send-swift", 2): try await send(packet, Int(numbers[0]), numbers[1])
         case ("soak-receive-swift", 1): try await soak(packet, numbers[0])
         case ("udp-receive-swift", 1): try await receiveDatagrams(packet, numbers[0])
+        case ("udp-send-swift", 4):
+            say(try await sendDatagrams(packet, Int(numbers[0]), numbers[1], numbers[2], numbers[3]))
+        case ("deflate-send-swift", 2): say(try await CompressedRoles.send(to: Int(numbers[0]), count: numbers[1]))
+        case ("deflate-send-c", 2): try check(CompressedRoles.sendInC(to: UInt16(numbers[0]), count: numbers[1]))
+        case ("inflate-receive-c", 1):
+            try receiveInC(packet, numbers[0], SOCK_STREAM) { CompressedRoles.receiveInC(on: $1, count: $2, $3) }
         default: throw ChildProcess.Failure(description: "no such role: \(words.joined(separator: " "))")
         }
     }
@@ -148,6 +155,28 @@ enum TransportRoles {
             warm.max() ?? .infinity)
         running.cancel()
         try await running.value
+    }
+
+    /// Sends like `c_udp_send`, and returns the time in seconds.
+    private static func sendDatagrams(
+        _ packet: StampedPacket, _ port: Int, _ count: UInt64, _ perSecond: UInt64, _ batch: UInt64
+    ) async throws -> Double {
+        var configuration = UDPTransport.Configuration()
+        configuration.logger.logLevel = .critical
+        let socket = try await UDPTransport.bind(
+            to: BINEndpoint(.udp, host: "127.0.0.1", port: 0), configuration: configuration)
+        defer { socket.close() }
+        let peer = try SocketAddress(ipAddress: "127.0.0.1", port: port)
+        var (packets, number) = (Array(repeating: packet.bytes, count: Int(batch)), UInt64(0))
+        let began = ContinuousClock.now
+        while number < count {
+            for index in packets.indices { _ = packet.fill(&packets[index], from: &number, to: count) }
+            try await socket.send(packets, to: peer)
+            // The pause is the same system call as in C, because its cost is not the subject.
+            let pause = Double(number) / Double(perSecond) - seconds(.now - began)
+            if pause > 0 { usleep(UInt32(pause * 1e6)) }
+        }
+        return seconds(.now - began)
     }
 
     private static func receiveDatagrams(_ packet: StampedPacket, _ count: UInt64) async throws {

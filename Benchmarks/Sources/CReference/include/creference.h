@@ -87,6 +87,8 @@ enum { C_SOURCES = 64 };
 
 /* All functions return 0, or the errno of the failed call. `port` is in host byte order, on 127.0.0.1. */
 int c_listen(int type, uint16_t *port, int *socket_out);
+int c_dial(uint16_t port, int *socket_out);
+int c_write_all(int fd, const char *bytes, size_t count);
 int c_tcp_send(const c_stamped *packet, uint16_t port, uint64_t count);
 int c_tcp_receive(const c_stamped *packet, int listener, uint64_t count, c_received *result);
 /* Opens `connections` connections and sends `count` packets on each, in random order and in pieces of random length. */
@@ -95,5 +97,9 @@ int c_tcp_send_fragments(const c_stamped *packet, uint16_t port, int connections
 int c_udp_send(const c_stamped *packet, uint16_t port, uint64_t count, uint64_t per_second, int batch, double *seconds);
 /* Receives `count` datagrams, but stops after a second without any. */
 int c_udp_receive(const c_stamped *packet, int socket, uint64_t count, c_received *result);
+
+/* compressed_stream.c: the same packets `rounds` times over TCP, deflated at level 6 in batches of 64 KiB, with a CRC-32. */
+int c_deflate_send(const uint8_t *packets, size_t size, uint64_t rounds, const uint8_t *dictionary, unsigned length, uint16_t port);
+int c_inflate_receive(const uint8_t *dictionary, unsigned length, int listener, uint64_t count, c_received *result);
 
 #endif
