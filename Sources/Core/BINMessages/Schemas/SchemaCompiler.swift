@@ -21,7 +21,9 @@ struct SchemaCompiler {
     static func candidate(for message: MessageSchema) throws(SchemaFault) -> MessageCandidate {
         let identity = message.identity
         let layoutName = message.layouts.first?.name ?? "v\(identity.version ?? 1)"
-        for name in [identity.capability, message.name, layoutName] { try check(name: name, at: []) }
+        for name in [identity.capability, message.name, layoutName.replacing(" ", with: "-")] {
+            try check(name: name, at: [])
+        }
         guard identity.type == nil || (identity.version == nil) == (message.framing == .v2_1) else {
             throw SchemaFault(cause: "the version must be null in framing 2.1, and a number in the others")
         }
@@ -54,8 +56,12 @@ struct SchemaCompiler {
     ) throws(SchemaFault) -> [SchemaField] {
         var (scope, fields) = (outer, [SchemaField]())
         var count: (slot: Int, unused: SchemaFault)?
+        // The earlier conditions at this level, with the names of their fields. Alternatives may repeat a name.
+        var branches: [(condition: FieldDeclaration, names: Set<String>)] = []
+        defer { for branch in branches { names.formUnion(branch.names) } }
         for (index, declaration) in declarations.enumerated() {
-            (scope.path, scope.isAtEnd) = (outer.path + [index], outer.isAtEnd && index == declarations.count - 1)
+            scope.path = outer.path + [index]
+            scope.isAtEnd = outer.isAtEnd && declarations[(index + 1)...].allSatisfy(declaration.excludes)
             func fault(_ cause: String) -> SchemaFault { SchemaFault(cause: cause, fields: scope.path) }
             slots += 1
             if let cause = flaw(of: declaration, in: scope) { throw fault(cause) }
@@ -73,13 +79,18 @@ struct SchemaCompiler {
             case .condition, .textCondition: slot = scope.visible[name]?.slot ?? slot
             default: break
             }
+            let taken = names.union(branches.filter { !declaration.excludes($0.condition) }.flatMap(\.names))
             if !declaration.isOptional {
                 try Self.check(name: name, at: scope.path)
-                guard names.insert(name).inserted else { throw fault("two fields have the name '\(name)'") }
+                guard !taken.contains(name), names.insert(name).inserted else {
+                    throw fault("two fields have the name '\(name)'")
+                }
             }
             let label = FieldLabel(StaticString(interning: name), "", declaration.meaning)
             var field = SchemaField(label: label, shape: declaration.shape, slot: slot)
-            field.children = try children(of: declaration, in: scope, names: &names)
+            var inner = taken
+            field.children = try children(of: declaration, in: scope, names: &inner)
+            if declaration.isOptional { branches.append((declaration, inner.subtracting(taken))) }
             if !declaration.isOptional { scope.visible[name] = field }
             fields.append(field)
         }
@@ -131,6 +142,22 @@ extension FieldDeclaration {
         switch shape {
         case .condition, .textCondition, .remainder: true
         default: false
+        }
+    }
+
+    /// Returns whether both are conditions that never hold together.
+    fileprivate func excludes(_ other: FieldDeclaration) -> Bool {
+        guard name == other.name else { return false }
+        switch (shape, other.shape) {
+        case (.condition(.equals(let one), _), .condition(.equals(let two), _)): return one != two
+        case (.textCondition(.equals(let one), _), .textCondition(.equals(let two), _)): return one != two
+        case (.condition(.equals(let value), _), .condition(.differs(let excluded), _)),
+            (.condition(.differs(let excluded), _), .condition(.equals(let value), _)):
+            return value == excluded
+        case (.textCondition(.equals(let text), _), .textCondition(.isNone(let excluded), _)),
+            (.textCondition(.isNone(let excluded), _), .textCondition(.equals(let text), _)):
+            return excluded.contains(text)
+        default: return false
         }
     }
 
