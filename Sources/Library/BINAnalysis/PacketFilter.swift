@@ -293,8 +293,9 @@ public struct PacketFilter: Sendable {
         switch node.kind {
         case .text, .bytes:
             guard let text = try? node.text.bytes(in: bytes) else { return false }
-            return matches(term, text)
+            return matches(term, text) || node.meaning == .opaque && matches(term, text: text.array.hexadecimal)
         default:
+            if node.meaning == .boolean, matches(term, text: "\(node.value != 0)") { return true }
             if let names = node.meaning.flagNames?.names(in: Int32(truncatingIfNeeded: node.value)),
                 names.contains(where: { matches(term, text: $0) })
             {

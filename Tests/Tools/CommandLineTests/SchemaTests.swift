@@ -3,6 +3,7 @@ import BINMessages
 import BINTransport
 import BINWire
 import Foundation
+import NIOCore
 import TestSupport
 import Testing
 
@@ -44,7 +45,7 @@ import Testing
     }
 
     @Test func `lines, filters and describe know the fields`() async throws {
-        let filter = "destination=Köln* && cents>39 && days=mon && id=18446744073709551615"
+        let filter = "destination=Köln* && cents>39 && days=mon && id=18446744073709551615 && isOpen=true && key=00ff"
         let shown = try await Tool.run(["inspect", "-f", filter, capture()] + schema)
         #expect(shown.lines.count == 1)
         for phrase in ["SampleTariff", "cents=40", "peak={hour=8, days=[mon, ]}", "gateways=[1, 2, 3, …]"] {
@@ -67,6 +68,26 @@ import Testing
         #expect(bare.status == 0 && bare.output.contains("ENVELOPE"))
         let found = try await Tool.run(["inspect", "-f", "cents=7", packed] + schema)
         #expect(found.lines.count { $0.contains("cents=") } == 1)
+    }
+
+    @Test func `convert keeps an envelope, unless its packets were filtered or edited`() async throws {
+        var envelope = ByteBuffer()
+        try PacketFrameEncoder(compression: .deflate).encode(data: Array(packets.joined()), out: &envelope)
+        let path = try await record("packed") { address in
+            try await PacketSender(to: address).withConnection { try await $0.send(Array(buffer: envelope)) }
+        }
+        func converted(_ filter: String, replacing edit: (String, String) = ("CHF", "CHF")) async throws -> Data? {
+            let lines = try await Tool.run(["inspect", "--json", "-f", filter, path] + schema).output
+            let words = ["convert", "-", "--raw", "\(folder)/raw"] + schema
+            #expect(try await Tool.run(words, input: Data(lines.replacing(edit.0, with: edit.1).utf8)).errors == "")
+            return FileManager.default.contents(atPath: "\(folder)/raw")
+        }
+        #expect(try await converted("cents>0") == Data(Array(buffer: envelope)))
+        #expect(try await converted("cents>38") == Data(packets[38...].joined()))
+        var edited = SampleTariff(40)
+        edited.isOpen = false
+        let edit = (#""cents":40,"id":\#(UInt64.max),"isOpen":1"#, #""cents":40,"id":\#(UInt64.max),"isOpen":false"#)
+        #expect(try await converted("cents>0", replacing: edit) == Data(packets[..<39].joined() + edited.packet()))
     }
 
     @Test func `the built-in layouts are a valid schema that adds nothing`() throws {
@@ -103,7 +124,7 @@ import Testing
                 refused.append("\(error)")
             }
         }
-        #expect(refused == [] && compared > 200)
+        #expect(refused.isEmpty && compared > 200, "\(refused)")
     }
 
     @Test(arguments: [
@@ -111,6 +132,12 @@ import Testing
         (#"{"name": "a" "type": "text"}"#, "2:14: expected ',' or '}'"),
         (#"{"type": "text"}"#, "2:1: 'name' is missing"),
         (#"{"name": "a", "type": "text"}, {"name": "a", "type": "text"}"#, "2:32: two fields have the name 'a'"),
+        (
+            #"{"name": "a", "type": "integer"},"#
+                + #"{"type": "condition", "field": "a", "equals": 1, "fields": [{"name": "b", "type": "text"}]},"#
+                + #"{"type": "condition", "field": "a", "differs": 2, "fields": [\#n{"name": "b", "type": "text"}]}"#,
+            "3:1: two fields have the name 'b'"
+        ),
         (#"{"name": "\u001b", "type": "text"}"#, #"2:1: the name '\x1b' must"#),
         (#"{"name": "a", "type": "texts", "count": "n"}"#, "2:41: 'count' must name"),
         (#"{"name": "a", "type": "records", "count": null, "fields": []}"#, "2:1: a list"),

@@ -32,6 +32,7 @@ package struct JSONFields: FieldSource {
             guard strings.count == array.count else { return nil }
             return names.value(of: strings).map(Int64.init)
         }
+        if meaning == .boolean, case .bool(let isTrue) = value { return isTrue ? 1 : 0 }
         return meaning == .contactID || meaning == .bits ? value.bits64 : value.integer
     }
 

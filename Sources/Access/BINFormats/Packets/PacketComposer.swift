@@ -33,6 +33,32 @@ package final class PacketComposer {
         return composed
     }
 
+    /// Composes the packets that an object stands for. An envelope whose `packets` were changed or filtered yields these
+    /// packets, because its payload still has the former ones.
+    package func composeAll(_ object: JSONValue) throws(Failure) -> [Composed] {
+        let whole = try composeWhole(object)
+        guard let listed = object["packets"]?.array, let packed = Self.packets(inEnvelope: whole.bytes) else {
+            return [whole]
+        }
+        var packets: [[UInt8]] = []
+        for (index, packet) in listed.enumerated() {
+            // The JSON of a damaged packet is incomplete, so it cannot have been edited.
+            let isDamaged = packet["error"] != nil && listed.count == packed.count
+            packets.append(isDamaged ? packed[index] : try composeWhole(packet).bytes)
+        }
+        return packets == packed ? [whole] : packets.map { Composed(bytes: $0, framing: .v2_3, origin: whole.origin) }
+    }
+
+    private static func packets(inEnvelope bytes: [UInt8]) -> [[UInt8]]? {
+        guard let header = try? PacketHeader(datagram: bytes.span.bytes, framing: .v2_3),
+            Envelope.isEnvelope(header, bytes.span.bytes)
+        else { return nil }
+        var opener = EnvelopeOpener()
+        var packets: [[UInt8]] = []
+        try? opener.open(bytes.span.bytes, header) { packet, _ in packets.append(packet.array) }
+        return packets.isEmpty ? nil : packets
+    }
+
     package func compose(_ object: JSONValue) throws(Failure) -> Composed {
         let members = PacketObject(object)
         let identity = try members.identity()

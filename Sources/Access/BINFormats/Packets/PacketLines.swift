@@ -12,6 +12,8 @@ package final class PacketLines {
 
     private let composer: PacketComposer
     private var lines: JSONLines
+    /// The further packets of the last line.
+    private var waiting: ArraySlice<PacketComposer.Composed> = []
 
     /// - Parameter path: a file; `-` is standard input.
     package init(path: String, catalogue: Catalogue = .declared) throws(CaptureError) {
@@ -22,13 +24,21 @@ package final class PacketLines {
     /// Returns the next packet, or nil at the end.
     /// - Throws: ``Problem`` for an invalid line, after which reading can continue, or `CaptureError`.
     package func next() throws -> PacketComposer.Composed? {
+        while waiting.isEmpty {
+            guard let packets = try nextLine() else { return nil }
+            waiting = packets[...]
+        }
+        return waiting.popFirst()
+    }
+
+    private func nextLine() throws -> [PacketComposer.Composed]? {
         switch try lines.next() {
         case nil: return nil
         case .tooLong?: throw problem("the JSON value is longer than \(Self.megabytes) MB, which no packet needs")
         case .notText?: throw problem("the input is binary or UTF-16, but JSON lines in UTF-8 are expected")
         case .text(let text)?:
             do {
-                return try composer.composeWhole(try JSONParser.parse(text))
+                return try composer.composeAll(try JSONParser.parse(text))
             } catch {
                 throw problem("\(error)")
             }

@@ -56,7 +56,10 @@ struct ListenCommand: AsyncParsableCommand {
         transform: Release.init(argument:))
     var release: Release?
 
-    @Option(help: "End after this number of packets. An envelope counts as the packets in it.")
+    @Option(
+        help:
+            "End after receiving this number of packets, also if the filter hides them. An envelope counts as the packets in it."
+    )
     var count: Int?
 
     @OptionGroup(title: "Limits") var limits: LimitArguments
