@@ -1,16 +1,25 @@
+import BINWire
 import NIOCore
 import Synchronization
 
 /// Stores why a connection was closed. Only the first reason is kept, because later ones are consequences.
 final class CloseReasonBox: Sendable {
-    private let reason = Mutex<CloseReason?>(nil)
+    private let first = Mutex<(reason: CloseReason, error: (any Error)?)?>(nil)
 
-    func set(_ value: CloseReason) {
-        reason.withLock { if $0 == nil { $0 = value } }
+    func set(_ value: CloseReason, because error: (any Error)? = nil) {
+        first.withLock { if $0 == nil { $0 = (value, error) } }
     }
 
     /// The reason for closing; `.peer` if this side set none.
-    var value: CloseReason { reason.withLock { $0 } ?? .peer }
+    var value: CloseReason { first.withLock { $0?.reason } ?? .peer }
+
+    /// Returns a sentence if packets that the system had accepted may not have arrived; otherwise nil.
+    func loss(to peer: BINEndpoint) -> String? {
+        guard let (reason, error) = first.withLock({ $0 }), [.tls, .broken, .framing, .writeTimeout].contains(reason)
+        else { return nil }
+        let cause = error.map { SocketFailure($0).description } ?? reason.rawValue
+        return "the connection to \(peer) broke (\(reason == .tls ? "tls: " : "")\(cause)): packets may be lost"
+    }
 }
 
 /// Calls a function for each error of a channel.
@@ -24,7 +33,7 @@ final class ErrorHandler: ChannelInboundHandler {
     /// Returns a handler that closes the connection after an error.
     static func closing(_ closing: CloseReasonBox, log: @escaping (any Error) -> Void) -> ErrorHandler {
         ErrorHandler { context, error in
-            closing.set(CloseReason(error: error))
+            closing.set(CloseReason(error: error), because: error)
             log(error)
             context.close(promise: nil)
         }

@@ -40,11 +40,16 @@ public struct InboundPackets: Sendable {
 
     public var byteCount: Int { entries.reduce(0) { $0 + $1.header.length } }
 
-    var hasEnvelope: Bool {
-        let length = UInt32(Envelope.capability.utf8.count)
-        return entries.contains {
-            $0.header.capability.length == length && withBytes(of: $0, in: buffer.bytes) { Envelope.isEnvelope($1, $0) }
+    /// The number of bytes, and whether a packet is an envelope. One pass finds both, because a second one costs as much.
+    var survey: (bytes: Int, hasEnvelope: Bool) {
+        let nameLength = UInt32(Envelope.capability.utf8.count)
+        var bytes = 0
+        var candidates = 0
+        for entry in entries {
+            bytes &+= entry.header.length
+            if entry.header.capability.length == nameLength { candidates &+= 1 }
         }
+        return (bytes, candidates > 0 && (0..<count).contains { withPacket(at: $0) { Envelope.isEnvelope($1, $0) } })
     }
 
     /// Returns some of the packets. All parts share one buffer, which counts for the last part.

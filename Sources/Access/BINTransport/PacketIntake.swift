@@ -20,8 +20,9 @@ final class PacketIntake: Sendable {
 
     /// - Returns: the number of packets, with those in envelopes (DX-16), and whether the source may go on reading.
     func deliver(_ batch: InboundPackets) -> (packets: Int, hasRoom: Bool) {
-        counters.add(.bytesReceived, batch.byteCount)
-        guard limits.unpacksEnvelopes, batch.hasEnvelope else {
+        let survey = batch.survey
+        counters.add(.bytesReceived, survey.bytes)
+        guard limits.unpacksEnvelopes, survey.hasEnvelope else {
             counters.add(.packetsReceived, batch.count)
             return (batch.count, inbox.deliver(batch))
         }

@@ -1,5 +1,6 @@
 import BINWire
 import Logging
+import Synchronization
 
 /// Sends the packets of a ``PacketSender`` over TCP or TLS.
 final class StreamOutlet: PacketOutlet {
@@ -52,7 +53,7 @@ final class StreamOutlet: PacketOutlet {
                 note("the connection to \(sender.target) ended before all packets were sent (\(reason.rawValue))")
             case .disconnected(let reason, _, _):
                 deadline = .now + sender.drainTimeout
-                if let loss = reason.loss(to: sender.target) {
+                if let loss = client.firstLoss.withLock({ $0 }) {
                     note(loss)
                 } else if reason != .shutdown {
                     sender.logger.notice("the connection ended", metadata: ["reason": "\(reason.rawValue)"])

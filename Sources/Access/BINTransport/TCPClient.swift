@@ -79,6 +79,8 @@ public final class TCPClient: Service {
     /// Set when no further packets are sent.
     private let end = StopSignal()
     private let isRunning = Atomic(false)
+    /// The first break of a connection that may have lost packets.
+    let firstLoss = Mutex<String?>(nil)
     /// The current connection, or the one being opened.
     private let current = Mutex<(any Channel)?>(nil)
 
@@ -223,7 +225,8 @@ public final class TCPClient: Service {
                 let began = ContinuousClock.now
                 try? await channel.closeFuture.get()
                 let reason = stop.isSet && closing.value == .peer ? .shutdown : closing.value
-                failure = reason.loss(to: endpoint)
+                failure = closing.loss(to: endpoint)
+                firstLoss.withLock { $0 = $0 ?? failure }
                 if stop.isSet { loss = loss ?? failure }
                 outbox.disconnected(reason)
                 counters.add(.connectionsClosed, reason: reason.rawValue)

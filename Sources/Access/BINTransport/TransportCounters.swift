@@ -1,4 +1,3 @@
-import BINWire
 package import Metrics
 import Synchronization
 
@@ -96,12 +95,6 @@ public enum CloseReason: String, Hashable, Sendable {
     case tls
     /// This side closed the connection.
     case shutdown
-
-    /// Returns a sentence if packets that the system had accepted may not have arrived; otherwise nil.
-    func loss(to peer: BINEndpoint) -> String? {
-        guard [.tls, .broken, .framing, .writeTimeout].contains(self) else { return nil }
-        return "the connection to \(peer) broke (\(rawValue)): packets may be lost"
-    }
 }
 
 extension Int {

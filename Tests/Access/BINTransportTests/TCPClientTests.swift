@@ -53,13 +53,26 @@ import Testing
         #expect(throws: TransportError.wrongFraming) { try TCPClient(anyPort, configuration: configuration) }
     }
 
+    /// Like `withClient`, but expects that the shutdown reports unsent packets.
+    private func withUndeliveringClient(
+        to target: BINEndpoint, _ configuration: TCPClient.Configuration, _ body: (TCPClient) async throws -> Void
+    ) async throws {
+        let client = try TCPClient(target, configuration: configuration)
+        let running = Task { try await client.run() }
+        defer { running.cancel() }
+        try await body(client)
+        client.shutdown()
+        let error = await #expect(throws: SendError.self) { try await running.value }
+        #expect(error?.description.contains("stayed in the queue") == true)
+    }
+
     @Test func `if the peer never reads, the queue fills and callers get an error`() async throws {
         var configuration = quick
         configuration.queuedBytes = 100 << 10
         configuration.writeTimeout = nil
         let listener = try await deafListener()
         let address = try #require(listener.localAddress)
-        try await withClient(to: endpoint(address), configuration) { client in
+        try await withUndeliveringClient(to: endpoint(address), configuration) { client in
             // The buffers of the system take some megabytes. Then the queue fills, and then callers get an error.
             var roundsWithoutRoom = 0
             let filled = await happens(within: .seconds(30)) {
@@ -91,7 +104,7 @@ import Testing
         configuration.drainTimeout = .milliseconds(100)
         configuration.queuedBytes = 32 << 20
         let listener = try await deafListener()
-        try await withClient(to: endpoint(try #require(listener.localAddress)), configuration) { client in
+        try await withUndeliveringClient(to: endpoint(try #require(listener.localAddress)), configuration) { client in
             for _ in 0..<20_000 { _ = try? client.offer(packet(length: 1000).span.bytes) }
             #expect(await happens { client.counters.value(.connectionsClosed, reason: "write_timeout") > 0 })
         }

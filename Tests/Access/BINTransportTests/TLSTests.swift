@@ -25,14 +25,13 @@
             var configuration = TCPClient.Configuration()
             configuration.tls = client
             configuration.backoff = Backoff(initial: .milliseconds(10), maximum: .milliseconds(50))
-            configuration.drainTimeout = .milliseconds(200)
             let sender = try TCPClient(endpoint(listener.localAddress, .bins), configuration: configuration)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await listener.run() }
                 group.addTask { try await sender.run() }
                 try await body(listener, sender)
-                sender.shutdown()
-                listener.close()
+                // A shutdown would report the packets of refused clients as lost.
+                group.cancelAll()
                 try await group.waitForAll()
             }
         }
@@ -181,6 +180,23 @@
                 running.cancel()
                 try await running.value
             }
+        }
+
+        @Test(arguments: [true, false])
+        func `a sender throws if either side refuses the other's certificate`(trustsServer: Bool) async throws {
+            var configuration = TCPServer.Configuration()
+            configuration.tls = server
+            let listener = try await PacketListener(on: "tls:127.0.0.1:0", configuration: configuration)
+            async let _ = listener.run()
+            var sender = PacketSender(to: listener.endpoint)
+            sender.tls = TLSOptions(trustRoots: trustsServer ? Certificates.authority : Certificates.other)
+            let error = await #expect(throws: SendError.self) {
+                try await sender.withConnection { connection in
+                    // A server refuses the certificate of a client only after the handshake.
+                    while true { try await connection.send(packet()) }
+                }
+            }
+            #expect(trustsServer || error?.description.contains("(tls: certificate verify failed)") == true)
         }
 
         @Test func `unusable TLS options are errors`() async throws {
