@@ -36,6 +36,11 @@ struct ProtobufCall: Message, _MessageImplementationBase {
             gateways: call.gateways, tags: call.tags)
     }
 
+    // The default of the protocol would call itself.
+    static func == (left: Self, right: Self) -> Bool {
+        (try? left.serializedData()) == (try? right.serializedData())
+    }
+
     mutating func decodeMessage(decoder: inout some SwiftProtobuf.Decoder) throws {
         while let number = try decoder.nextFieldNumber() {
             switch number {
