@@ -17,8 +17,16 @@ final class CloseReasonBox: Sendable {
     func loss(to peer: BINEndpoint) -> String? {
         guard let (reason, error) = first.withLock({ $0 }), [.tls, .broken, .framing, .writeTimeout].contains(reason)
         else { return nil }
-        let cause = error.map { SocketFailure($0).description } ?? reason.rawValue
+        let cause = error.map(Self.cause) ?? reason.rawValue
         return "the connection to \(peer) broke (\(reason == .tls ? "tls: " : "")\(cause)): packets may be lost"
+    }
+
+    private static func cause(of error: any Error) -> String {
+        let text = SocketFailure(error).description
+        // BoringSSL has its reason only in a text such as `…:OPENSSL_internal:CERTIFICATE_VERIFY_FAILED at …`.
+        guard let mark = text.firstRange(of: "OPENSSL_internal:") else { return text }
+        let name = text[mark.upperBound...].prefix { $0.isUppercase || $0.isNumber || $0 == "_" }
+        return name.lowercased().replacing("_", with: " ")
     }
 }
 

@@ -30,14 +30,7 @@ public struct SocketFailure: Hashable, Sendable, CustomStringConvertible {
             // Safe: the text is copied immediately, before another call of `strerror` can change it.
             description = strerror(failure.errnoCode).map { String(cString: $0).lowercased() } ?? "\(failure)"
         case ChannelError.connectTimeout: description = "connection timed out"
-        default: description = Self.tlsReason(in: "\(error)") ?? "\(error)"
+        default: description = "\(error)"
         }
-    }
-
-    /// Returns the reason in an error of BoringSSL, which has it only as text: `…:OPENSSL_internal:CERTIFICATE_VERIFY_FAILED at …`.
-    private static func tlsReason(in text: String) -> String? {
-        guard let mark = text.firstRange(of: "OPENSSL_internal:") else { return nil }
-        let name = text[mark.upperBound...].prefix { $0.isUppercase || $0.isNumber || $0 == "_" }
-        return name.lowercased().replacing("_", with: " ")
     }
 }
