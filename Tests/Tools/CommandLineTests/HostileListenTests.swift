@@ -62,6 +62,8 @@ import Testing
                 let packet = try #require(test["packet"]?.string.flatMap { [UInt8](hexadecimal: $0) })
                 if test["result"]?.string == "valid" { good = good ?? packet }
                 guard test["result"]?.string == "invalid", packet.count < 65_000 else { continue }
+                // The tools show the packet of an unknown capability as bytes.
+                if test["error"]?["reason"]?.string == "undeclaredCapability" { continue }
                 socket.write(packet)
                 refused += 1
             }

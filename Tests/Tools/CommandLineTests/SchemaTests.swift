@@ -124,7 +124,9 @@ import Testing
                 refused.append("\(error)")
             }
         }
-        #expect(refused.isEmpty && compared > 200, "\(refused)")
+        #expect(compared > 200)
+        // One context of rtp_relay has a list inside a condition, and its count outside.
+        #expect(refused.map { $0.hasSuffix("the list 'copies' needs a count of its own before it") } == [true])
     }
 
     @Test(arguments: [

@@ -140,13 +140,13 @@ extension ConformanceCase {
                     return .skipped("the target has no capabilities")
                 }
                 let first = conversation.first
-                let update = try await first.send(
+                // The target may send a request of its own before its reply.
+                let reply = try await first.send(
                     try first.make { try $0.capabilities([(PacketScript.privateCapability, 1)], requiresReply: true) }
-                ) { $0.message(CapabilityUpdate.self) }
+                ) { $0.message(CapabilityUpdate.self)?.requiresReply == 0 ? true : nil }
                 // Even a target without capabilities must send a CAP_UPDATE, because the packet also lists the second
                 // node's capability.
-                guard let update else { return .failed("no CAP_UPDATE in time") }
-                return .check(update.requiresReply == 0, "CAP_UPDATE with requireReply \(update.requiresReply)")
+                return .check(reply != nil, "\(reply == nil ? "no " : "")CAP_UPDATE with requireReply 0")
             },
             ConformanceCase(
                 .link, 12, ["CL-75"], sent: "PONG to a PING that requests the node list",
