@@ -12,7 +12,8 @@ import BINWire
 }
 
 @_cdecl("osbin_message") public func message(_ task: UnsafeMutableRawPointer?) -> UnsafePointer<CChar> {
-    object(task, as: TaskHandle.self).map { $0.lend(Array($0.message.utf8)) }
+    // A message can quote a packet, and a zero byte would end it.
+    object(task, as: TaskHandle.self).map { $0.lend(Array($0.message.printable.utf8)) }
         ?? ("the task is NULL" as StaticString).cText
 }
 
