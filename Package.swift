@@ -176,7 +176,10 @@ let checks = [
         swiftSettings: commonSettings),
     .target(
         name: "FuzzProperties",
-        dependencies: ["AgentProtocol", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "TestSupport"],
+        dependencies: [
+            "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "BINStore", "TestSupport",
+            .nio("NIOEmbedded"),
+        ],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
     // It needs declarations that the package in Benchmarks/ cannot reach.

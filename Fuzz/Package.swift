@@ -3,7 +3,7 @@ import PackageDescription
 
 let package = Package(
     name: "Fuzz",
-    dependencies: [.package(name: "opensips-bin", path: "..", traits: ["Sodium"])],
+    dependencies: [.package(name: "opensips-bin", path: "..", traits: ["Sodium", "SQLite", "Redis"])],
     targets: [
         .target(name: "CLibFuzzer"),
         .executableTarget(

@@ -9,13 +9,19 @@ package struct ReceivedRequest: Sendable {
 
     package var hosts: [String] { head.headers["host"] }
 
-    /// Returns the response of `respond`, or an error for a request that it must not see. HEAD is answered like GET.
-    package func response(_ respond: @Sendable (HTTPRequest) async -> HTTPResponse) async -> HTTPResponse {
-        guard let body else { return .text(.payloadTooLarge, "the request body is too long") }
-        guard var request = HTTPRequest(head.method == .HEAD ? .GET : head.method, target: head.uri, body: body) else {
-            return .text(.badRequest, "the path is not valid")
+    /// Nil if the path is not valid, or the body is too long. HEAD becomes GET.
+    package var request: HTTPRequest? {
+        var request = body.flatMap {
+            HTTPRequest(head.method == .HEAD ? .GET : head.method, target: head.uri, body: $0)
         }
-        for (name, value) in head.headers { request.headers[name.lowercased()] = value }
+        for (name, value) in head.headers { request?.headers[name.lowercased()] = value }
+        return request
+    }
+
+    /// Returns the response of `respond`, or an error for a request that it must not see.
+    package func response(_ respond: @Sendable (HTTPRequest) async -> HTTPResponse) async -> HTTPResponse {
+        guard body != nil else { return .text(.payloadTooLarge, "the request body is too long") }
+        guard let request else { return .text(.badRequest, "the path is not valid") }
         return await respond(request)
     }
 

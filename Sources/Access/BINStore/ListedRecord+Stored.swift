@@ -1,4 +1,4 @@
-import BINFormats
+package import BINFormats
 import BINMessages
 
 extension ListedRecord {
@@ -11,7 +11,7 @@ extension ListedRecord {
     ]
 
     /// Parses the JSON object that a mirror stored. Returns nil if `text` is not a JSON object.
-    init?(json text: String) {
+    package init?(json text: String) {
         let bytes = Array(text.utf8)
         guard let object = try? JSONParser.parse(bytes), case .object = object else { return nil }
         self.init()

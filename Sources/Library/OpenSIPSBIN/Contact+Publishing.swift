@@ -26,7 +26,7 @@ extension Contact {
     }
 
     /// Returns why servers would drop the contact although they can read its packet.
-    func flaw(at now: UInt64) -> String? {
+    package func flaw(at now: UInt64) -> String? {
         if !isValid(at: now) { return "it has expired" }
         if expires > UInt64(Int32.max) + now { return "its lifetime has more than 31 bits" }
         if record.callID.isEmpty { return "its Call-ID is empty" }

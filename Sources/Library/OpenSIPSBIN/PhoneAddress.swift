@@ -1,4 +1,4 @@
-import BINMessages
+package import BINMessages
 import BINReplica
 
 /// An address of record that a program has written as a SIP URI, to leave its form to the servers (UL-51).
@@ -34,7 +34,7 @@ struct PhoneAddress {
 
 extension Contact {
     /// Returns the contact under each name by which servers may look it up.
-    func spellings(usesDomains: Bool?) -> [Contact] {
+    package func spellings(usesDomains: Bool?) -> [Contact] {
         guard let address = PhoneAddress(aor.name) else { return [self] }
         return address.names(usesDomains: usesDomains).enumerated().map { index, name in
             var contact = self

@@ -51,7 +51,7 @@ func require(_ condition: Bool, _ words: @autoclosure () -> String) throws(Viola
 
 extension FuzzProperty {
     /// Every property, in the order of the table in `Fuzz/README.md`.
-    public static let all: [FuzzProperty] = Array([[.splitter], framings, others, encrypted].joined())
+    public static let all: [FuzzProperty] = Array([[.splitter], framings, others, encrypted, sqlite, redis].joined())
 
     private static let framings: [FuzzProperty] = Framing.allCases.map { .framing($0) }
     private static let others: [FuzzProperty] = [
@@ -59,12 +59,29 @@ extension FuzzProperty {
         .envelope,
         .sync, .dialogText, .keyValues, .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address,
         .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .serverScript, .pastedText, .text,
-        .json, .jsonInput, .keyTables, .duties, .sipSyntax, .frames, .streams,
+        .json, .jsonInput, .keyTables, .duties, .sipSyntax, .frames, .streams, .schema, .customMessage, .filter,
+        .httpRequest, .httpBody, .cInterface, .doctor,
     ]
 
     private static let encrypted: [FuzzProperty] = {
         #if Sodium
             [.sealed]
+        #else
+            []
+        #endif
+    }()
+
+    private static let sqlite: [FuzzProperty] = {
+        #if SQLite
+            [.sqliteStore]
+        #else
+            []
+        #endif
+    }()
+
+    private static let redis: [FuzzProperty] = {
+        #if Redis
+            [.redisStore]
         #else
             []
         #endif

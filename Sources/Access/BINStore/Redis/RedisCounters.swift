@@ -1,7 +1,7 @@
 #if Redis
     import BINMessages
     public import BINReplica
-    import BINFormats
+    package import BINFormats
 
     /// Profile counters and rate-limit pipes in Redis.
     ///
@@ -11,7 +11,7 @@
     ///
     /// Syncs do not contain counters. Mirrors therefore write them again every ``refreshSeconds``, and keys expire
     /// after ``lifetimeSeconds``.
-    enum RedisCounters {
+    package enum RedisCounters {
         static let refreshSeconds: UInt64 = 20
         static let lifetimeSeconds: UInt64 = 60
 
@@ -42,7 +42,7 @@
             ClusterRecord.counts(total, nodes) + [("time", .of(time.milliseconds))]
         }
 
-        static func profile(_ object: JSONValue) -> ProfileRecord? {
+        package static func profile(_ object: JSONValue) -> ProfileRecord? {
             guard let name = object["profile"]?.string, let total = object["count"]?.integer else { return nil }
             return ProfileRecord(
                 profile: name, value: object["value"]?.string, total: Int(total),
@@ -50,7 +50,7 @@
                 time: time(object))
         }
 
-        static func pipe(_ object: JSONValue) -> PipeRecord? {
+        package static func pipe(_ object: JSONValue) -> PipeRecord? {
             guard let name = object["pipe"]?.string, let total = object["count"]?.integer else { return nil }
             func number(_ name: String) -> Int32 { Int32(clamping: object[name]?.integer ?? 0) }
             return PipeRecord(

@@ -20,7 +20,7 @@
         /// The number of seconds without a registration after which a mirror counts as stopped.
         public static let leaseSeconds = 4
         /// The length of the sort key at the beginning of each value. It is fixed, so that sort keys compare as texts.
-        static let sortKeyLength = 35
+        package static let sortKeyLength = 35
 
         private static let latestKey = String(repeating: "9", count: sortKeyLength)
 
@@ -386,7 +386,7 @@
         }
 
         /// Returns whether a record is still valid. The sort key at the beginning of `value` contains its expiry.
-        static func isCurrent(_ value: String, at time: UInt64) -> Bool {
+        package static func isCurrent(_ value: String, at time: UInt64) -> Bool {
             let end = UInt64(value.dropFirst(23).prefix(11)) ?? 0
             return end == 0 || end > time
         }

@@ -1,12 +1,12 @@
 #if Redis
-    import BINMessages
-    import BINReplica
-    import BINFormats
+    package import BINMessages
+    package import BINReplica
+    package import BINFormats
     import BINWire
 
     extension Contact {
         /// Parses the JSON object that a mirror stored, by composing a packet from it and decoding that packet.
-        init?(stored json: String, using composer: PacketComposer) {
+        package init?(stored json: String, using composer: PacketComposer) {
             guard let object = try? JSONParser.parse(Array(json.utf8)), case .object(let fields) = object else {
                 return nil
             }
@@ -27,7 +27,7 @@
 
     extension Dialog {
         /// Parses the JSON object that a mirror stored, by composing a packet from it and decoding that packet.
-        init?(stored json: String, using composer: PacketComposer) {
+        package init?(stored json: String, using composer: PacketComposer) {
             guard let object = try? JSONParser.parse(Array(json.utf8)), case .object(let fields) = object,
                 let id = object["id"]?.bits64
             else { return nil }

@@ -1,18 +1,18 @@
 #if SQLite
     import BINMessages
-    import BINReplica
-    import BINFormats
+    package import BINReplica
+    package import BINFormats
     import SQLiteFile
 
     extension SQLiteStore: StoreReader {
-        func forEachRecord(of kind: RecordKind, _ body: (ListedRecord) -> Bool) throws(StoreFailure) {
+        package func forEachRecord(of kind: RecordKind, _ body: (ListedRecord) -> Bool) throws(StoreFailure) {
             switch kind {
             case .contacts: try forEachContact { body(ListedRecord($0, node: nil)) }
             case .dialogs: try forEachDialog { body(ListedRecord($0)) }
             }
         }
 
-        func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
+        package func contacts(of user: EnteredUser, at time: UInt64) throws(StoreFailure) -> [ListedRecord] {
             let condition = "username = ? COLLATE NOCASE AND (expires = 0 OR expires > ?)"
             return try withDatabase { database in
                 var records: [ListedRecord] = []
@@ -29,7 +29,7 @@
         }
 
         /// Returns a page of the records, ordered by their table and id.
-        func page(of kind: RecordKind, _ query: StoreQuery) throws(StoreFailure) -> StoredPage {
+        package func page(of kind: RecordKind, _ query: StoreQuery) throws(StoreFailure) -> StoredPage {
             try withDatabase { database in
                 let (tables, end) = try StoredTables.tables(of: kind, database)
                 let (id, texts) =
@@ -52,7 +52,11 @@
                         query.limit - page.records.count + 1
                     ) { row in
                         guard page.records.count < query.limit else {
-                            page.next = "\(table) \(row.integer(id) ?? 0)"
+                            // Any other position would lead back to an earlier page.
+                            guard let next = row.integer(id), row.real(id) == Double(next) else {
+                                throw StoreFailure("the table '\(table)' has a \(id) that is not a whole number")
+                            }
+                            page.next = "\(table) \(next)"
                             return false
                         }
                         page.records.append(

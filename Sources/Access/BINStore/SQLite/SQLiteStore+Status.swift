@@ -15,7 +15,7 @@
             }
         }
 
-        func currency() throws(StoreFailure) -> StoreCurrency {
+        package func currency() throws(StoreFailure) -> StoreCurrency {
             var notes: [String: MirrorNote] = [:]
             try forEach(StoredTables.status, "SELECT * FROM \(StoredTables.status)") { row in
                 notes[""] = MirrorNote(

@@ -1,7 +1,7 @@
 #if SQLite
     public import BINReplica
     public import BINMessages
-    import SQLiteFile
+    package import SQLiteFile
     import Synchronization
 
     /// Stores a replica in an SQLite file that OpenSIPS servers and their tools can read.
@@ -18,7 +18,7 @@
         }
 
         public let path: String
-        let file: SQLiteFile
+        package let file: SQLiteFile
         let rows: Mutex<StoredRows>
         let writerLock = Mutex<WriterLock?>(nil)
 

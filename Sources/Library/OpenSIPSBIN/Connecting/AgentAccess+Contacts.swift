@@ -87,7 +87,7 @@ extension AgentAccess {
 
 extension [Contact] {
     /// Returns the contacts as frames, in pieces that each fit into one request.
-    func pieces() throws(ClusterError) -> [[UInt8]] {
+    package func pieces() throws(ClusterError) -> [[UInt8]] {
         var pieces: [[UInt8]] = []
         for contact in self {
             let frame = ChangeFrame.bytes(of: [.contact(contact)])

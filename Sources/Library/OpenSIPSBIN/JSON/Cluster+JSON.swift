@@ -123,7 +123,7 @@ extension ClusterError {
 }
 
 extension OwnCount {
-    var json: JSONValue {
+    package var json: JSONValue {
         switch self {
         case .profile(let count):
             ["profile": .wire(count.profile), "value": .wire(count.value), "count": .of(count.count)]

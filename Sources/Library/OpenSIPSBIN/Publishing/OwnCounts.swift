@@ -1,9 +1,9 @@
-import BINMessages
+package import BINMessages
 import BINReplica
-import BINWire
+package import BINWire
 
 /// A count that this node adds to those of the servers.
-enum OwnCount: Equatable, Sendable {
+package enum OwnCount: Equatable, Sendable {
     case profile(ProfileCount)
     case pipe(PipeCount)
 
@@ -63,7 +63,7 @@ enum OwnCount: Equatable, Sendable {
 }
 
 /// The counts that a node repeats, because servers forget them after ten seconds (DL-30, RL-15).
-struct OwnCounts: Sendable {
+package struct OwnCounts: Sendable {
     /// The most packets in one round.
     static let packetLimit = 34 + separateRuns
     /// The most profiles whose counts get packets of their own.
@@ -106,7 +106,8 @@ struct OwnCounts: Sendable {
             Dictionary(grouping: counts) { $0.profile.flatMap { places[$0] }.map { $0 % separateRuns } }.values)
     }
 
-    static func packets(of counts: [OwnCount], _ release: Release, _ routing: Routing) throws(ClusterError) -> [[UInt8]]
+    package static func packets(of counts: [OwnCount], _ release: Release, _ routing: Routing) throws(ClusterError)
+        -> [[UInt8]]
     {
         do {
             var producer = try ReplicationProducer(for: release, routing: routing)

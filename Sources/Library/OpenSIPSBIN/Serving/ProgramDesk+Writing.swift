@@ -43,11 +43,6 @@ extension ProgramDesk {
         return outlet
     }
 
-    private func objects(in request: HTTPRequest) throws(ClusterError) -> [JSONValue] {
-        let value = try Settings.parse(request.body)
-        return value.array ?? [value]
-    }
-
     /// Returns the failure of writing to the own server, which gets three seconds.
     private func failure(of work: @escaping Work, through member: MemberSource) async -> ClusterError? {
         let own = host.node ?? 0
@@ -92,7 +87,7 @@ extension ProgramDesk {
         try requirePermission()
         try request.allow("tables", "check", "skips-down", "domains", "origin")
         let intent: Outlet.Intent = request.method == .DELETE ? .remove : .publish
-        var contacts = try contacts(in: request, isRemoval: intent == .remove)
+        var contacts = try ProgramBody(of: request).contacts(isRemoval: intent == .remove)
         let outlet = try await outlet(for: .contact)
         let tables = request.value("tables") == nil ? ["location"] : request.list("tables")
         if intent == .publish, !isPassedOn {
@@ -133,24 +128,12 @@ extension ProgramDesk {
         return contacts.flatMap { $0.fixed(at: Outlet.now).spellings(usesDomains: usesDomains) }
     }
 
-    private func contacts(in request: HTTPRequest, isRemoval: Bool) throws(ClusterError) -> [Contact] {
-        guard request.headers["content-type"] == ProgramRoute.frames else {
-            return try objects(in: request).map { json throws(ClusterError) in
-                try Contact(json: json, needsEnd: !isRemoval)
-            }
-        }
-        guard let records = ChangeFrame.records(in: request.body) else {
-            throw ClusterError(.invalidSetting, "the frames of the request cannot be read")
-        }
-        return records.compactMap(\.contact)
-    }
-
     // MARK: Counts
 
     func count(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
         try requirePermission()
         try request.allow("program")
-        let (program, all) = (try request.program, try objects(in: request).map(OwnCount.init(json:)))
+        let (program, all) = (try request.program, try ProgramBody(of: request).counts())
         guard request.body.count <= ProgramRoute.pieceLimit else {
             throw ClusterError(.refused, "agents take at most \(ProgramRoute.pieceLimit) bytes of counts at a time")
         }

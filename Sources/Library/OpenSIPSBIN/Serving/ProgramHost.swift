@@ -64,7 +64,7 @@ package enum ProgramRoute {
     static let signalLog = "/v1/signal-log"
 
     /// The media type of ``ChangeFrame``s.
-    static let frames = "application/vnd.opensips-bin.frames"
+    package static let frames = "application/vnd.opensips-bin.frames"
     /// The largest body that also fits into a message between agents, in bytes.
     static let pieceLimit = 56_000
 

@@ -34,7 +34,6 @@ extension FuzzInputs {
 /// Bytes without a known structure, with some examples.
 struct PlainInputs: FuzzInputs {
     var examples: [[UInt8]] = []
-    var kind: String?
 
     func generate(_ random: inout SeededRandom) -> [UInt8] { examples.randomElement(using: &random) ?? [] }
 

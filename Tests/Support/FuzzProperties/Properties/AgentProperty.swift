@@ -4,7 +4,7 @@ import BINWire
 extension FuzzProperty {
     /// A message of an agent keeps its value, and no questions or answers make a comparison trap or go on for ever.
     static let agent = FuzzProperty(
-        "agent", largestInput: 2000, inputs: PlainInputs(examples: agentExamples)
+        "agent", largestInput: 2000, inputs: JSONInputs(examples: agentExamples)
     ) { input throws(Violation) in
         guard let message = try? AgentMessage(decoding: input.array) else { return }
         let again = try? AgentMessage(decoding: message.encoded())

@@ -10,11 +10,11 @@ extension FuzzProperty {
     /// registered again and again, and no event of a script or remark of a peer exceeds its limits.
     static let duties = FuzzProperty(
         "duties", largestInput: 400,
-        inputs: PlainInputs(
+        inputs: JSONInputs(
             examples: [
                 Array(0...90), Array("lost\t7\tvip\tit stops\n".utf8),
                 Array(#"{"method":"E_SHARED_STATE","params":{"key":"a","value":"b","lifetime":9}}"#.utf8),
-            ], kind: "failover")
+            ])
     ) { input throws(Violation) in
         let bytes = input.array
         if let write = try? ScriptWrite(datagram: bytes) {

@@ -6,7 +6,7 @@ extension FuzzProperty {
     /// Two members change their tables while packets are lost, repeated or late, and while they restart. Afterwards, each
     /// knows the values of the other, and both agree on the value that counts.
     static let keyTables = FuzzProperty(
-        "key-tables", largestInput: 300, inputs: PlainInputs(examples: [Array(0...120)], kind: "failover")
+        "key-tables", largestInput: 300, inputs: PlainInputs(examples: [Array(0...120)])
     ) { input throws(Violation) in
         var pair = TablePair()
         for byte in input.array.prefix(300) { pair.step(byte) }

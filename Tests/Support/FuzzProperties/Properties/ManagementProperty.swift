@@ -9,7 +9,7 @@ import ServerFacts
 extension FuzzProperty {
     /// An answer of a server reads the same in any parts, and no text about a server traps or reveals a password.
     static let management = FuzzProperty(
-        "management", largestInput: 2000, inputs: PlainInputs(examples: managementExamples.map { Array($0.utf8) })
+        "management", largestInput: 2000, inputs: JSONInputs(examples: managementExamples.map { Array($0.utf8) })
     ) { input throws(Violation) in
         let bytes = input.array
         let whole = answer(in: [bytes])

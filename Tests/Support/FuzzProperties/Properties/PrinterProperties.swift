@@ -7,59 +7,73 @@ extension FuzzProperty {
     /// Text output is valid UTF-8 without control characters for a terminal, at every level of detail.
     static let text = FuzzProperty("text", largestInput: 4096, inputs: PacketInputs(fixed: nil)) {
         input throws(Violation) in
+        try forEachDescription(input, requireText)
+        PacketText(OutputBuffer(descriptor: -1, flushThreshold: 1 << 12), Terminal(hasColour: false), .bytes)
+            .refused(input, nil, WireError(.badMagic, at: 0), from: Printed.origin)
+    }
+
+    static func requireText(_ packet: RawSpan, _ header: PacketHeader, _ description: PacketDescription)
+        throws(Violation)
+    {
         let output = OutputBuffer(descriptor: -1, flushThreshold: 1 << 12)
         let terminal = Terminal(hasColour: false)
-        try forEachDescription(input) { packet, header, description throws(Violation) in
-            for detail in [PacketText.Detail.line, .fields, .bytes] {
-                output.truncate(to: 0)
-                let text = PacketText(output, terminal, detail, PacketColumns(width: detail == .line ? 80 : nil))
-                text.packet(packet, header, description, from: Printed.origin)
-                text.flush()
-                let lines = output.string
-                try require(lines.utf8.last == UInt8(ascii: "\n"), "a line without an end")
-                if detail == .line {
-                    try require(lines.utf8.count { $0 == UInt8(ascii: "\n") } == 1, "more than one line")
-                }
-                for scalar in lines.unicodeScalars where Printed.steers(scalar) {
-                    throw Violation("U+\(String(scalar.value, radix: 16)) for a terminal")
-                }
+        for detail in [PacketText.Detail.line, .fields, .bytes] {
+            output.truncate(to: 0)
+            let text = PacketText(output, terminal, detail, PacketColumns(width: detail == .line ? 80 : nil))
+            text.packet(packet, header, description, from: Printed.origin)
+            text.flush()
+            let lines = output.string
+            try require(lines.utf8.last == UInt8(ascii: "\n"), "a line without an end")
+            if detail == .line {
+                let count = lines.utf8.count { $0 == UInt8(ascii: "\n") }
+                try require(count == 1 + description.packets.count, "not one line per packet")
             }
+            try requirePrintable(lines)
         }
-        output.truncate(to: 0)
-        PacketText(output, terminal, .bytes).refused(input, nil, WireError(.badMagic, at: 0), from: Printed.origin)
+    }
+
+    static func requirePrintable(_ text: String) throws(Violation) {
+        for scalar in text.unicodeScalars where Printed.steers(scalar) {
+            throw Violation("U+\(String(scalar.value, radix: 16)) for a terminal")
+        }
     }
 
     /// JSON output is valid, and converts back to a packet with the same bytes.
     static let json = FuzzProperty("json", largestInput: 4096, inputs: PacketInputs(fixed: nil)) {
         input throws(Violation) in
-        let output = OutputBuffer(descriptor: -1, flushThreshold: 1 << 12)
         try forEachDescription(input) { packet, header, description throws(Violation) in
-            output.truncate(to: 0)
-            PacketJSON(output).packet(packet, header, description, from: Printed.origin)
-            let value: JSONValue
-            do throws(JSONError) {
-                value = try JSONParser.parse(Array(output.string.utf8))
-            } catch {
-                throw Violation("invalid JSON: \(error) in \(output.string.prefix(2000))")
-            }
-            try require((value["error"] != nil) == (description.failure != nil), "what was refused must say so")
-            guard description.failure == nil else { return }
-            let composed: PacketComposer.Composed
-            do throws(PacketComposer.Failure) {
-                composed = try PacketComposer().compose(value)
-            } catch {
-                throw Violation("\(error): \(output.string.prefix(2000))")
-            }
-            try require(
-                Printed.isSame(composed.bytes, packet, header, description),
-                "other bytes from \(output.string.prefix(2000))")
+            try requireJSON(packet, header, description, in: .declared)
         }
+    }
+
+    static func requireJSON(
+        _ packet: RawSpan, _ header: PacketHeader, _ description: PacketDescription, in catalogue: Catalogue
+    ) throws(Violation) {
+        let output = OutputBuffer(descriptor: -1, flushThreshold: 1 << 12)
+        PacketJSON(output).packet(packet, header, description, from: Printed.origin)
+        let value: JSONValue
+        do throws(JSONError) {
+            value = try JSONParser.parse(Array(output.string.utf8))
+        } catch {
+            throw Violation("invalid JSON: \(error) in \(output.string.prefix(2000))")
+        }
+        try require((value["error"] != nil) == (description.failure != nil), "what was refused must say so")
+        guard description.failure == nil else { return }
+        let composed: PacketComposer.Composed
+        do throws(PacketComposer.Failure) {
+            composed = try PacketComposer(catalogue).compose(value)
+        } catch {
+            throw Violation("\(error): \(output.string.prefix(2000))")
+        }
+        try require(
+            Printed.isSame(composed.bytes, packet, header, description),
+            "other bytes from \(output.string.prefix(2000))")
     }
 
     /// JSON that is read and written again yields the same value. JSON that describes a packet is converted or refused.
     /// Both readers agree on key-values, which are a subset of JSON.
     static let jsonInput = FuzzProperty(
-        "json-input", largestInput: 2048, inputs: PlainInputs(examples: Printed.examples)
+        "json-input", largestInput: 2048, inputs: JSONInputs(examples: Printed.examples)
     ) { input throws(Violation) in
         let values = KeyValues(input)
         let value: JSONValue
@@ -100,7 +114,7 @@ extension FuzzProperty {
     private static func forEachDescription(
         _ input: RawSpan, _ body: (RawSpan, PacketHeader, PacketDescription) throws(Violation) -> Void
     ) throws(Violation) {
-        var interpreter = Interpreter()
+        var interpreter = Interpreter(release: nil, showing: .declared)
         var description = PacketDescription()
         try forEachPacket(input) { packet, header throws(Violation) in
             interpreter.interpret(packet, header, from: IPAddress(ipv6High: 0, low: 1), into: &description)

@@ -15,16 +15,18 @@ extension FuzzProperty {
         var unknown = ReplicationConsumer()
         try forEachPacket(input) { packet, header throws(Violation) in
             _ = try? unknown.events(of: packet, header)
+            // Errors and events of an envelope concern the packets in it.
+            let length = Envelope.statedContent(packet, header)?.bytes ?? header.length
             let events: [ReplicationEvent]
             do throws(DecodingFailure) {
                 events = try known.events(of: packet, header)
             } catch {
-                try require(error.offset <= header.length, "refused at \(error.offset) of \(header.length)")
+                try require(error.offset <= length, "refused at \(error.offset) of \(length)")
                 return
             }
             // A sync packet yields one event per chunk and at most two others. That is always less than its length in
             // bytes.
-            try require(events.count <= header.length, "\(events.count) events of \(header.length) bytes")
+            try require(events.count <= length, "\(events.count) events of \(length) bytes")
             for event in events {
                 guard let written = Consumed.written(event, release) else { continue }
                 var again = ReplicationConsumer(release: release)
