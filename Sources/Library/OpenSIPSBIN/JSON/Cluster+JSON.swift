@@ -124,12 +124,14 @@ extension ClusterError {
 
 extension OwnCount {
     package var json: JSONValue {
-        switch self {
+        // The reader removes one `/b`, so a name that still ends with it needs a second one.
+        func name(_ text: String) -> JSONValue { .wire(text.withoutReplicationSuffix == text ? text : text + "/b") }
+        return switch self {
         case .profile(let count):
-            ["profile": .wire(count.profile), "value": .wire(count.value), "count": .of(count.count)]
+            ["profile": name(count.profile), "value": .wire(count.value), "count": .of(count.count)]
         case .pipe(let pipe):
             [
-                "pipe": .wire(pipe.name), "count": .of(pipe.count), "limit": .of(pipe.limit),
+                "pipe": name(pipe.name), "count": .of(pipe.count), "limit": .of(pipe.limit),
                 "algorithm": .wire(pipe.algorithm.scriptName),
             ]
         }
