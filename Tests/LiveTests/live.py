@@ -424,14 +424,14 @@ def a_message_is_answered(cluster):
     assert "reply to hello" in cluster.run("message", "send", "hello", "--wait")
 
 
-def produce(cluster, disturb=lambda: None, count=20_000):
+def produce(cluster, disturb=lambda: None, count=20_000, options=()):
     """Sends contacts to server 1, and calls `disturb` again and again meanwhile."""
     cluster.prepare(0)
     server, name = cluster.servers[0], cluster.user()
     expected = server.contact_count() + count
     tool = Tool(cluster.directory, [
         "send", "contact", "--to", f"tcp:{address(1)}:5555", "--as-member", url(MEMBER), "--id", str(MEMBER), "--to-node", "1",
-        "--release", cluster.release, "--aor", name + "-{n}", "--contact", "sip:{n}@10.0.0.1", "--count", str(count)])
+        "--release", cluster.release, "--aor", name + "-{n}", "--contact", "sip:{n}@10.0.0.1", "--count", str(count), *options])
     cluster.tools.append(tool)
     while tool.process.poll() is None:
         disturb()
@@ -442,6 +442,21 @@ def produce(cluster, disturb=lambda: None, count=20_000):
     lost = expected - server.contact_count()
     cluster.kill()
     assert lost == 0, f"{lost} of {count} contacts are lost"
+
+
+def a_producer_that_compresses_sends_a_server_no_envelopes(cluster):
+    """A server would drop them with their contacts."""
+    produce(cluster, count=2000, options=["--compress"])
+
+
+def a_server_passes_the_minimum_level(cluster):
+    cluster.prepare()
+    tool = Tool(cluster.directory, [
+        "conformance", "--level", "minimum", "--target", url(1), "--release", cluster.release, "--cluster", "1",
+        "--id", str(MEMBER), "--listen", url(MEMBER)])
+    cluster.tools.append(tool)
+    assert tool.finish(180) == 0, tool.text(tool.output) + tool.text(tool.errors)
+    cluster.kill()
 
 
 def a_producer_loses_nothing(cluster):
@@ -520,6 +535,7 @@ SCENARIOS = [
     a_sharing_tag_has_one_owner, a_server_restarts, both_servers_restart_with_seed, both_servers_restart_without_seed,
     both_servers_restart_beside_a_stranger, a_mirror_follows_the_servers, a_mirror_restores_the_servers,
     a_producer_loses_nothing, a_tag_moves_when_its_server_fails, the_console_has_the_contacts_of_the_servers,
+    a_producer_that_compresses_sends_a_server_no_envelopes, a_server_passes_the_minimum_level,
 ]
 if os.geteuid() == 0:
     # Only root may cut connections.

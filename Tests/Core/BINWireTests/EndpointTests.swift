@@ -15,8 +15,13 @@ import Testing
         #expect(try BINEndpoint(parsing: canonical) == endpoint)
     }
 
+    @Test(arguments: [("tcp:10.0.0.1:5", "bin:10.0.0.1:5"), ("TLS:[::1]", "bins:[::1]:5556"), ("tcp:5", "bin:tcp:5")])
+    func `the transports have the same names as on the command line`(text: String, canonical: String) throws {
+        #expect(try BINEndpoint(parsing: text).description == canonical)
+    }
+
     @Test(arguments: [
-        ("tcp:10.0.0.1:5", BINEndpoint.ParsingError.unknownTransport("tcp")), ("bin:", .missingHost),
+        ("sctp:10.0.0.1:5", BINEndpoint.ParsingError.unknownTransport("sctp")), ("bin:", .missingHost),
         ("", .missingHost), ("bin:[::1", .badBracket), ("bin:[::1]5", .badBracket),
         ("bin:::1", .ambiguousAddress("::1")), ("bin:h:65536", .badPort("65536")), ("bin:h:", .badPort("")),
         ("bin:h:+5", .badPort("+5")), ("[[x]", .badBracket),
