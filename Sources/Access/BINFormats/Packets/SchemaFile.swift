@@ -32,7 +32,7 @@ package enum SchemaFile {
             throw list.fault("a schema must have 1 to \(SchemaLimits.messages) messages")
         }
         let messages = try entries.map(message)
-        do { return try catalogue.adding(messages) } catch {
+        do { return try catalogue.adding(messages, lasting: StaticString.init(interning:)) } catch {
             var place = entries[error.message]
             for index in error.fields { place = try place.member("fields").elements()[index] }
             throw place.fault(error.cause)

@@ -32,31 +32,38 @@ public struct Catalogue: Sendable {
     package func has(capability name: String) -> Bool { name.withBytes { index.capability(named: $0) != nil } }
 
     /// Returns a catalogue that also has the messages of a schema. A message may repeat a known one, but not change it.
-    package func adding(_ messages: [MessageSchema]) throws(SchemaFault) -> Catalogue {
+    /// - Parameter lasting: returns a name as a `StaticString`, which descriptions of packets need.
+    package func adding(_ messages: [MessageSchema], lasting: @escaping (String) -> StaticString) throws(SchemaFault)
+        -> Catalogue
+    {
         var catalogue = self
+        var earlier = candidates.map(MessageSchema.init)
         for (index, message) in messages.enumerated() {
-            do { try catalogue.add(message) } catch {
+            do { try catalogue.add(message, after: earlier, lasting) } catch {
                 throw SchemaFault(cause: error.cause, message: index, fields: error.fields)
             }
+            earlier.append(message)
         }
         catalogue.index = CatalogueIndex(catalogue.capabilities)
         return catalogue
     }
 
-    private mutating func add(_ message: MessageSchema) throws(SchemaFault) {
+    private mutating func add(
+        _ message: MessageSchema, after earlier: [MessageSchema], _ lasting: @escaping (String) -> StaticString
+    ) throws(SchemaFault) {
         let identity = message.identity
-        let known = capabilities.filter { $0.name == identity.capability }.flatMap(\.families).flatMap(\.candidates)
-        let rivals = known.filter {
-            ($0.identity.type, $0.identity.version, $0.framing) == (identity.type, identity.version, message.framing)
+        let rivals = earlier.filter {
+            $0.identity.capability == identity.capability && $0.framing == message.framing
+                && ($0.identity.type, $0.identity.version) == (identity.type, identity.version)
         }
-        if rivals.contains(where: { ("\($0.name)", $0.identity, $0.fields) == (message.name, identity, message.fields) }
-        ) {
+        if rivals.contains(where: { ($0.name, $0.identity, $0.fields) == (message.name, identity, message.fields) }) {
             return
         }
         if let rival = rivals.first {
             throw SchemaFault(cause: "\(identity.capability)/\(rival.name) already has this packet type and version")
         }
-        let candidate = try SchemaCompiler.candidate(for: message)
+        let candidate = try SchemaCompiler.candidate(for: message, lasting: lasting)
+        let known = capabilities.filter { $0.name == identity.capability }.flatMap(\.families).flatMap(\.candidates)
         if let routing = [candidate].routing, let other = known.routing, routing != other {
             throw SchemaFault(cause: "the routing must be '\(other)', as in the other messages of the capability")
         }

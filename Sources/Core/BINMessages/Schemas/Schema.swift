@@ -8,7 +8,8 @@ public struct Schema: Sendable {
     /// - Throws: ``SchemaError`` if the tools could not use a declaration, for example because two fields have one name.
     public init(_ types: any CustomMessage.Type...) throws {
         messages = try types.flatMap { try $0.schemas }
-        do { _ = try Catalogue.declared.adding(messages) } catch {
+        // The catalogue only checks the messages, so it needs no names.
+        do { _ = try Catalogue.declared.adding(messages, lasting: { _ in "" }) } catch {
             throw SchemaError(error.cause, in: messages[error.message].name)
         }
     }

@@ -11,14 +11,19 @@ struct SchemaCompiler {
         var isAtEnd = true
     }
 
+    private let lasting: (String) -> StaticString
     private var slots = 0
+
+    private init(_ lasting: @escaping (String) -> StaticString) { self.lasting = lasting }
 
     /// The meanings that leave the JSON of a value unchanged. Elements of lists can have no others.
     private static let listMeanings: Set<Meaning> = [
         .plain, .boolean, .unixTime, .seconds, .node, .cluster, .bits, .opaque, .socket, .uri, .addressOfRecord,
     ]
 
-    static func candidate(for message: MessageSchema) throws(SchemaFault) -> MessageCandidate {
+    static func candidate(for message: MessageSchema, lasting: @escaping (String) -> StaticString) throws(SchemaFault)
+        -> MessageCandidate
+    {
         let identity = message.identity
         let layoutName = message.layouts.first?.name ?? "v\(identity.version ?? 1)"
         for name in [identity.capability, message.name, layoutName.replacing(" ", with: "-")] {
@@ -30,12 +35,12 @@ struct SchemaCompiler {
         guard identity.routing == .none || identity.type != nil && message.framing == .v2_3 else {
             throw SchemaFault(cause: "the routing must be 'none' for a sync chunk, and before framing 2.3")
         }
-        var (compiler, names) = (SchemaCompiler(), Set<String>())
+        var (compiler, names) = (SchemaCompiler(lasting), Set<String>())
         let layout = SchemaMessage.Layout(
             name: layoutName, identity: identity, framing: message.framing,
             fields: try compiler.compile(message.fields, in: Scope(), names: &names))
         return MessageCandidate(
-            SchemaMessage.self, .other, in: layout, StaticString(interning: message.name), identity, message.fields)
+            SchemaMessage.self, .other, in: layout, lasting(message.name), identity, message.fields)
     }
 
     /// Names appear without escapes in JSON, filters and terminals.
@@ -86,7 +91,7 @@ struct SchemaCompiler {
                     throw fault("two fields have the name '\(name)'")
                 }
             }
-            let label = FieldLabel(StaticString(interning: name), "", declaration.meaning)
+            let label = FieldLabel(lasting(name), "", declaration.meaning)
             var field = SchemaField(label: label, shape: declaration.shape, slot: slot)
             var inner = taken
             field.children = try children(of: declaration, in: scope, names: &inner)

@@ -12,9 +12,9 @@ extension StaticString {
         self = Self.interned.withLock { interned in
             if let known = interned[bytes] { return known }
             let memory = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: bytes.count + 1)
-            _ = unsafe memory.initialize(fromContentsOf: bytes + [0])
+            _ = memory.initialize(fromContentsOf: bytes + [0])
             let parts = (UInt(bitPattern: memory.baseAddress), bytes.count, UInt8(0))
-            let string = unsafe unsafeBitCast(parts, to: StaticString.self)
+            let string = unsafeBitCast(parts, to: StaticString.self)
             interned[bytes] = string
             return string
         }
