@@ -62,7 +62,8 @@ import Testing
         let packed = try await record("packed", over: transport) { address in
             let words = [command, command == "send" ? "-" : plain, "--compress", "--to", address] + schema
             let sent = try await Tool.run(words, input: Data(lines.utf8))
-            #expect(sent.errors == "opensips-bin: 40 packets sent\n")
+            // The listener may end before the sender, which then mentions that.
+            #expect(sent.status == 0 && sent.errors.hasSuffix("opensips-bin: 40 packets sent\n"), "\(sent.errors)")
         }
         let bare = try await Tool.run(["inspect", packed])
         #expect(bare.status == 0 && bare.output.contains("ENVELOPE"))
