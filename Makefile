@@ -132,7 +132,7 @@ format-check: ## fail when code is not laid out
 coverage: setup ## how much of BINWire, BINMessages, BINCluster and BINGossip the tests reach, and the fuzz corpus alone
 	./.ci/coverage 95 'BINWireTests|BINMessagesTests|CorpusTests'
 	./.ci/coverage 90 '$(CLUSTER_TESTS)' ClusterProtocol BINGossip
-	./.ci/coverage 0 FuzzReplayTests
+	./Fuzz/fuzz coverage
 
 screenshots: release ## make the images of the console in Guides/images; needs Chromium
 	./.ci/screenshots .build/release/opensips-bin

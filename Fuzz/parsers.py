@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the lines of each parser that were reached, as a table for README.md. Reads the output of `llvm-cov export`."""
+"""Turns the output of `llvm-cov export` into the table of parsers in README.md."""
 
 import json
 import re
@@ -11,7 +11,7 @@ PARSERS = {
     "envelopes": r"BINWire/Compression/",
     "addresses and request targets": r"BINWire/(BINEndpoint|HostAndPort|IPAddress|IPEndpoint|RequestTarget)",
     "messages of OpenSIPS": r"BINMessages/(B2B|Cache|Cluster|Di|Drouting|Load|Presence|Pua|Rate|Rtp|Sip|Tm|Usrloc)",
-    "decoder, interpreter and sync chunks": r"BINMessages/(Visitors/(Decoder|Describer)|Reading/(Interpreter|OpenedPacket)|Sync/)",
+    "decoder, interpreter and sync chunks": r"BINMessages/.*/(Decoder|Describer|Interpreter|OpenedPacket)|/Sync/",
     "contacts, counters and pipes as values": r"BINMessages/Replication/Consuming/",
     "dialog texts and key-values": r"BINMessages/Values/(DialogText|KeyValues|JSONScanner)",
     "users' messages": r"BINMessages/Custom/",
