@@ -307,7 +307,12 @@ def compare(expected, packet, counts):
     check("bytes not decoded", expected.get("trailing"), None if trailing is None else trailing.get("value"))
 
     error = expected.get("error")
-    check("number of errors", 0 if error is None else 1, len(packet.experts))
+    if error is None and any(expert.endswith("the capability is not declared") for expert in packet.experts):
+        # Both tools show the body of an unknown capability as bytes, but only the dissector adds a note.
+        check("unknown capability", True, expected.get("message") is None or "body" in names)
+        check("number of notes", 1, len(packet.experts))
+    else:
+        check("number of errors", 0 if error is None else 1, len(packet.experts))
     if error is not None:
         counts.failures += 1
         place, _, reason = packet.experts[0].partition(": ")
