@@ -2,13 +2,13 @@ import LibC
 import NIOCore
 import Synchronization
 
-/// Writes datagrams to a socket of SwiftNIO, in order. Callers must take turns.
+/// Writes datagrams to a socket of SwiftNIO, in order. Only one thread at a time may write.
 ///
 /// The caller's own thread writes, because waking the event loop costs more than the write. The socket never blocks: while
 /// its buffer is full, the channel queues the datagrams.
 final class DatagramWriter: Sendable {
     let channel: any Channel
-    /// A duplicate of the channel's descriptor, which the channel may close at any time; -1 if there is none.
+    /// A second descriptor of the socket, because the channel may close its own at any time. It is -1 if duplicating failed.
     private let descriptor: CInt
     private let backlog = Backlog()
 

@@ -40,7 +40,7 @@ public struct InboundPackets: Sendable {
 
     public var byteCount: Int { entries.reduce(0) { $0 + $1.header.length } }
 
-    /// The number of bytes, and whether a packet is an envelope. One pass finds both, because a second one costs as much.
+    /// The total size of the packets, and whether any of them is an envelope. One pass over the entries finds both.
     var survey: (bytes: Int, hasEnvelope: Bool) {
         let nameLength = UInt32(Envelope.capability.utf8.count)
         var bytes = 0

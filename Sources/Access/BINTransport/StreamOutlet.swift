@@ -26,7 +26,7 @@ final class StreamOutlet: PacketOutlet {
     nonisolated(nonsending) func run(_ feed: nonisolated(nonsending) () async -> Void) async -> OutletReport {
         // Discards packets from the peer. If they stayed unread, its send buffer could fill up and block it.
         client.packets.finish()
-        // The events tell of all errors.
+        // `watch()` learns of each error from the events, so the error of `run()` adds nothing.
         async let running: Void? = try? client.run()
         async let watching = watch()
         await feed()

@@ -33,8 +33,8 @@ package final class PacketComposer {
         return composed
     }
 
-    /// Composes the packets that an object stands for. An envelope whose `packets` were changed or filtered yields these
-    /// packets, because its payload still has the former ones.
+    /// Composes the packets of one JSON object. If the `packets` of an envelope were edited or filtered, returns them instead
+    /// of the envelope, because its payload still has the original packets.
     package func composeAll(_ object: JSONValue) throws(Failure) -> [Composed] {
         let whole = try composeWhole(object)
         guard let listed = object["packets"]?.array, let packed = Self.packets(inEnvelope: whole.bytes) else {

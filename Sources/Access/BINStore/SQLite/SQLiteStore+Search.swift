@@ -52,7 +52,7 @@
                         query.limit - page.records.count + 1
                     ) { row in
                         guard page.records.count < query.limit else {
-                            // Any other position would lead back to an earlier page.
+                            // A rounded id would lead back to an earlier page.
                             guard let next = row.integer(id), row.real(id) == Double(next) else {
                                 throw StoreFailure("the table '\(table)' has a \(id) that is not a whole number")
                             }

@@ -3,7 +3,7 @@ import BINWire
 import Foundation
 import TestSupport
 
-/// Changes to the recordings of faults in `Tests/Corpus`. Random bytes would never tell the story of a cluster, and whole
+/// Changes to the recordings of faults in `Tests/Corpus`. Random bytes would never form the traffic of a cluster, and whole
 /// captures would make a large corpus.
 ///
 /// An input has the hash of the recording's name in four bytes. Each further eight bytes are one change.

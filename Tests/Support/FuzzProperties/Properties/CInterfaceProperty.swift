@@ -6,7 +6,7 @@ import TestSupport
 
 extension FuzzProperty {
     /// The functions of `opensips-bin.h` give the same records for a stream in any pieces. Each member of a record can be read,
-    /// and the record of a valid packet can be encoded. No bytes trap as options, as a path or as a record.
+    /// and the record of a valid packet can be encoded. No text causes a trap as options, a path or a record.
     static let cInterface = FuzzProperty("c-interface", largestInput: 2048, inputs: CallInputs()) {
         input throws(Violation) in
         let bytes = input.array

@@ -19,7 +19,7 @@ extension FuzzProperty {
             }
             _ = (cluster.verdict(beside: findings).summary, cluster.blindSpots(beside: findings), cluster.scope)
         }
-        // These take three more passes, so few inputs get them.
+        // The timeline and the state read the capture three more times, so only one input in eight tests them.
         guard input.byteCount % 8 == 7, let recording = try? Recording([file.path]) else { return }
         _ = try? recording.timeline(of: .user(EditedRecordings.user(in: input))) { _ in }
         _ = recording.nodes.nodes.first.map { try? recording.state(of: $0) }

@@ -11,7 +11,7 @@ extension FuzzProperty {
     ) { input throws(Violation) in
         let text = String(decoding: input.array, as: UTF8.self)
         guard let filter = try? PacketFilter([text], catalogue: tariffCatalogue) else { return }
-        // Parentheses and quotes in a value, and marks that combine with a neighbour, read differently in parentheses.
+        // The added parentheses could change the meaning of a filter with parentheses, quotes or combining marks.
         let isPlain = text.utf8.allSatisfy { $0 < 0x80 && !"()\"'".utf8.contains($0) }
         let negation = isPlain ? try? PacketFilter(["!(\(text))"], catalogue: tariffCatalogue) : nil
         let time = CaptureTime(nanosecondsSinceEpoch: 1_795_345_922_172_052_000)

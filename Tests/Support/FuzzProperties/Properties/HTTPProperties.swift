@@ -9,7 +9,7 @@ import NIOHTTP1
 import OpenSIPSBIN
 
 extension FuzzProperty {
-    /// A connection yields at most one request, whose body keeps its limit. Both are the same for any size of reads.
+    /// A connection yields at most one request, and its body stays within the limit. The size of reads changes nothing.
     static let httpRequest = FuzzProperty(
         "http-request", largestInput: 400, inputs: PlainInputs(examples: requestExamples.map { Array($0.utf8) })
     ) { input throws(Violation) in
@@ -22,8 +22,8 @@ extension FuzzProperty {
             "small reads give another request")
     }
 
-    /// The body of a program's request is refused, or the agents of other servers read the same records from what is passed on
-    /// to them. A packet that is made from a contact can be read again.
+    /// An agent refuses the body of a request, or passes its records on to other agents unchanged. The packet for each
+    /// accepted contact can be decoded.
     static let httpBody = FuzzProperty(
         "http-body", largestInput: 1500,
         inputs: JSONInputs(examples: bodyExamples.map { Array($0.utf8) } + StreamModel.exampleFrames)
