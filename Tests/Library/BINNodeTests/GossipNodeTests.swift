@@ -401,9 +401,12 @@ private func sees(_ node: GossipNode, _ others: [Int32], as status: MemberStatus
 
     @Test func `malformed packets are refused, and the node continues`() async throws {
         let cluster = try GossipCluster()
-        let one = try cluster.node(1, knows: [])
+        let one = try cluster.node(1, knows: [2])
         let events = one.events()
+        let traffic = one.packets()
         try await running([one]) {
+            // Datagrams are lost until the node has opened its socket, which its first packet shows.
+            for await _ in traffic { break }
             let sender = try await UDPTransport.bind(to: BINEndpoint(.udp, host: "127.0.0.9", port: 0))
             defer { sender.close() }
             let junk = try packet("ext-gossip", 7)
