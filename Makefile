@@ -93,28 +93,8 @@ test-long: test ## run all tests with all their inputs, and faults in thousands 
 	$(SWIFT) run $(FLAGS) -c release fault-runs agents 128
 	$(SWIFT) run $(FLAGS) -c release fault-runs healing 20000
 
-test-live: $(if $(OPENSIPS),examples) ## test the built command line with OpenSIPS servers: OPENSIPS='DIRECTORY…' names built checkouts
-	@./Tests/LiveTests/live.py $(OPENSIPS)
-	@./Tests/LiveTests/busy.py $(OPENSIPS)
-	@./Tests/LiveTests/library.py $(OPENSIPS)
-	@./Tests/LiveTests/copies.py $(OPENSIPS)
-	@./Tests/LiveTests/currency.py $(OPENSIPS)
-	@./Tests/LiveTests/records.py $(OPENSIPS)
-	@./Tests/LiveTests/stores.py $(OPENSIPS)
-	@./Tests/LiveTests/agents.py $(OPENSIPS)
-	@./Tests/LiveTests/members.py $(OPENSIPS)
-	@./Tests/LiveTests/large_servers.py $(OPENSIPS)
-	@./Tests/LiveTests/healing.py $(OPENSIPS)
-	@./Tests/LiveTests/healing_effects.py $(OPENSIPS)
-	@./Tests/LiveTests/healing_setups.py $(OPENSIPS)
-	@./Tests/LiveTests/upgrades.py $(OPENSIPS)
-	@./Tests/LiveTests/remedies.py $(OPENSIPS)
-	@./Tests/LiveTests/verdicts.py $(OPENSIPS)
-	@./Tests/LiveTests/failover.py $(OPENSIPS)
-	@./Tests/LiveTests/recipes.py $(OPENSIPS)
-	@./Tests/LiveTests/bindings.py $(OPENSIPS)
-	@./Tests/LiveTests/publishing.py $(OPENSIPS)
-	@./Tests/LiveTests/programs.py $(OPENSIPS)
+test-live: $(if $(OPENSIPS),$(if $(QUICK),,examples)) ## test the built command line with the built servers in OPENSIPS='DIRECTORY…'; QUICK=1 takes ten minutes
+	@./Tests/LiveTests/run
 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests

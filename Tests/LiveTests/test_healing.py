@@ -1,48 +1,29 @@
-#!/usr/bin/env python3
-"""Tests agents that heal. The arguments are those of busy.py. Run it as root in a network of its own.
-
-It needs nft and tcpdump. The servers also need dispatcher, drouting, load_balancer and db_sqlite.
-"""
+"""Tests agents that heal."""
 
 import contextlib
-import json
 import os
 import random
 import re
 import shutil
 import signal
-import socket
-import sqlite3
 import struct
 import subprocess
-import sys
 import time
-import unittest.mock
-import urllib.request
 from pathlib import Path
 
-import library
-import live
-import members
-import rounds
-from agents import NODES, get, wait_for_health
-from live import address, wait
+import pytest
+from harness.agents import at, get, healing_problem, is_healing, repairs, steps, wait_for_healing, wait_for_health
+from harness.changes import Copy
+from harness.cluster import MEMBERS
+from harness.configuration import WITHOUT_COUNTS, modules, parameters
+from harness.faults import APART, CUT, SLOW_SEND, close_connections, counted, filtered, forge
+from harness.mi import interface
+from harness.network import MEMBER, NODES, ROW, STRANGER, address, fetch
+from harness.server import CAPABILITY
+from harness.stores import execute
+from harness.waiting import happens, wait
 
-CUT = "".join(f"ip saddr {address(a)} ip daddr {address(b)} tcp {port}port 5555 tcp flags & rst == 0 "
-              "reject with tcp reset;" for a, b in [(1, 2), (2, 1), (2, 3), (3, 2)] for port in "sd")
-APART = CUT + "".join(f"ip {end}addr {address(2)} th {port}port 5581 drop;" for end in "sd" for port in "sd")
-# Lets the answer to a PING arrive before the server has noted the PING (CL-90).
-SLOW_SEND = """
-#define _GNU_SOURCE
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-ssize_t send(int socket, const void *bytes, size_t count, int flags) {
-    ssize_t sent = sendto(socket, bytes, count, flags, 0, 0);
-    if (count == 46 && memmem(bytes, count, "clusterer-internal\\0", 19)) usleep(100000);
-    return sent;
-}
-"""
+pytestmark = pytest.mark.cluster(**MEMBERS)
 # Loses the first PING of each attempt to link to the agent, and lets the answer to the second one come early (CL-94).
 SLOW_RETRY = r"""
 #define _GNU_SOURCE
@@ -78,14 +59,8 @@ ssize_t send(int socket, const void *bytes, size_t count, int flags) {
 """
 
 
-def healing_problem(node):
-    state = get(node, "/v1/repairs?limit=1")
-    return state["obstacle"] or state["doubt"]
-
-
-def is_healing(node):
-    with contextlib.suppress(OSError):
-        return not healing_problem(node)
+def begin(cluster, *edits):
+    return cluster.start_with_agents(*edits, settings="heal: on")
 
 
 def are_equal(cluster):
@@ -93,37 +68,30 @@ def are_equal(cluster):
     return all((server.users(), server.calls()) == (first.users(), first.calls()) for server in others)
 
 
-def repairs(node):
-    return get(node, "/v1/repairs")["repairs"]
-
-
-def agents_carry_changes_and_leave_a_healthy_server_alone(cluster):
-    cluster.begin(settings="heal: on")
+@pytest.mark.quick
+def test_agents_carry_changes_and_leave_a_healthy_server_alone(cluster):
+    begin(cluster)
     # These calls began on a backup of their tag, which replicates no ACK. So their states really differ.
     earlier = cluster.servers[0].calls()
-    library.traffic(cluster.phones, random.Random(1), 10, [2])
+    cluster.phones.traffic(random.Random(1), 10, [2])
     needless = [repair for node in NODES for repair in repairs(node)
                 if repair["reason"] != "outdated" or repair["callid"] not in earlier]
     assert not needless, needless
-    with library.filtered(CUT):
-        library.traffic(cluster.phones, random.Random(2), 8, [2])
+    with filtered(CUT):
+        cluster.phones.traffic(random.Random(2), 8, [2])
         cluster.servers[1].register("missed")
         wait("the servers are equal inside the cut", lambda: are_equal(cluster), 10)
     assert any(repair["aor"] == "missed" and repair["written"] for repair in repairs(1)), repairs(1)
-    with urllib.request.urlopen(f"http://{address(1)}:5580/metrics", timeout=5) as metrics:
-        assert b"\nbin_agent_repairs_total{" in metrics.read(), "the metric of repairs is missing"
+    assert "\nbin_agent_repairs_total{" in fetch(f"http://{address(1)}:5580/metrics", 5), "the metric is missing"
     cluster.settle()
     wait_for_health(cluster)
 
 
-def phones_of_a_cut_heal_after_a_suspended_agent_resumes(cluster):
+def test_phones_of_a_cut_heal_after_a_suspended_agent_resumes(cluster):
     # A server keeps the link to a silent member as long as it sends counters over it.
-    counters = re.compile(r".*(profile|pipe)_replication_cluster.*|/b\b")
-    agent = cluster.begin(lambda text: counters.sub("", text), settings="heal: on")[1].process
-    agent.send_signal(signal.SIGSTOP)
-    try:
-        wait("the server gives up its member", lambda: cluster.servers[1].link(members.ROW) == "Down", 40)
-        with library.filtered(CUT):
+    with begin(cluster, WITHOUT_COUNTS)[1].paused():
+        wait("the server gives up its member", lambda: cluster.servers[1].link(ROW) == "Down", 40)
+        with filtered(CUT):
             # Until the outage shows, a phone could have reached the other server, and have left there without a log.
             wait("the link is down", lambda: cluster.servers[0].link(2) != "Up", 30)
             time.sleep(3)
@@ -132,49 +100,47 @@ def phones_of_a_cut_heal_after_a_suspended_agent_resumes(cluster):
             time.sleep(5)
         time.sleep(10)
         assert "apart2" not in cluster.servers[0].users(), "the cut has no effect"
-    finally:
-        agent.send_signal(signal.SIGCONT)
     wait("both phones are healed", lambda: all({"apart1", "apart2"} <= set(s.users()) for s in cluster.servers), 60)
 
 
-def a_report_writes_nothing(cluster):
-    cluster.begin(settings="heal: report")
-    with library.filtered(CUT):
+@pytest.mark.quick
+def test_a_report_writes_nothing(cluster):
+    cluster.start_with_agents(settings="heal: report")
+    with filtered(CUT):
         time.sleep(3)
         cluster.servers[1].register("missed")
         wait("the repair is reported", lambda: any(repair["aor"] == "missed" for repair in repairs(1)), 15)
     assert "missed" not in cluster.servers[0].users() and not any(repair["written"] for repair in repairs(1))
 
 
-def all_hosts_restart_and_lose_nothing(cluster):
-    started = cluster.begin(settings="heal: {restore: all}")
-    library.traffic(cluster.phones, random.Random(3), 3, [1])
+@pytest.mark.quick
+def test_all_hosts_restart_and_lose_nothing(cluster):
+    started = cluster.start_with_agents(settings="heal: {restore: all}")
+    cluster.phones.traffic(random.Random(3), 3, [1])
     time.sleep(2)
     before = cluster.servers[0].users(), cluster.servers[0].calls()
     assert all(before)
     for agent in started:
-        agent.stop(signal.SIGKILL)
+        agent.kill()
     cluster.restart()
-    for node in NODES:
-        cluster.agent(node)
+    cluster.start_agents()
     wait("all records are back",
          lambda: all((server.users(), server.calls()) == before for server in cluster.servers), 30)
     wait_for_health(cluster)
 
 
-def only_contacts_return_unless_the_cluster_is_to_start_empty(cluster):
-    cluster.begin(settings="heal: on")
-    library.traffic(cluster.phones, random.Random(3), 3, [1])
+def test_only_contacts_return_unless_the_cluster_is_to_start_empty(cluster):
+    begin(cluster)
+    cluster.phones.traffic(random.Random(3), 3, [1])
     time.sleep(2)
-    users, forget = cluster.servers[0].users(), ["agent", "forget", "--http", f"{address(1)}:5580"]
+    users, forget = cluster.servers[0].users(), ["agent", "forget", *at(1)]
     assert users and cluster.servers[0].calls()
     cluster.restart()
     wait("the phones are back", lambda: all(server.users() == users for server in cluster.servers), 40)
     wait("the agents heal", lambda: all(map(is_healing, NODES)), 60)
     assert not any(server.calls() for server in cluster.servers)
     assert "still runs" in cluster.look(*forget, status=1)
-    for server in cluster.servers:
-        server.kill()
+    cluster.kill()
     wait("the agents notice that", lambda: all(get(node, "/v1/repairs")["obstacle"] for node in NODES))
     time.sleep(1)
     cluster.look(*forget)
@@ -184,55 +150,53 @@ def only_contacts_return_unless_the_cluster_is_to_start_empty(cluster):
     assert not any(server.users() for server in cluster.servers)
 
 
-def the_operator_settles_what_no_log_explains(cluster):
-    started = cluster.begin(settings="heal: on")
+@pytest.mark.quick
+def test_the_operator_settles_what_no_log_explains(cluster):
+    started = begin(cluster)
     first, second, _ = cluster.servers
     for user in ("left", "gone"):
         second.register(user)
     time.sleep(3)
     started[1].stop()
-    with library.filtered(CUT):
+    with filtered(CUT):
         time.sleep(2)
         for user in ("left", "gone"):
             second.register(user, expires=0)
         time.sleep(2)
     cluster.settle()
     cluster.agent(2)
-    agent = ["--http", f"{address(1)}:5580"]
     wait("the agents heal", lambda: all(map(is_healing, NODES)), 60)
-    wait("the difference is listed", lambda: "may-have-ended" in cluster.look("agent", "repairs", *agent), 30)
-    assert "--apply writes" in cluster.look("repair", "--right", "2", *agent, status=3)
+    wait("the difference is listed", lambda: "may-have-ended" in cluster.look("agent", "repairs", *at(1)), 30)
+    assert "--apply writes" in cluster.look("repair", "--right", "2", *at(1), status=3)
     assert {"left", "gone"} <= first.users() - second.users()
-    cluster.look("repair", "--right", "3", "--aor", "left", "--apply", *agent)
-    cluster.look("repair", "--right", "2", "--kind", "contact", "--apply", *agent)
+    cluster.look("repair", "--right", "3", "--aor", "left", "--apply", *at(1))
+    cluster.look("repair", "--right", "2", "--kind", "contact", "--apply", *at(1))
     assert all(server.users() & {"left", "gone"} == {"left"} for server in cluster.servers)
     assert any(repair["justification"] == "operator" for repair in repairs(3)), repairs(3)
 
 
-def phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
+def test_phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
     def leave_and_restart(user, seconds):
         restarted.register(user, expires=0)
         time.sleep(seconds)
         assert not holders(user), "the servers have not passed the removal on"
         restarted.kill()
         restarted.start(seed=False)
-        try:
-            wait("the server is synced", restarted.is_synced, 15)
-        except AssertionError:
+        if not happens(restarted.is_synced, 15):
             # Both links can stick (CL-90), and a stopped agent does not free them.
             if started[2].process.poll() is not None:
                 restarted.free_links(NODES)
             wait("the server is synced", restarted.is_synced, 45)
 
     def check(user):
-        wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
+        wait_for_healing()
         time.sleep(6)
         assert not holders(user), (user, holders(user))
 
     def holders(user):
         return [server.node for server in cluster.servers if user in server.users()]
 
-    started, restarted = cluster.begin(settings="heal: on"), cluster.servers[2]
+    started, restarted = begin(cluster), cluster.servers[2]
     for user in ("soon", "later", "unheard"):
         restarted.register(user)
     time.sleep(8)
@@ -245,17 +209,17 @@ def phones_that_leave_without_a_log_before_a_restart_stay_away(cluster):
     # A restart can leave a link stuck (CL-90), and the others then notice a disabled row later (HE-34).
     cluster.settle()
     time.sleep(4)
-    restarted.ask("clusterer_set_status", cluster_id=1, node_id=members.ROW, status=0)
+    restarted.ask("clusterer_set_status", cluster_id=1, node_id=ROW, status=0)
     wait("the agent names the disabled row", lambda: "has disabled" in (healing_problem(3) or ""))
     leave_and_restart("unheard", 4)
     check("unheard")
 
 
-def a_log_is_saved_again_after_a_full_disk(cluster):
+def test_a_log_is_saved_again_after_a_full_disk(cluster):
     def is_unsaved():
         return any("log is not saved" in spot for spot in get(1, "/v1/findings")["notChecked"])
 
-    started, folder = cluster.begin(settings="heal: on"), Path(cluster.directory, "state1")
+    started, folder = begin(cluster), cluster.directory / "state1"
     started[0].stop()
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m,mode=700", "none", folder], check=True)
     try:
@@ -270,81 +234,74 @@ def a_log_is_saved_again_after_a_full_disk(cluster):
         wait("the log is saved again", lambda: not is_unsaved())
         before = cluster.servers[0].users()
         for agent in started:
-            agent.stop(signal.SIGKILL)
+            agent.kill()
         cluster.restart()
         for node in NODES[1:]:
             shutil.rmtree(f"{cluster.directory}/state{node}")
-        for node in NODES:
-            cluster.agent(node)
+        cluster.start_agents()
         wait("that log alone has all phones", lambda: cluster.servers[0].users() == before, 40)
     finally:
         subprocess.run(["umount", "--lazy", folder], check=True)
 
 
-def an_agent_stops_at_its_limit_and_lists_what_waits(cluster):
-    cluster.begin(settings="heal: on")
+def test_an_agent_stops_at_its_limit_and_lists_what_waits(cluster):
+    begin(cluster)
     users = {f"leaving{number}" for number in range(250)}
     for user in users:
         cluster.servers[0].register(user)
     wait("the servers are equal", lambda: are_equal(cluster))
-    with library.filtered(APART):
+    with filtered(APART):
         time.sleep(3)
         for user in users:
             cluster.servers[0].register(user, expires=0)
-        subprocess.run(["ss", "-K", "dst", address(2), "dport", "5555"], check=True, capture_output=True)
-    address_of_agent = ["--http", f"{address(2)}:5580"]
+        close_connections("dst", address(2), "dport", "5555")
 
     def held():
-        lines = cluster.look("agent", "repairs", "--held", "--json", *address_of_agent).splitlines()
-        return {json.loads(line)["aor"] for line in lines if line.startswith("{")}
+        return {repair["aor"] for repair in cluster.look_at_json("agent", "repairs", "--held", *at(2))}
 
     wait("the held removals are listed", lambda: len(held()) > 100 and held() == users & cluster.servers[1].users(), 60)
-    cluster.look("agent", "resume", *address_of_agent)
+    cluster.look("agent", "resume", *at(2))
     wait("the phones are gone", lambda: not users & cluster.servers[1].users(), 30)
 
 
-def a_member_reads_a_repaired_server_again(cluster):
-    cluster.begin(settings=f"heal: {{readers: [{live.STRANGER}]}}")
-    with library.filtered(APART):
-        subprocess.run(["ss", "-K", "dst", address(2), "dport", "5555"], check=True, capture_output=True)
+def test_a_member_reads_a_repaired_server_again(cluster):
+    cluster.start_with_agents(settings=f"heal: {{readers: [{STRANGER}]}}")
+    with filtered(APART):
+        close_connections("dst", address(2), "dport", "5555")
         time.sleep(3)
         # Each server lacks a phone, whichever becomes the donor.
         for server in cluster.servers[:2]:
             server.register(f"apart{server.node}")
         kinds = "--only", "contact", "--only", "dialog"
-        copy = rounds.Copy(cluster.start("watch", "--json", *kinds, node=live.STRANGER))
+        copy = Copy(cluster.member("watch", "--json", *kinds, node=STRANGER))
         wait("the member has read a server", lambda: copy.read() or copy.reason is None, 60)
         assert sum(str(record).count("('apart") for record in copy.records.values()) == 1, copy.records
     wait("the servers are equal", lambda: are_equal(cluster), 90)
-    with contextlib.suppress(AssertionError):
-        wait("the member has their records", lambda: not copy.fault(cluster.servers) and copy.reason is None, 30)
-    assert not copy.fault(cluster.servers) and copy.reason is None, (copy.fault(cluster.servers), copy.history(0))
+    wait("the member has their records", lambda: not copy.fault(cluster.servers) and copy.reason is None, 30,
+         explain=lambda: (copy.fault(cluster.servers), copy.history(0)))
     assert any("got repaired" in mark for _, mark in copy.marks), copy.history(0)
     # The member needs no agent, although the agents cannot see its traffic.
     wait_for_health(cluster)
 
 
-def a_restarted_server_is_logged_before_it_can_be_asked(cluster):
-    cluster.begin(settings="heal: on")
-    wait("the agents heal", lambda: not any(map(healing_problem, NODES)), 60)
+def test_a_restarted_server_is_logged_before_it_can_be_asked(cluster):
+    begin(cluster)
+    wait_for_healing()
     first, restarted, _ = cluster.servers
-    with library.filtered(CUT + f"ip daddr {address(2)} tcp dport 8888 drop;"):
+    with filtered(CUT + f"ip daddr {address(2)} tcp dport 8888 drop;"):
         restarted.kill()
-        with unittest.mock.patch.object(restarted, "answers", return_value=True):
-            restarted.start(seed=False)
+        restarted.start(seed=False, waits=False)
         time.sleep(8)
         restarted.register("early")
         subprocess.run(["nft", f"flush chain ip live in; table ip live {{ chain in {{ {CUT} }}; }}"], check=True)
         wait("the phone reaches another server inside the cut", lambda: "early" in first.users(), 30)
 
 
-def a_newer_log_is_kept(cluster):
-    started = cluster.begin(settings="heal: on")
-    started[0].stop(signal.SIGKILL)
+def test_a_newer_log_is_kept(cluster):
+    started = begin(cluster)
+    started[0].kill()
     file = Path(cluster.directory, "state1", "agent-1-1.db")
-    with sqlite3.connect(file) as database:
-        database.execute("PRAGMA user_version = 3")
-    database.close()
+    execute(file, "PRAGMA user_version = 3")
     before = file.read_bytes()
     cluster.agent(1)
 
@@ -354,31 +311,32 @@ def a_newer_log_is_kept(cluster):
 
     time.sleep(3)
     wait("the agent heals from a sync, and names the file", is_only_limit, 90)
-    assert "version 3" in members.steps(1)["heal"]["state"] and file.read_bytes() == before
+    assert "version 3" in steps(1)["heal"]["state"] and file.read_bytes() == before
 
 
-def counts_hold_inside_a_cut(cluster):
-    cluster.begin(settings="heal: on")
-    with library.filtered(CUT):
+def test_counts_hold_inside_a_cut(cluster):
+    begin(cluster)
+    with filtered(CUT):
         for node in (1, 2, 2):
             cluster.phones.call(node)
         # Counts that are not repeated end after ten seconds.
         time.sleep(13)
         calls = len(cluster.servers[0].calls())
-        assert [library.size(server) for server in cluster.servers] == [calls] * 3
+        assert [server.profile_size() for server in cluster.servers] == [calls] * 3
     for _ in range(100):
-        assert [library.size(server) for server in cluster.servers] == [calls] * 3, "the return of the link shows"
+        assert [server.profile_size() for server in cluster.servers] == [calls] * 3, "the return of the link shows"
         time.sleep(0.1)
 
 
-def a_missed_takeover_is_told_again(cluster):
-    cluster.begin(settings="heal: on")
+@pytest.mark.quick
+def test_a_missed_takeover_is_told_again(cluster):
+    begin(cluster)
     first, second, _ = cluster.servers
     time.sleep(8)
-    with library.filtered(f"ip saddr {address(2)} tcp dport 5555 drop;"):
-        second.ask("clusterer_shtag_set_active", tag="vip/1")
+    with filtered(f"ip saddr {address(2)} tcp dport 5555 drop;"):
+        second.take_tag()
         time.sleep(0.3)
-        subprocess.run(["ss", "-K", "src", address(2), "dport", "5555"], check=True, capture_output=True)
+        close_connections("src", address(2), "dport", "5555")
     time.sleep(2)
     assert first.has_tag() and second.has_tag(), "the packet was not lost"
     wait("the former owner is a backup", lambda: not first.has_tag(), 40)
@@ -386,22 +344,15 @@ def a_missed_takeover_is_told_again(cluster):
     assert second.has_tag() and released == ["vip"], repairs(1)
 
 
-def gateways_follow_the_node_that_probes(cluster):
-    modules, file = ("dispatcher", "load_balancer", "drouting"), f"{cluster.directory}/gateways.db"
-    Path(file).unlink(missing_ok=True)
-    with sqlite3.connect(file) as database:
-        for name in ("standard", *modules):
-            database.executescript(Path(cluster.servers[0].checkout, f"scripts/sqlite/{name}-create.sql").read_text())
-        database.executescript("""
-            INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101'), (1, 'sip:127.0.34.102');
-            INSERT INTO load_balancer (group_id, dst_uri, resources) VALUES (1, 'sip:127.0.34.101', 'calls=9');
-            INSERT INTO dr_gateways (gwid, type, address) VALUES ('g', 0, '127.0.34.101');
-            INSERT INTO dr_carriers (carrierid, gwlist) VALUES ('c', 'g');""")
-    database.close()
-    lines = 'loadmodule "db_sqlite.so"\n' + "".join(
-        f'loadmodule "{name}.so"\nmodparam("{name}", "db_url", "sqlite://{file}")\n'
-        f'modparam("{name}", "cluster_id", 1)\nmodparam("{name}", "cluster_sharing_tag", "vip")\n' for name in modules)
-    cluster.begin(lambda text: text.replace("route {", lines + "route {", 1), settings="heal: on")
+def test_gateways_follow_the_node_that_probes(cluster):
+    names = ("dispatcher", "load_balancer", "drouting")
+    file = cluster.servers[0].create_database(cluster.file(), names, """
+        INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101'), (1, 'sip:127.0.34.102');
+        INSERT INTO load_balancer (group_id, dst_uri, resources) VALUES (1, 'sip:127.0.34.101', 'calls=9');
+        INSERT INTO dr_gateways (gwid, type, address) VALUES ('g', 0, '127.0.34.101');
+        INSERT INTO dr_carriers (carrierid, gwlist) VALUES ('c', 'g');""")
+    begin(cluster, modules("db_sqlite", *names),
+          *(parameters(name, db_url=f"sqlite://{file}", cluster_id=1, cluster_sharing_tag="vip") for name in names))
     first, second, _ = cluster.servers
 
     def states(server):
@@ -409,7 +360,7 @@ def gateways_follow_the_node_that_probes(cluster):
             [server.ask(name) for name in ("ds_list", "lb_list", "dr_gw_status", "dr_carrier_status")]))
 
     before = states(second)
-    with library.filtered(CUT):
+    with filtered(CUT):
         time.sleep(3)
         for is_on in (0, 1):
             for number, state in ((101, "i"), (102, "p")):
@@ -423,17 +374,17 @@ def gateways_follow_the_node_that_probes(cluster):
             wait("server 2 follows", lambda: states(second) == states(first), 10)
 
 
-def a_large_server_completes_its_sync(cluster):
+def test_a_large_server_completes_its_sync(cluster):
     count = 100_000
-    cluster.begin(settings="heal: on")
+    begin(cluster)
     for server in cluster.servers:
-        cluster.send_phones(server, "many{n}", count)
+        cluster.fill(server, "many{n}", count)
     wait("the agent has read its server", lambda: get(3, "/v1/repairs?limit=1")["entries"] > count, 120)
     restarted = cluster.servers[2]
     restarted.kill()
     restarted.start(seed=False)
     # The agent must not request a list meanwhile: that would block the interface, which its repair needs.
-    with library.capture(cluster, f"dst host {address(3)} and tcp dst port 8888") as file:
+    with cluster.capture(f"dst host {address(3)} and tcp dst port 8888") as file:
         time.sleep(25)
     methods = set(re.findall(rb'"method":"([^"]*)"', Path(file).read_bytes()))
     assert methods and not methods & {b"ul_dump", b"usrloc:dump"}, methods
@@ -441,29 +392,26 @@ def a_large_server_completes_its_sync(cluster):
     wait("it has all phones", lambda: restarted.contact_count() >= count, 30)
 
 
-def a_server_whose_first_update_is_lost_finds_a_donor(cluster):
-    def without_counts(text):
-        return re.sub(r'.*"(profile|pipe)_replication_cluster".*', "", text.replace("/b", ""))
-
+def test_a_server_whose_first_update_is_lost_finds_a_donor(cluster):
     # Peers that notice the restart send their states unasked. Without counts, only a PING can reveal it.
-    cluster.begin(edit=without_counts, settings="heal: on")
+    begin(cluster, WITHOUT_COUNTS)
     restarted = cluster.servers[2]
     for _ in range(8):
-        library.restart_with(cluster, restarted, LOSSY_SEND)
+        cluster.restart_with(restarted, LOSSY_SEND)
         wait("the server is synced", restarted.is_synced, 60)
         if any(repair["kind"] == "sync" and repair["reason"] == "outdated" for repair in repairs(3)):
             return
     assert cluster.release >= "4", "the server has always found a donor by itself"
 
 
-def a_stuck_link_is_freed(cluster):
+def test_a_stuck_link_is_freed(cluster):
     def links():
         return [restarted.link(node) for node in (1, 2)]
 
-    cluster.begin(settings="heal: on")
+    begin(cluster)
     restarted = cluster.servers[2]
     for _ in range(5):
-        library.restart_with(cluster, restarted, SLOW_SEND)
+        cluster.restart_with(restarted, SLOW_SEND)
         time.sleep(4)
         wait("the links come up", lambda: links() == ["Up", "Up"], 40)
         wait("the server is synced", restarted.is_synced, 30)
@@ -473,19 +421,19 @@ def a_stuck_link_is_freed(cluster):
     assert cluster.release >= "4", "no link has stuck"
 
 
-def an_agent_regains_a_link_that_its_server_drops_in_silence(cluster):
+def test_an_agent_regains_a_link_that_its_server_drops_in_silence(cluster):
     def is_linked():
-        return restarted.link(members.ROW) == "Up" and not any(map(healing_problem, NODES))
+        return restarted.link(ROW) == "Up" and not any(map(healing_problem, NODES))
 
-    cluster.begin(settings="heal: on")
+    begin(cluster)
     restarted, others = cluster.servers[2], cluster.servers[:2]
-    library.restart_with(cluster, restarted, SLOW_RETRY)
+    cluster.restart_with(restarted, SLOW_RETRY)
     wait("the server is synced", restarted.is_synced, 60)
     for number in range(2):
         time.sleep(7)
         wait("the agent has a link", is_linked, 40)
-        with library.filtered(CUT):
-            restarted.restart_links([members.ROW])
+        with filtered(CUT):
+            restarted.restart_links([ROW])
             # The link has come up and has gone again, so the server tells no one of this phone.
             time.sleep(2)
             restarted.register(user := f"unheard{number}")
@@ -493,16 +441,15 @@ def an_agent_regains_a_link_that_its_server_drops_in_silence(cluster):
     wait("the agent has a link", is_linked, 40)
 
 
-def a_closed_connection_of_the_agent_is_no_gap(cluster):
+def test_a_closed_connection_of_the_agent_is_no_gap(cluster):
     def is_carried(user):
         return user in cluster.servers[0].users() and not any(map(healing_problem, NODES))
 
-    cluster.begin(settings="heal: on")
-    with library.filtered(CUT):
+    begin(cluster)
+    with filtered(CUT):
         for number in range(20):
             # An overloaded 4.0 does this (TR-9). The other connections from this address have no port of that server.
-            closed = subprocess.run(["ss", "-KHtn", "src", "127.0.0.1", "dst", f"{address(1)}:5555"],
-                                    capture_output=True, text=True, check=True).stdout
+            closed = close_connections("src", "127.0.0.1", "dst", f"{address(1)}:5555")
             assert closed, "the agent has no connection to its server"
             cluster.servers[1].register(f"carried{number}")
             for _ in range(10):
@@ -511,47 +458,38 @@ def a_closed_connection_of_the_agent_is_no_gap(cluster):
             wait("the change is carried", lambda user=f"carried{number}": is_carried(user), 5)
 
 
-def a_sync_from_two_donors_ends(cluster):
-    def text(word):
-        return struct.pack("<H", len(word)) + word.encode()
-
+def test_a_sync_from_two_donors_ends(cluster):
     def send(donor, kind, fields):
-        body = struct.pack("<H", 3) + text("clusterer-extra") + struct.pack("<i", kind) + text(live.CAPABILITY) + fields
-        body += struct.pack("<3i", 1, donor, 3)
-        with socket.create_connection((address(3), 5555), source_address=(address(donor), 0)) as connection:
-            connection.sendall(b"P4CK" + struct.pack("<i", len(body) + 8) + body)
-            time.sleep(0.1)
+        body = counted("clusterer-extra") + struct.pack("<i", kind) + counted(CAPABILITY) + fields
+        forge(donor, 3, 3, body + struct.pack("<3i", 1, donor, 3), 0.1)
 
-    cluster.start_servers(lambda text, _: text)
-    cluster.settings = "heal: on"
-    for node in (1, 2):
-        cluster.agent(node)
-    with unittest.mock.patch.object(live.Tool, "path", cluster.capturing_tool):
-        cluster.agent(3)
+    cluster.start()
+    cluster.start_agents("heal: on", (1, 2))
+    cluster.may_capture = True
+    cluster.agent(3)
     wait("the agents heal", lambda: is_healing(3), 60)
     *donors, asker = cluster.servers
     # Real donors overlap only by chance, so this test answers for them.
     for donor in donors:
         os.killpg(donor.process.pid, signal.SIGSTOP)
     asker.ask("ul_cluster_sync")
-    record = struct.pack("<i", 0) + text("location") + text("alice") + struct.pack("<2i", 1, 1)
+    record = struct.pack("<i", 0) + counted("location") + counted("alice") + struct.pack("<2i", 1, 1)
     for node in (1, 2):
         send(node, 11, struct.pack("<3i", 3, len(record), 101010101) + record)
     for node in (1, 2):
         send(node, 12, struct.pack("<i", 1))
     assert not asker.is_synced(), "the server has ended the sync by itself"
     wait("the sync ends before the server's timeout", asker.is_synced, 6)
-    cluster.kill()
 
 
-def repair_serves_a_cluster_without_agents(cluster):
-    for agent in cluster.begin():
+def test_repair_serves_a_cluster_without_agents(cluster):
+    for agent in cluster.start_with_agents():
         agent.stop()
     first, second, _ = cluster.servers
     first.register("left")
     time.sleep(2)
     began = int(time.time())
-    with library.filtered(CUT):
+    with filtered(CUT):
         time.sleep(2)
         second.cseq += first.cseq
         second.register("left", expires=0)
@@ -560,8 +498,8 @@ def repair_serves_a_cluster_without_agents(cluster):
         of_backup = cluster.phones.call(2)
         time.sleep(2)
     cluster.settle()
-    command = ["repair", "--id", str(live.MEMBER)]
-    command += [word for node in NODES for word in ("--mi", f"http://{address(node)}:8888/mi")]
+    command = ["repair", "--id", str(MEMBER)]
+    command += [word for node in NODES for word in ("--mi", interface(node))]
     assert "--id 1 is a server" in cluster.look("repair", "--id", "1", *command[3:], status=2)
     plan = cluster.look(*command, status=3)
     assert "new-or-removed" in plan, plan
@@ -575,22 +513,3 @@ def repair_serves_a_cluster_without_agents(cluster):
     cluster.phones.request(*of_backup)
     wait("the servers are equal", lambda: are_equal(cluster), 5)
     assert "left" not in first.users() and "new" in first.users(), plan
-
-
-if __name__ == "__main__":
-    if os.geteuid() != 0:
-        print("healing skipped: cutting links needs root")
-    else:
-        sys.exit(live.main(members.Cluster, [
-            agents_carry_changes_and_leave_a_healthy_server_alone, a_report_writes_nothing,
-            phones_of_a_cut_heal_after_a_suspended_agent_resumes,
-            all_hosts_restart_and_lose_nothing, a_restarted_server_is_logged_before_it_can_be_asked,
-            only_contacts_return_unless_the_cluster_is_to_start_empty, the_operator_settles_what_no_log_explains,
-            phones_that_leave_without_a_log_before_a_restart_stay_away,
-            a_log_is_saved_again_after_a_full_disk, an_agent_stops_at_its_limit_and_lists_what_waits,
-            a_member_reads_a_repaired_server_again, a_newer_log_is_kept, counts_hold_inside_a_cut,
-            a_missed_takeover_is_told_again, gateways_follow_the_node_that_probes, a_large_server_completes_its_sync,
-            a_server_whose_first_update_is_lost_finds_a_donor,
-            a_stuck_link_is_freed, an_agent_regains_a_link_that_its_server_drops_in_silence,
-            a_closed_connection_of_the_agent_is_no_gap, a_sync_from_two_donors_ends,
-            repair_serves_a_cluster_without_agents]))

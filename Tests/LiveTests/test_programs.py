@@ -1,95 +1,65 @@
-#!/usr/bin/env python3
-"""Tests programs that connect to agents, and the three examples of that kind. Run it as bindings.py, and as root.
-
-The servers need the modules of healing.py, and cachedb_local. EXAMPLES names the folder of the built Swift examples.
-"""
+"""Tests programs that connect to agents, and the three examples of that kind."""
 
 import collections
 import concurrent.futures
 import contextlib
-import importlib.util
 import json
 import os
 import random
 import re
 import signal
 import socket
-import sqlite3
 import subprocess
-import sys
 import threading
 import time
-import unittest.mock
-from pathlib import Path
 
-import library
-import live
-import members
-import publishing
-from agents import NODES, get, wait_for_health
-from live import Tool, address, wait
-from publishing import is_reachable
+import pytest
+from harness import ROOT
+from harness.agents import get, wait_for_health
+from harness.cluster import MEMBERS
+from harness.configuration import WITHOUT_MEMBER, modules, parameters
+from harness.network import NODES, address
+from harness.programs import accepted_contacts, example, join, needs_package, opensips_bin, wrongly_stored
+from harness.waiting import happens, holds, wait
 
-ROOT = Path(__file__).parents[2]
+pytestmark = pytest.mark.cluster(**MEMBERS)
 AGENTS = ",".join(address(node) for node in NODES)
 PUBLISH = "programs: {publish: true, leases: [{name: billing, nodes: [1, 2, 3]}]}"
 
 
-class Program(Tool):
-    def __init__(self, cluster, *command):
-        self.name, self.lines = str(command), []
-        self.process = subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, text=True)
-        threading.Thread(target=lambda: self.lines.extend(map(str.strip, self.process.stdout)), daemon=True).start()
-        cluster.tools.append(self)
-
-
-def example(cluster, name, *arguments):
-    return Program(cluster, sys.executable, ROOT / "Bindings/examples" / name, *arguments)
-
-
-@contextlib.contextmanager
-def capturing(cluster):
-    """On one machine, each agent would also capture the members of the others, and take them for a faulty node."""
-
+def wait_for_capturing_agents(_):
+    """On one machine, each agent also captures the members of the others, and takes them for a faulty node."""
     def is_ready(node):
         with contextlib.suppress(OSError):
             state = get(node, "/v1/cluster?kinds=dialog")
             return state["current"] and [server["state"] for server in state["servers"]].count("up") == 3
 
-    def wait_for_agents(cluster):
-        wait("the agents are ready", lambda: all(map(is_ready, NODES)), 60)
-
-    with unittest.mock.patch.object(Tool, "path", cluster.capturing_tool):
-        with unittest.mock.patch.object(members, "wait_for_health", wait_for_agents):
-            yield
+    wait("the agents are ready", lambda: all(map(is_ready, NODES)), 60)
 
 
-def logs(cluster):
-    """Returns a function that gives what the servers log from now on."""
-    starts = [(server.log.name, os.path.getsize(server.log.name)) for server in cluster.servers]
-    return lambda: "".join(Path(name).read_bytes()[start:].decode(errors="replace") for name, start in starts)
+def billed(ledger):
+    return [entry for entry in map(json.loads, ledger.read_text().split("\n")[:-1]) if "call" in entry]
 
 
-def without_member(text):
-    """Servers log errors about a listed node that does not run."""
-    return re.sub(rf"(?m)^.*neighbor_node_info.*node_id={live.MEMBER},.*$", "", text)
-
-
-def keep_users_reachable(cluster, settings):
+@needs_package
+@pytest.mark.parametrize("settings, wait_until_ready", [
+    pytest.param(PUBLISH, wait_for_health, id="alone"),
+    pytest.param(f"{PUBLISH}\nheal: on", wait_for_capturing_agents, id="beside_healing_and_capture",
+                 marks=pytest.mark.cluster(may_capture=True))])
+def test_a_gateway_keeps_its_users_reachable(cluster, settings, wait_until_ready):
     # An agent has half a lifetime for its restart, also on a busy machine.
     lifetime, users = 30, [f"web{number}" for number in range(5)]
 
-    def holds(seconds, servers):
-        end = time.monotonic() + seconds
-        while time.monotonic() < end:
-            lost = [(server.node, user) for server in servers for user in users if not is_reachable(server, user)]
-            assert not lost, f"these are out of reach: {lost}"
-            time.sleep(0.5)
+    def last(seconds, servers):
+        def lost():
+            return [(server.node, user) for server in servers for user in users if not server.is_reachable(user)]
+
+        holds(seconds, "all users are in reach", lambda: not lost(), 0.5, explain=lost)
 
     def wait_for_return():
-        wait("they return", lambda: all(is_reachable(s, user) for s in cluster.servers for user in users), 40)
+        wait("they return", lambda: all(s.is_reachable(user) for s in cluster.servers for user in users), 40)
 
-    started = cluster.begin(without_member, settings=settings)
+    started = cluster.start_with_agents(WITHOUT_MEMBER, settings=settings, wait_until_ready=wait_until_ready)
     gateway = example(cluster, "gateway.py", 0, "sip:192.0.2.7:5060", lifetime, AGENTS)
     port = int(wait("the gateway listens", lambda: gateway.lines)[0].split()[-1])
     browsers, start = [socket.create_connection(("127.0.0.1", port), 30) for _ in users], time.monotonic()
@@ -97,57 +67,42 @@ def keep_users_reachable(cluster, settings):
         browser.sendall(f"sip:{user}@test\n".encode())
         assert (answer := browser.recv(999)).startswith(b"registered"), answer
     wait_for_return()
-    log = logs(cluster)
-    holds(lifetime * 1.5, cluster.servers)
+    log = cluster.follow_logs()
+    last(lifetime * 1.5, cluster.servers)
     assert not re.search("(?i)sync request|error", log()), log()
     assert get(2, "/v1/contacts/web0")["contacts"][0]["nodes"] == list(NODES)
     for server in cluster.servers:
         server.kill()
-        holds(lifetime * 0.8, cluster.running())
+        last(lifetime * 0.8, cluster.running())
         server.start(seed=False)
         cluster.settle()
         wait_for_return()
-    started[0].stop(signal.SIGKILL)
-    holds(3, cluster.servers)
+    started[0].kill()
+    last(3, cluster.servers)
     cluster.agent(1)
-    holds(lifetime * 1.2, cluster.servers)
-    for server in cluster.servers:
-        server.kill()
-    for server in cluster.servers:
-        server.start()
+    last(lifetime * 1.2, cluster.servers)
+    cluster.restart()
     wait_for_return()
     cluster.settle()
-    holds(max(lifetime * 1.2, start + 10 * lifetime - time.monotonic()), cluster.servers)
+    last(max(lifetime * 1.2, start + 10 * lifetime - time.monotonic()), cluster.servers)
     browsers.pop().close()
-    wait("a user leaves", lambda: not any(is_reachable(server, users[-1]) for server in cluster.servers), 5)
+    wait("a user leaves", lambda: not any(server.is_reachable(users[-1]) for server in cluster.servers), 5)
     assert gateway.stop() == 0
-    wait("all leave", lambda: not any(is_reachable(s, user) for s in cluster.servers for user in users), 3)
+    wait("all leave", lambda: not any(s.is_reachable(user) for s in cluster.servers for user in users), 3)
     for browser in browsers:
         browser.close()
-    members.wait_for_health(cluster)
+    wait_until_ready(cluster)
     time.sleep(5)
-    assert not any(is_reachable(server, user) for server in cluster.servers for user in users), "a user has returned"
+    assert not any(server.is_reachable(user) for server in cluster.servers for user in users), "a user has returned"
 
 
-def a_gateway_keeps_its_users_reachable(cluster):
-    keep_users_reachable(cluster, PUBLISH)
-
-
-def a_gateway_works_beside_healing_and_capture(cluster):
-    with capturing(cluster):
-        keep_users_reachable(cluster, f"{PUBLISH}\nheal: on")
-
-
-def a_billing_monitor_has_each_call_once(cluster):
+@needs_package
+def test_a_billing_monitor_has_each_call_once(cluster):
     def monitor():
         return example(cluster, "billing.py", ledger, AGENTS)
 
-    def billed():
-        entries = map(json.loads, ledger.read_text().split("\n")[:-1])
-        return [entry for entry in entries if "call" in entry]
-
-    cluster.begin()
-    ledger = Path(cluster.directory, f"calls{time.monotonic_ns()}")
+    cluster.start_with_agents()
+    ledger = cluster.directory / "calls"
     program, dice, running, lengths = monitor(), random.Random(1), collections.deque(), {}
     wait("the monitor is current", lambda: "current" in program.lines, 30)
     for number in range(2000 + 60):
@@ -158,18 +113,20 @@ def a_billing_monitor_has_each_call_once(cluster):
             lengths[bye[2]] = time.monotonic() - start
             cluster.phones.request(*bye)
         if number % 400 == 200:
-            program.stop(signal.SIGKILL)
+            program.kill()
         if number % 400 == 320:
             program = monitor()
         time.sleep(0.02)
-    wait("all calls are billed", lambda: len(billed()) >= 2000, 20)
-    assert sorted(entry["call"] for entry in billed()) == sorted(lengths)
-    errors = [abs(entry["seconds"] - lengths[entry["call"]]) for entry in billed()]
-    assert max(errors) <= 1 and all(entry["exact"] for entry in billed()), sorted(errors)[-10:]
+    wait("all calls are billed", lambda: len(billed(ledger)) >= 2000, 20)
+    assert sorted(entry["call"] for entry in billed(ledger)) == sorted(lengths)
+    errors = [abs(entry["seconds"] - lengths[entry["call"]]) for entry in billed(ledger)]
+    assert max(errors) <= 1 and all(entry["exact"] for entry in billed(ledger)), sorted(errors)[-10:]
     print(f"    the largest error of a duration is {max(errors):.2f} s")
 
 
-def a_billing_monitor_outlasts_its_agent_and_its_server(cluster):
+@needs_package
+@pytest.mark.cluster(may_capture=True)
+def test_a_billing_monitor_outlasts_its_agent_and_its_server(cluster):
     def calls(count, nodes):
         for number in range(count):
             bye = cluster.phones.call(nodes[number % len(nodes)])
@@ -177,34 +134,30 @@ def a_billing_monitor_outlasts_its_agent_and_its_server(cluster):
             cluster.phones.request(*bye)
             made.append(bye[2])
 
-    def billed():
-        return [entry["call"] for entry in map(json.loads, ledger.read_text().split("\n")[:-1]) if "call" in entry]
-
-    with capturing(cluster):
-        started, ledger, made = cluster.begin(), Path(cluster.directory, f"calls{time.monotonic_ns()}"), []
-        program = example(cluster, "billing.py", ledger, AGENTS)
-        wait("the monitor is current", lambda: "current" in program.lines, 30)
-        calls(30, NODES)
-        started[0].process.send_signal(signal.SIGSTOP)
-        calls(80, NODES)
-        started[0].stop(signal.SIGKILL)
-        cluster.agent(1)
-        calls(100, NODES)
-        cluster.servers[1].kill()
-        calls(80, [1, 3])
-        program.stop(signal.SIGKILL)
-        started[2].stop(signal.SIGKILL)
-        calls(20, [1, 3])
-        example(cluster, "billing.py", ledger, AGENTS)
-        with contextlib.suppress(AssertionError):
-            wait("all calls are billed", lambda: len(billed()) >= len(made), 30)
-        assert sorted(billed()) == sorted(made), (set(made) ^ set(billed()), len(billed()))
+    started = cluster.start_with_agents(wait_until_ready=wait_for_capturing_agents)
+    ledger, made = cluster.directory / "calls", []
+    program = example(cluster, "billing.py", ledger, AGENTS)
+    wait("the monitor is current", lambda: "current" in program.lines, 30)
+    calls(30, NODES)
+    started[0].send_signal(signal.SIGSTOP)
+    calls(80, NODES)
+    started[0].kill()
+    cluster.agent(1)
+    calls(100, NODES)
+    cluster.servers[1].kill()
+    calls(80, [1, 3])
+    program.kill()
+    started[2].kill()
+    calls(20, [1, 3])
+    example(cluster, "billing.py", ledger, AGENTS)
+    happens(lambda: len(billed(ledger)) >= len(made), 30)
+    assert sorted(entry["call"] for entry in billed(ledger)) == sorted(made)
 
 
-def the_presence_board_follows_a_phone(cluster):
-    cluster.begin()
+def test_the_presence_board_follows_a_phone(cluster):
+    cluster.start_with_agents()
     user = f"sip:ann@{address(100)}"
-    board = Program(cluster, library.EXAMPLES / "presence-board", "--agents", AGENTS, user)
+    board = example(cluster, "presence-board", "--agents", AGENTS, user)
     wait("the board is current", lambda: board.lines, 30)
     cluster.phones.register(1, "ann")
     time.sleep(1)
@@ -219,7 +172,8 @@ def the_presence_board_follows_a_phone(cluster):
     assert board.lines == [f"{user} {state}" for state in "offline online busy online offline".split()], board.lines
 
 
-def programs_come_and_go_unnoticed(cluster):
+@needs_package
+def test_programs_come_and_go_unnoticed(cluster):
     def visit(number):
         for _ in range(100):
             with opensips_bin.connect(address(1 + number % 3)) as program:
@@ -228,10 +182,10 @@ def programs_come_and_go_unnoticed(cluster):
                 while changes.next(timeout=60).change != "current":
                     pass
 
-    cluster.begin(without_member)
+    cluster.start_with_agents(WITHOUT_MEMBER)
     cluster.servers[0].register("stays")
     time.sleep(1)
-    log = logs(cluster)
+    log = cluster.follow_logs()
     with concurrent.futures.ThreadPoolExecutor(20) as pool:
         list(pool.map(visit, range(20)))
     assert not re.search("(?i)sync|error", log()), log()
@@ -249,7 +203,8 @@ def programs_come_and_go_unnoticed(cluster):
                 assert changes.next(timeout=2).record
 
 
-def publishing_is_closed_unless_permitted(cluster):
+@needs_package
+def test_publishing_is_closed_unless_permitted(cluster):
     def refusal(work):
         try:
             work()
@@ -257,14 +212,14 @@ def publishing_is_closed_unless_permitted(cluster):
             return f"{type(error).__name__}: {error}"
 
     bob = opensips_bin.Contact("sip:bob@test", "sip:b@192.0.2.1", 600)
-    started = cluster.begin()
+    started = cluster.start_with_agents()
     with opensips_bin.connect(AGENTS) as program:
         for work in (lambda: program.publish(bob), lambda: program.send("a", to=1)):
             assert re.match("RefusedError.*publish: true", refusal(work))
         assert "no lease 'billing'" in refusal(lambda: program.lease("billing"))
     assert "bob" not in cluster.servers[0].users()
     started[0].stop()
-    Path(cluster.directory, "token").write_text(token := os.urandom(16).hex())
+    (cluster.directory / "token").write_text(token := os.urandom(16).hex())
     cluster.settings = PUBLISH
     cluster.agent(1).stop()
     config = f"{cluster.directory}/agent1.yaml"
@@ -277,14 +232,11 @@ def publishing_is_closed_unless_permitted(cluster):
         assert re.match("NotConfirmedError.*node 2 lets no program publish", answer), answer
 
 
-def generated_contacts_harm_no_server(cluster):
-    cluster.begin(settings=f"{PUBLISH}\nheal: on")
-    dice, accepted = random.Random(publishing.SEED), []
+@needs_package
+def test_generated_contacts_harm_no_server(cluster):
+    cluster.start_with_agents(settings=f"{PUBLISH}\nheal: on")
     with opensips_bin.connect(AGENTS) as program:
-        for number in range(3000):
-            with contextlib.suppress(opensips_bin.RefusedError):
-                program.check(one := publishing.contact(dice, f"generated{number}"))
-                accepted.append(one)
+        accepted = accepted_contacts(program, 3000)
         assert 1000 < len(accepted) < 2500, f"{len(accepted)} are accepted"
         program.publish(accepted)
         program.set_profile("tenant", value="shop", count=3)
@@ -293,18 +245,17 @@ def generated_contacts_harm_no_server(cluster):
             time.sleep(2)
             assert program.profile_size("tenant", value="shop") == 7
         for server in cluster.servers:
-            stored = publishing.listed(server)
-            assert all(stored.get(one.aor) == [(one.uri, one.path, one.received)] for one in accepted), server.node
+            assert not wrongly_stored(server, accepted), server.node
         for size in (7, 3):
-            wait(f"all count {size}", lambda size=size: all(
-                s.ask("profile_get_size", profile="tenant/b", value="shop")["Profile"]["count"] == size
-                for s in cluster.servers), 15)
+            wait(f"all count {size}",
+                 lambda size=size: all(s.profile_size("shop") == size for s in cluster.servers), 15)
     wait_for_health(cluster)
 
 
-def a_member_learns_that_it_misses_published_phones(cluster):
-    cluster.begin(settings=PUBLISH)
-    with publishing.join() as member, opensips_bin.connect(AGENTS) as program:
+@needs_package
+def test_a_member_learns_that_it_misses_published_phones(cluster):
+    cluster.start_with_agents(settings=PUBLISH)
+    with join() as member, opensips_bin.connect(AGENTS) as program:
         member.contacts("bob")
         time.sleep(3)
         program.publish([opensips_bin.Contact(user, "sip:b@192.0.2.1", 600) for user in ("bob", "carol")])
@@ -312,12 +263,14 @@ def a_member_learns_that_it_misses_published_phones(cluster):
         assert not member.status("contact").current or member.contacts("bob") and member.contacts("carol")
 
 
-def agents_see_a_phone_that_returns(cluster):
+@needs_package
+@pytest.mark.quick
+def test_agents_see_a_phone_that_returns(cluster):
     def holders():
         return [[contact["nodes"] for contact in get(node, "/v1/contacts?q=bob")["contacts"]] for node in NODES]
 
     bob = opensips_bin.Contact("bob", "sip:b@192.0.2.1", 600)
-    cluster.begin(settings=PUBLISH)
+    cluster.start_with_agents(settings=PUBLISH)
     with opensips_bin.connect(address(1)) as first, opensips_bin.connect(address(2)) as second:
         for program in (first, first, second):
             program.publish(bob)
@@ -326,8 +279,9 @@ def agents_see_a_phone_that_returns(cluster):
             wait("no agent sees it", lambda: holders() == [[]] * 3, 5)
 
 
-def the_guide_uses_curl(cluster):
-    cluster.begin(settings=PUBLISH)
+@pytest.mark.quick
+def test_the_guide_uses_curl(cluster):
+    cluster.start_with_agents(settings=PUBLISH)
     commands = re.findall(r"(?m)^    (curl (?:.*\\\n)*.*)", (ROOT / "Guides/api-for-programs.md").read_text())
     assert len(commands) > 2
     for command in commands:
@@ -338,22 +292,18 @@ def the_guide_uses_curl(cluster):
 
 
 def with_signals(cluster):
-    file = f"{cluster.directory}/signals.db"
-    Path(file).unlink(missing_ok=True)
-    with contextlib.closing(sqlite3.connect(file)) as database:
-        for name in ("standard", "dispatcher"):
-            database.executescript(Path(cluster.servers[0].checkout, f"scripts/sqlite/{name}-create.sql").read_text())
-        database.executescript("INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101');")
-    lines = f"""loadmodule "db_sqlite.so"\nloadmodule "dispatcher.so"\nloadmodule "cachedb_local.so"
-        modparam("dispatcher", "db_url", "sqlite://{file}")\nmodparam("dispatcher", "cluster_id", 1)
-        modparam("cachedb_local", "cluster_id", 1)\nmodparam("cachedb_local", "cache_collections", "default/r")
-        event_route[E_CLUSTERER_REQ_RECEIVED] {{
+    row = "INSERT INTO dispatcher (setid, destination) VALUES (1, 'sip:127.0.34.101');"
+    file = cluster.servers[0].create_database(cluster.file(), ["dispatcher"], row)
+    return "".join([
+        modules("db_sqlite", "dispatcher", "cachedb_local"),
+        parameters("dispatcher", db_url=f"sqlite://{file}", cluster_id=1),
+        parameters("cachedb_local", cluster_id=1, cache_collections="default/r"), """
+        event_route[E_CLUSTERER_REQ_RECEIVED] {
           if ($param(msg) == "ask") cluster_send_req(1, $param(src_id), "who", $var(tag));
           else cluster_send_rpl(1, $param(src_id), "reply to $param(msg)", $param(tag));
-        }}
-        event_route[E_CLUSTERER_RPL_RECEIVED] {{ cache_store("local", "answer", "$param(msg)"); }}
-        """
-    return lambda text: text.replace("route {", lines + "route {", 1)
+        }
+        event_route[E_CLUSTERER_RPL_RECEIVED] { cache_store("local", "answer", "$param(msg)"); }
+        """])
 
 
 def follow_signals(cluster, program):
@@ -388,9 +338,10 @@ def follow_signals(cluster, program):
     assert [(s.id, s.state, "vip" in s.tags) for s in status.servers] == [(n, "up", n == 1) for n in NODES], status
 
 
-def programs_get_signals_and_the_status(cluster):
-    cluster.begin(with_signals(cluster), settings=PUBLISH)
-    with publishing.join() as program:
+@needs_package
+def test_programs_get_signals_and_the_status(cluster):
+    cluster.start_with_agents(with_signals(cluster), settings=PUBLISH)
+    with join() as program:
         follow_signals(cluster, program)
     wait_for_health(cluster)
     with opensips_bin.connect(AGENTS) as program:
@@ -401,15 +352,16 @@ def programs_get_signals_and_the_status(cluster):
         wait("another agent is current", lambda: program.status().current, 30)
 
 
-def programs_outlast_dead_servers(cluster):
+@needs_package
+def test_programs_outlast_dead_servers(cluster):
     def until(test):
         while not test(changes.next(timeout=60)):
             pass
 
-    started = cluster.begin(settings=PUBLISH)
+    started = cluster.start_with_agents(settings=PUBLISH)
     with opensips_bin.connect(AGENTS) as program, opensips_bin.connect(address(3)) as holder:
         holder.hold(opensips_bin.Contact("sip:held@test", "sip:h@192.0.2.1", 600))
-        started[2].stop(signal.SIGKILL)
+        started[2].kill()
         cluster.agent(3)
         wait_for_health(cluster)
         assert [user for user in cluster.servers[1].users() if user.startswith("held")] == ["held"]
@@ -428,7 +380,8 @@ def programs_outlast_dead_servers(cluster):
         assert mark.signal == "current", mark
 
 
-def a_lease_has_one_holder(cluster):
+@needs_package
+def test_a_lease_has_one_holder(cluster):
     def work(node):
         with opensips_bin.connect(address(node), timeout=5) as program:
             while not ended.is_set():
@@ -440,7 +393,7 @@ def a_lease_has_one_holder(cluster):
                         time.sleep(0.05)
 
     settings = f"{PUBLISH}\ntags: [{{name: vip, preference: [1, 2]}}]\nfailover: {{witnesses: [3]}}"
-    started, steps, ended = cluster.begin(settings=settings), [], threading.Event()
+    started, steps, ended = cluster.start_with_agents(settings=settings), [], threading.Event()
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         workers = [pool.submit(work, node) for node in (1, *NODES)]
         try:
@@ -459,28 +412,3 @@ def a_lease_has_one_holder(cluster):
     with opensips_bin.connect(address(1)) as one, opensips_bin.connect(address(3)) as other:
         one.share("blocked/é", "1", lifetime=60)
         wait("the value arrives", lambda: other.shared_value("blocked/é") == "1", 5)
-
-
-if __name__ == "__main__":
-    if importlib.util.find_spec("opensips_bin") and os.geteuid() == 0:
-        import opensips_bin
-
-        publishing.opensips_bin = opensips_bin
-        scenarios = [
-            a_gateway_keeps_its_users_reachable,
-            a_gateway_works_beside_healing_and_capture,
-            a_billing_monitor_has_each_call_once,
-            a_billing_monitor_outlasts_its_agent_and_its_server,
-            the_presence_board_follows_a_phone,
-            programs_come_and_go_unnoticed,
-            publishing_is_closed_unless_permitted,
-            generated_contacts_harm_no_server,
-            a_member_learns_that_it_misses_published_phones,
-            agents_see_a_phone_that_returns,
-            the_guide_uses_curl,
-            programs_get_signals_and_the_status,
-            programs_outlast_dead_servers,
-            a_lease_has_one_holder,
-        ]
-        sys.exit(live.main(members.Cluster, scenarios))
-    print("tests of programs skipped: they need the Python package, and root")

@@ -1,95 +1,25 @@
-#!/usr/bin/env python3
 """Puts a member and an observer through random faults of three servers with default timers. Servers may stay dead.
 
 A copy must never be current while it is wrong, and must be current soon after a fault. ROUNDS is the number of faults
-(100), and WITHIN the time for the recovery in seconds (5). The arguments are those of busy.py.
-Run it as root, with nft.
+(100), and WITHIN the time for the recovery in seconds (5).
 """
 
 import collections
-import contextlib
-import json
 import os
 import random
-import signal
-import sys
 import time
 
-import busy
-import library
-import live
-from live import MEMBER, address, url, wait
-from phones import Phones
+import pytest
+from harness.changes import SEEDS, Copy
+from harness.cluster import OBSERVERS, named
+from harness.faults import RESET, SUBNET, filtered
+from harness.network import MEMBER, NODES, address
+from harness.waiting import wait
 
+pytestmark = [pytest.mark.long, pytest.mark.cluster(**OBSERVERS)]
 ROUNDS, WITHIN = int(os.environ.get("ROUNDS", 100)), float(os.environ.get("WITHIN", 5))
 # The time in which a source must notice a silent cut, and the time that a change or a mark takes through the pipe.
 NOTICE, DELAY = 3.5, 1
-NODES = (1, 2, 3)
-
-
-class Server(busy.Server):
-    def configuration(self, seed):
-        third = f'modparam("clusterer", "neighbor_node_info", "cluster_id=1, node_id=3, url={url(3)}")\n'
-        text = super().configuration(seed).replace(f'"host{self.node}")', '"host1")')
-        return text.replace("route {", third * (self.node != 3) + "route {", 1)
-
-
-class Cluster(busy.Cluster):
-    def __init__(self, checkout, directory):
-        super().__init__(checkout, directory)
-        self.servers = [Server(checkout, directory, node) for node in NODES]
-
-
-class Copy:
-    """The contacts and calls in the output of 'watch'."""
-
-    def __init__(self, tool):
-        self.tool, self.position, self.records, self.reason = tool, 0, {}, "nothing yet"
-        # The latest marks, with the times at which they were read.
-        self.marks = collections.deque(maxlen=8)
-
-    def read(self):
-        data = os.pread(self.tool.output.fileno(), 1 << 26, self.position)
-        data = data[:data.rfind(b"\n") + 1]
-        self.position += len(data)
-        for change in map(json.loads, data.splitlines()):
-            if "kind" not in change:
-                self.reason = change.get("reason")
-                self.marks.append((time.monotonic(), self.reason or "current"))
-            elif change["change"] in ("removed", "expired"):
-                del self.records[tuple(change["id"])]
-            else:
-                record = (*change["id"][1:], change["contact"]["cseq"]) if "contact" in change else change["id"][0]
-                self.records[tuple(change["id"])] = record
-
-    def history(self, start):
-        return [f"{at - start:.1f} s: {mark[:70]}" for at, mark in self.marks]
-
-    def fault(self, servers):
-        """Returns the records that no server has, or that all have and the copy lacks. Servers may differ."""
-        states = [{*server.contacts(), *server.calls()} for server in servers]
-        self.read()
-        own = set(self.records.values())
-        return (own - set.union(*states)) | (set.intersection(*states) - own)
-
-    def check(self, servers, context, delay=DELAY):
-        """Fails if the copy stays both current and wrong. Returns whether it is current."""
-        end = time.monotonic() + delay
-        while (fault := self.fault(servers)) and not self.reason:
-            surplus = fault & set(self.records.values())
-            assert time.monotonic() < end, (
-                f"{context}: current after {self.history(end - delay)}, but has {surplus} and lacks {fault - surplus}")
-            time.sleep(0.1)
-        return not self.reason
-
-
-@contextlib.contextmanager
-def paused(tool):
-    tool.process.send_signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        tool.process.send_signal(signal.SIGCONT)
 
 
 def replicates(cluster, phones):
@@ -105,16 +35,12 @@ def replicates(cluster, phones):
     return all(probe(one, first) == probe(first, first) and probe(first, one) == probe(one, one) for one in others)
 
 
-def rounds(cluster, is_member):
-    seed = next(library.SEEDS)
+@pytest.mark.parametrize("is_member", [True, False], ids=["member", "observer"])
+def test_a_copy_is_current_only_if_right(cluster, is_member):
+    seed = next(SEEDS)
     dice, times = random.Random(seed), collections.defaultdict(list)
-    busy.Server.auto_sync = False
-    cluster.restart()
-    cluster.settle()
-    cluster.settle_syncs()
-    cluster.phones = phones = Phones()
-    named = [word for node in NODES for word in ("--from", f"{node}={url(node)}")]
-    copy = Copy(cluster.launch("watch", "--json", "--only", "contact", "--only", "dialog", *named * is_member))
+    phones, kinds = cluster.start(), ["--only", "contact", "--only", "dialog"]
+    copy = Copy(cluster.launch("watch", "--json", *kinds, *named(*NODES) * is_member))
     own = MEMBER if is_member else 1
 
     def reference():
@@ -124,7 +50,7 @@ def rounds(cluster, is_member):
         # The BYE of a call must go to a server that runs.
         nodes = [server.node for server in cluster.running()]
         phones.short_calls = collections.deque(bye for bye in phones.short_calls if bye[0] in nodes)
-        library.traffic(phones, dice, seconds, nodes)
+        phones.traffic(dice, seconds, nodes)
 
     wait("the copy is current", lambda: copy.check(reference(), "at the start"), 60)
     for number in range(ROUNDS):
@@ -133,7 +59,7 @@ def rounds(cluster, is_member):
         mortal = [server for server in cluster.running() if is_member or server.node != 1]
         faults = ["cut", "reset", "flap", "pause"] + ["kill"] * (len(mortal) > 1) * 2 + ["return"] * len(dead)
         fault, seconds = dice.choice(faults), dice.choice([0.3, 2, 5])
-        peer = dice.choice([f"{address(0)}/30", *(address(node) for node in NODES if node != own)])
+        peer = dice.choice([SUBNET, *(address(node) for node in NODES if node != own)])
         context = f"seed {seed}, round {number}, {fault} {seconds} s {peer}, dead {[server.node for server in dead]}"
         if fault == "kill":
             dice.choice(mortal).kill()
@@ -141,17 +67,17 @@ def rounds(cluster, is_member):
             dice.choice(dead).start(seed=False)
             cluster.settle()
         elif fault == "pause":
-            with paused(copy.tool):
+            with copy.tool.paused():
                 # The longest pause overflows the buffer of a capture.
                 traffic(seconds if is_member or seconds < 5 else 8)
         else:
             # A subnet has the management interfaces, too, so the rule names the port.
-            action = "reject with tcp reset" if fault == "reset" else "drop"
+            action = RESET if fault == "reset" else "drop"
             rules = "".join(f"ip saddr {a} ip daddr {b} tcp {end} 5555 tcp flags & rst == 0 {action};"
                             for a, b in ((address(own), peer), (peer, address(own))) for end in ("sport", "dport"))
             for _ in range(3 if fault == "flap" else 1):
                 traffic(0.5)
-                with library.filtered(rules):
+                with filtered(rules):
                     traffic(min(seconds, 2) if fault == "flap" else seconds)
                     if seconds > NOTICE and fault != "flap" and is_member:
                         copy.check(reference(), f"{context}, during the fault")
@@ -177,22 +103,6 @@ def rounds(cluster, is_member):
             print(f"    {context}: {times[fault][-1]:.1f} s; {copy.history(start)}", flush=True)
         traffic(0.3)
         copy.check(reference(), f"{context}, afterwards")
-    cluster.kill()
     print("    " + "; ".join(f"{len(all)} × {fault}: at most {max(all):.1f} s" for fault, all in sorted(times.items())))
     slow = sum(time > WITHIN for all in times.values() for time in all)
     assert not slow, f"seed {seed}: {slow} recoveries took more than {WITHIN} s"
-
-
-def a_member_is_current_only_if_right(cluster):
-    rounds(cluster, is_member=True)
-
-
-def an_observer_is_current_only_if_right(cluster):
-    rounds(cluster, is_member=False)
-
-
-if __name__ == "__main__":
-    if os.geteuid() != 0:
-        print("fault rounds skipped: cutting links needs root")
-    else:
-        sys.exit(live.main(Cluster, [a_member_is_current_only_if_right, an_observer_is_current_only_if_right]))

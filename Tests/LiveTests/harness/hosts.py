@@ -1,19 +1,16 @@
-"""Two servers with all replicating modules on hosts of their own, and traffic that shows what they share."""
+"""Servers with all replicating modules, each on a host of its own, and traffic that shows what they share."""
 
 import collections
-import contextlib
 import itertools
 import json
-import select
 import socket
-import sqlite3
-import subprocess
 import threading
 import time
-import urllib.request
-from pathlib import Path
 
-from live import kill_session, wait
+from .configuration import modules, parameters, preamble
+from .network import shell
+from .phones import message
+from .waiting import happens, wait
 
 NET = "10.79.0."
 OUTSIDE, SHARED = NET + "100", NET + "50"
@@ -22,7 +19,7 @@ MODULES = (
     "dialog ratelimit load_balancer dispatcher drouting cachedb_local presence xcap presence_xml pua b2b_entities "
     "uac_auth uac_registrant"
 ).split()
-TABLES = "standard load_balancer dispatcher drouting presence registrant b2b".split()
+TABLES = "load_balancer dispatcher drouting presence registrant b2b".split()
 GATEWAYS = {number: f"{NET}{200 + number}" for number in range(1, 6)}
 ROUTES = """
 route {
@@ -51,22 +48,17 @@ route {
 """
 
 
-def shell(script, *enter):
-    subprocess.run([*enter, "sh", "-ec", script], check=True)
-
-
 class Host:
     """A network namespace with a server. A test changes `parameters`, `sockets` and `script` before it starts."""
 
-    def __init__(self, checkout, directory, node):
-        self.checkout, self.node, self.ip = checkout, node, f"{NET}{node}"
-        self.folder, self.server = Path(directory, f"host{node}"), None
-        self.folder.mkdir()
-        self.file, self.log = self.folder / "opensips.cfg", self.folder / "log"
-        self.holder = subprocess.Popen(["unshare", "-n", "sh", "-c", "echo; exec sleep 900"], stdout=subprocess.PIPE)
-        self.holder.stdout.readline()
-        self.enter = ["nsenter", "-t", str(self.holder.pid), "-n"]
-        shell(f"ip link add name to{node} master lan up type veth peer name eth0 netns {self.holder.pid}")
+    def __init__(self, cluster, node):
+        self.cluster, self.node, self.ip = cluster, node, f"{NET}{node}"
+        holder = cluster.spawn("unshare", "-n", "sh", "-c", "echo; exec sleep 900")
+        wait("the namespace exists", lambda: holder.output)
+        self.enter = ["nsenter", "-t", str(holder.process.pid), "-n"]
+        self.server = cluster.outsider(node, self.configuration, ip=self.ip, enter=self.enter, memory=(64, 16))
+        self.ask, self.database = self.server.try_to_ask, self.write_database()
+        shell(f"ip link add name to{node} master lan up type veth peer name eth0 netns {holder.process.pid}")
         self.shell(
             f"ip link set lo up; ip addr add {self.ip}/24 dev eth0; ip link set eth0 up;"
             f"ip addr add {SHARED}/32 dev lo; cd /proc/sys/net/ipv4/conf/all; echo 1 >arp_ignore; echo 2 >arp_announce"
@@ -80,9 +72,9 @@ class Host:
         self.parameters = self.usual_parameters()
 
     def usual_parameters(self):
-        database, other = f"sqlite://{self.folder}/db", 3 - self.node
+        database, other = f"sqlite://{self.database}", 3 - self.node
         shared = {"db_url": database, "cluster_id": 1, "cluster_sharing_tag": "host1"}
-        modules = {
+        settings = {
             "httpd": {"ip": self.ip, "port": 8888},
             "clusterer": {
                 "db_mode": 0,
@@ -116,14 +108,17 @@ class Host:
             "pua": shared,
             "b2b_entities": {"db_mode": 0, "cluster_id": 1, "advertised_contact": f"sip:server@{self.ip}"},
             "uac_registrant": {"db_url": database, "enable_clustering": 1, "timer_interval": 10, "hash_size": 2},
-        }  # fmt: skip
-        return {f"{module}.{name}": value for module, values in modules.items() for name, value in values.items()}
+        }
+        return {f"{module}.{name}": value for module, values in settings.items() for name, value in values.items()}
 
     def shell(self, script):
         shell(script, *self.enter)
 
+    def spawn(self, *command):
+        return self.cluster.spawn(*self.enter, *command, name=" ".join(map(str, command[:2])))
+
     def write_database(self):
-        scripts = [Path(f"{self.checkout}/scripts/sqlite/{name}-create.sql").read_text() for name in TABLES]
+        scripts = []
         for number, ip in GATEWAYS.items():
             scripts += [
                 "insert into load_balancer (id, group_id, dst_uri, resources) "
@@ -135,61 +130,33 @@ class Host:
             "insert into registrant (registrar, aor, username, password, binding_URI, expiry, cluster_shtag) values"
             f"('sip:{OUTSIDE}', 'sip:trunk@test', 'trunk', 'hidden', 'sip:trunk@{SHARED}', 3600, 'host1/1');"
         )
-        with contextlib.closing(sqlite3.connect(self.folder / "db")) as database:
-            database.executescript("pragma synchronous = off;" + "".join(scripts))
+        return self.server.create_database(self.server.directory / "db", TABLES, "".join(scripts))
+
+    def configuration(self, server):
+        text = preamble(server, self.sockets.values(), log_level=3) + modules(*MODULES)
+        for key, value in self.parameters.items():
+            module, name = key.split(".")
+            text += parameters(module, **{name: value})
+        elsewhere = "t_anycast_replicate();" * ("tm.tm_replication_cluster" in self.parameters)
+        return text + ROUTES % {**self.script, "node": self.node, "shared": SHARED, "elsewhere": elsewhere}
 
     def start(self):
         """Returns whether the server accepts its configuration."""
-        if not (self.folder / "db").exists():
-            self.write_database()
-        lines = ["log_level=3", "stderror_enabled=yes", "syslog_enabled=no", "udp_workers=1", "tcp_workers=2"]
-        lines += [f"socket={line}" for line in self.sockets.values()] + [f'mpath="{self.checkout}/modules/"']
-        lines += [f'loadmodule "{module}.so"' for module in MODULES]
-        for key, values in self.parameters.items():
-            for value in values if isinstance(values, list) else [values]:
-                lines.append(f"modparam({json.dumps([*key.split('.'), value])[1:-1]})")
-        elsewhere = "t_anycast_replicate();" * ("tm.tm_replication_cluster" in self.parameters)
-        lines.append(ROUTES % {**self.script, "node": self.node, "shared": SHARED, "elsewhere": elsewhere})
-        self.file.write_text("\n".join(lines))
-        with self.log.open("a") as log:
-            command = [*self.enter, f"{self.checkout}/opensips", "-F", "-m", "64", "-M", "16", "-f", self.file]
-            self.server = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
-        wait("the server starts or ends", lambda: self.server.poll() is not None or self.ask("uptime"), 40)
-        return self.server.poll() is None
-
-    def ask(self, method, **parameters):
-        """Returns the result of a command, or {}."""
-        request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-        call = urllib.request.Request(self.interface, request, {"Content-Type": "application/json"})
-        with contextlib.suppress(OSError), urllib.request.urlopen(call, timeout=5) as answer:
-            return json.loads(answer.read(), strict=False).get("result", {})
-        return {}
-
-    @property
-    def interface(self):
-        return f"http://{self.ip}:8888/mi"
+        self.server.start(waits=False)
+        wait("the server starts or ends", lambda: not self.server.is_running() or self.ask("uptime"), 40)
+        return self.server.is_running()
 
     def is_ready(self):
         clusters = self.ask("clusterer_list_cap").get("Clusters", [])
         states = {capability["state"] for cluster in clusters for capability in cluster["Capabilities"]}
         return '"Up"' in json.dumps(self.ask("clusterer_list")) and states == {"Ok"}
 
-    def stop(self):
-        if self.server:
-            kill_session(self.server)
-
-
-def holds(condition, seconds=3):
-    with contextlib.suppress(AssertionError):
-        return bool(wait("", condition, seconds))
-    return False
-
 
 class Traffic:
     """Phones, callers and a provider. Each probe changes one server, and returns whether the other one follows."""
 
     def __init__(self):
-        shell("ip link set lo up; ip link add name lan address 02:00:00:00:00:01 up type bridge")
+        shell("ip link add name lan address 02:00:00:00:00:01 up type bridge")
         shell(f"ip addr add {OUTSIDE}/24 dev lan")
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind((OUTSIDE, 5060))
@@ -200,7 +167,7 @@ class Traffic:
         threading.Thread(target=self.receive, daemon=True).start()
 
     def receive(self):
-        while select.select([self.socket], [], [])[0]:
+        while True:
             data, server = self.socket.recvfrom(65535)
             first, *lines = data.decode(errors="replace").split("\r\n\r\n")[0].split("\r\n")
             fields = dict(line.split(": ", 1) for line in lines if ": " in line)
@@ -221,24 +188,17 @@ class Traffic:
                     self.repeated.add(fields["Call-ID"])
 
     def send(self, lines, ip, body=""):
-        self.socket.sendto("\r\n".join([*lines, f"Content-Length: {len(body)}", "", body]).encode(), (ip, 5060))
+        self.socket.sendto(message(*lines, body=body), (ip, 5060))
 
     def request(self, ip, method, user, *extra, call=None, number=1, body="", waits=True):
         call = call or f"call{next(self.numbers)}"
         uri = f"sip:{user}@{OUTSIDE if method in ('INVITE', 'ACK', 'BYE') else 'test'}"
-        lines = [
-            f"{method} {uri} SIP/2.0",
-            f"Via: SIP/2.0/UDP {OUTSIDE};branch=z9hG4bK{next(self.numbers)}",
-            f"From: <{uri}>;tag=a",
-        ]
-        lines += [
-            f"To: <{uri}>" + ";tag=b" * (method in ("ACK", "BYE")),
-            f"Call-ID: {call}",
-            f"CSeq: {number} {method}",
-        ]
+        lines = [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {OUTSIDE};branch=z9hG4bK{next(self.numbers)}",
+                 f"From: <{uri}>;tag=a", f"To: <{uri}>" + ";tag=b" * (method in ("ACK", "BYE")), f"Call-ID: {call}",
+                 f"CSeq: {number} {method}"]
         self.send([*lines, f"Contact: <sip:{user}@{OUTSIDE}>", *extra], ip, body)
         if waits:
-            holds(lambda: (call, f"{number} {method}") in self.answers)
+            happens(lambda: (call, f"{number} {method}") in self.answers)
         return self.answers.get((call, f"{number} {method}"), {})
 
     def tells(self, host, subject, name):
@@ -252,30 +212,27 @@ class Traffic:
 
         self.request(one.ip, "REGISTER", user, "Expires: 3600")
         # The workers of 4.0 could apply two close changes in the wrong order, and the servers would really differ.
-        holds(lambda: count(other), 1)
+        happens(lambda: count(other), 1)
         # A phone that reboots has a new Call-ID.
         self.request(one.ip, "REGISTER", user, "Expires: 3600")
-        return holds(lambda: self.tells(other, "find", user) == "yes" and count(one) == count(other))
+        return happens(lambda: self.tells(other, "find", user) == "yes" and count(one) == count(other))
 
     def call(self, host):
         call = f"call{next(self.numbers)}"
-        route = self.request(host.ip, "INVITE", "callee", "Subject: " + "x" * self.padding, call=call).get(
-            "Record-Route", ""
-        )
+        answer = self.request(host.ip, "INVITE", "callee", "Subject: " + "x" * self.padding, call=call)
+        route = answer.get("Record-Route", "")
         self.request(host.ip, "ACK", "callee", f"Route: {route}", call=call, waits=False)
         return call, route
 
     def calls(self, one, other):
         def has(host):
-            return any(
-                dialog["callid"] == call and dialog["state"] < 5 for dialog in host.ask("dlg_list").get("Dialogs", [])
-            )
+            return any(one["callid"] == call and one["state"] < 5 for one in host.ask("dlg_list").get("Dialogs", []))
 
         call, route = self.call(one)
-        if not holds(lambda: has(other)):
+        if not happens(lambda: has(other)):
             return False
         self.request(other.ip, "BYE", "callee", f"Route: {route.replace(one.ip, other.ip)}", call=call, number=2)
-        return holds(lambda: not has(one) and not has(other))
+        return happens(lambda: not has(one) and not has(other))
 
     def counts(self, one, other):
         def sizes(host):
@@ -283,7 +240,7 @@ class Traffic:
             return [size.get("Profile", {}).get("count") for size in found]
 
         self.counted += [self.call(one) for _ in range(3)]
-        return holds(lambda: min(size or 0 for size in sizes(one)) >= len(self.counted) and sizes(one) == sizes(other))
+        return happens(lambda: min(n or 0 for n in sizes(one)) >= len(self.counted) and sizes(one) == sizes(other))
 
     def limits(self, one, other):
         def is_full(pipe):
@@ -307,12 +264,12 @@ class Traffic:
         one.ask("lb_status", destination_id=number, new_status=0)
         one.ask("ds_set_state", state="i", group=1, address=f"sip:{GATEWAYS[number]}")
         one.ask("dr_gw_status", gw_id=f"g{number}", status=0)
-        return holds(lambda: states(one) == states(other))
+        return happens(lambda: states(one) == states(other))
 
     def cache(self, one, other):
         key = f"key{next(self.numbers)}"
         self.tells(one, "store", key)
-        return holds(lambda: self.tells(other, "fetch", key) == "yes")
+        return happens(lambda: self.tells(other, "fetch", key) == "yes")
 
     def presence(self, one, other):
         user = f"state{next(self.numbers)}"
@@ -321,42 +278,30 @@ class Traffic:
         self.request(
             one.ip, "PUBLISH", user, "Event: presence", "Expires: 3600", "Content-Type: application/pidf+xml", body=body
         )
-        return holds(lambda: f"{user}@" in json.dumps(other.ask("pres_phtable_list")))
+        return happens(lambda: f"{user}@" in json.dumps(other.ask("pres_phtable_list")))
 
     def sessions(self, one, other):
         user = f"session{next(self.numbers)}"
-        one.ask(
-            "ua_session_client_start",
-            ruri=f"sip:{user}@{OUTSIDE}",
-            to=f"sip:{user}@test",
-            **{"from": "sip:server@test"},
-        )
-        return holds(lambda: f"{user}@" in json.dumps(other.ask("b2be_list")))
+        parties = {"to": f"sip:{user}@test", "from": "sip:server@test"}
+        one.ask("ua_session_client_start", ruri=f"sip:{user}@{OUTSIDE}", **parties)
+        return happens(lambda: f"{user}@" in json.dumps(other.ask("b2be_list")))
 
     def anycast(self, one, other):
         """The answer to a call reaches the other server. If that does not pass it back, the INVITE is repeated."""
         call = f"call{next(self.numbers)}"
         shell(f"ip route replace {SHARED} via {one.ip}")
         self.request(SHARED, "INVITE", "callee", call=call, waits=False)
-        if not holds(lambda: call in self.held):
+        if not happens(lambda: call in self.held):
             return False
         shell(f"ip route replace {SHARED} via {other.ip}")
         self.send(self.held[call], SHARED)
         time.sleep(0.5)
         self.repeated.discard(call)
-        return not holds(lambda: call in self.repeated, 2.5)
+        return not happens(lambda: call in self.repeated, 2.5)
 
     def faults(self, hosts):
         """Returns the names of the probes that fail in any direction."""
-        probes = [
-            self.phones,
-            self.limits,
-            self.gateways,
-            self.cache,
-            self.presence,
-            self.sessions,
-            self.anycast,
-        ]
+        probes = [self.phones, self.limits, self.gateways, self.cache, self.presence, self.sessions, self.anycast]
         failed = set()
 
         def run(*series):

@@ -6,9 +6,24 @@ import socket
 import threading
 import time
 
-from live import address, wait
+from .network import address
+from .waiting import wait
 
 HOST = address(100)
+
+
+def message(*lines, body=""):
+    return "\r\n".join([*lines, f"Content-Length: {len(body)}", "", body]).encode()
+
+
+def ask_once(ip, first_line, fields, timeout):
+    """Sends a request from a port of its own, and returns the first answer."""
+    with socket.socket(type=socket.SOCK_DGRAM) as phone:
+        phone.bind((HOST, 0))
+        phone.settimeout(timeout)
+        via = f"Via: SIP/2.0/UDP {HOST}:{phone.getsockname()[1]};branch=z9hG4bK{time.monotonic_ns()}"
+        phone.sendto(message(first_line, via, *fields), (ip, 5060))
+        return phone.recv(65535).decode()
 
 
 class Phones:
@@ -42,7 +57,7 @@ class Phones:
         self.socket.close()
 
     def send(self, lines, server):
-        self.socket.sendto("\r\n".join([*lines, "Content-Length: 0", "", ""]).encode(), server)
+        self.socket.sendto(message(*lines), server)
 
     def receive(self):
         try:
@@ -64,7 +79,7 @@ class Phones:
     def request(self, node, method, name, *extra, number=None, call_id=None):
         """Returns the header fields of the answer 200. The name is the user, and by default the Call-ID."""
         sequence, uri = f"{number or next(self.numbers)} {method}", f"sip:{name}@{HOST}"
-        tag = ";tag=b" if method in ("ACK", "BYE") else ""
+        tag = ";tag=b" if any(line.startswith("Route:") for line in extra) else ""
         lines = [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {HOST};branch=z9hG4bK{next(self.numbers)}"]
         lines += [f"From: <{uri}>;tag=a", f"To: <{uri}>{tag}", f"Contact: <{uri}>", f"Call-ID: {call_id or name}"]
         self.send([*lines, f"CSeq: {sequence}", *extra], (address(node), 5060))
@@ -89,7 +104,20 @@ class Phones:
         self.calls.add(name)
         return node, "BYE", name, route
 
-    def begin(self):
+    def traffic(self, dice, seconds, nodes=(1, 2)):
+        """Lets 30 phones come and go at random, and makes short calls."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            node = dice.choice(nodes)
+            self.request(node, "REGISTER", f"phone{dice.randrange(30)}", f"Expires: {dice.choice([0, 3600, 3600])}")
+            if dice.random() < 0.2:
+                self.short_calls.append(self.call(node))
+            if len(self.short_calls) > 8 and self.short_calls[0][0] in nodes:
+                self.request(*self.short_calls.popleft())
+            time.sleep(0.05)
+
+    def begin_load(self):
+        """Makes lasting calls and phones behind NAT, then adds phones and calls in the background."""
         # A donor sends one extra packet per call, and a server of 4.0 breaks off a sync of more than 278 packets.
         for number in range(140):
             self.call(1 + number % 2)
