@@ -66,12 +66,12 @@ let core = [
 ]
 
 let access = [
-    module("Access/BINCapture", ["BINWire", "LibC"], settings: wireSettings),
+    module("Access/BINCapture", ["BINWire", "Scheduling"], settings: wireSettings),
     module("Access/BINFormats", ["BINReplica", "BINCapture"]),
     module(
         "Access/BINTransport",
         [
-            "BINWire", "LibC", .nio("NIOCore"), .nio("NIOPosix"), .nio("NIOConcurrencyHelpers"),
+            "BINWire", "Scheduling", .nio("NIOCore"), .nio("NIOPosix"), .nio("NIOConcurrencyHelpers"),
             .product(name: "NIOTLS", package: "swift-nio", condition: .when(traits: ["TLS"])),
             .product(name: "NIOSSL", package: "swift-nio-ssl", condition: .when(traits: ["TLS"])),
             .logging, .metrics, .lifecycle,
@@ -132,6 +132,7 @@ let tools = [
 let support =
     [
         module("Support/LibC"),
+        module("Support/Scheduling", ["LibC"]),
         module("Support/SQLiteFile", [.target(name: "CSQLite", condition: .when(traits: ["SQLite"]))]),
         .systemLibrary(
             name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
@@ -158,13 +159,14 @@ let checks = [
     tests("Access/AgentProtocolTests", ["AgentProtocol"]),
     tests("Access/BINStoreTests", ["BINStore", "StoreVictim"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
-    tests("Library/BINSourcesTests", ["OpenSIPSBIN", "BINWeb"], data: ["Scenarios"]),
+    tests("Library/BINSourcesTests", ["OpenSIPSBIN", "SimulatedHosts"], data: ["Scenarios"]),
     tests("Library/OpenSIPSBINTests", ["OpenSIPSBIN"]),
     tests("Library/BINNodeTests", ["BINNode"]),
     tests("Library/BINEtcdTests", ["BINEtcd"]),
     tests("Library/BINAnalysisTests", ["BINAnalysis"]),
     tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb"]),
     tests("Services/BINServicesTests", ["BINServices", "opensips-bin"]),
+    tests("Services/WholeAgentTests", ["BINServices", "BINSimulation", "SimulatedHosts"], data: ["Scripts"]),
     tests("Services/BINWebTests", ["BINWeb", "opensips-bin"]),
     tests("Services/CopyTests", ["BINServices"]),
     tests("Services/DeprecatedTests", ["BINHTTP"]),
@@ -172,7 +174,10 @@ let checks = [
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev"]),
     tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
     .target(
-        name: "TestSupport", dependencies: ["BINMessages"], path: "Tests/Support/TestSupport",
+        name: "TestSupport", dependencies: ["BINMessages", "Scheduling"], path: "Tests/Support/TestSupport",
+        swiftSettings: commonSettings),
+    .target(
+        name: "SimulatedHosts", dependencies: ["BINManagement"], path: "Tests/Support/SimulatedHosts",
         swiftSettings: commonSettings),
     .target(
         name: "FuzzProperties",

@@ -1,5 +1,5 @@
 public import BINWire
-import LibC
+import Scheduling
 
 /// A time in a capture file.
 @frozen
@@ -14,12 +14,7 @@ public struct CaptureTime: Hashable, Comparable, Sendable, BitwiseCopyable {
 
     package var secondsSinceEpoch: UInt64 { UInt64(clamping: nanosecondsSinceEpoch / 1_000_000_000) }
 
-    package static var now: CaptureTime {
-        var time = timespec()
-        // Safe: `clock_gettime` only fills the given structure.
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return CaptureTime(nanosecondsSinceEpoch: Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec))
-    }
+    package static var now: CaptureTime { CaptureTime(nanosecondsSinceEpoch: Current.unixNanoseconds) }
 
     @inlinable
     public static func < (left: CaptureTime, right: CaptureTime) -> Bool {

@@ -13,9 +13,23 @@ package struct SocketTable: Sendable {
         package let blockedBytes: Int
         /// Whether TCP tries again within a second.
         package let isDue: Bool
+
+        package init(
+            local: IPEndpoint, remote: IPEndpoint, isListening: Bool, isEstablished: Bool, blockedBytes: Int,
+            isDue: Bool
+        ) {
+            self.local = local
+            self.remote = remote
+            self.isListening = isListening
+            self.isEstablished = isEstablished
+            self.blockedBytes = blockedBytes
+            self.isDue = isDue
+        }
     }
 
     package let sockets: [Socket]
+
+    package init(sockets: [Socket]) { self.sockets = sockets }
 
     /// Reads the table, which blocks. Returns nil on other systems.
     /// - Parameter withIPv6: whether to read the sockets of both families. The kernel searches all its buckets for each.

@@ -1,4 +1,5 @@
 import Dispatch
+import Scheduling
 import Synchronization
 
 /// Work that blocks, on a thread of its own. A pool would let one slow server delay the requests to all others.
@@ -14,7 +15,8 @@ package final class BlockingWork: Sendable {
     ) async throws(Failure) -> Value {
         let work = BlockingWork()
         let result: Result<Value, Failure> = await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
+            if Current.runtime?.mayBlock == true { return Result { () throws(Failure) in try body(work) } }
+            return await withCheckedContinuation { continuation in
                 DispatchQueue(label: "bin.blocking").async {
                     continuation.resume(returning: Result { () throws(Failure) in try body(work) })
                 }

@@ -2,6 +2,7 @@ import BINHTTPClient
 import BINTransport
 import ManagementProtocol
 import NIOHTTP1
+import Scheduling
 
 // The transport of `mi_http` (MI-6).
 
@@ -46,7 +47,7 @@ extension Exchange {
         try await race([
             { try await ask(call, at: path) },
             {
-                while !turn.isOver() { try await Task.sleep(for: .milliseconds(20)) }
+                while !turn.isOver() { try await Task.wait(for: .milliseconds(20)) }
                 throw HTTPCallError.timeout
             },
         ])

@@ -1,10 +1,11 @@
 import BINMessages
 import LibC
 import ManagementProtocol
+import Scheduling
 
 /// One request and its answer.
-struct Exchange: Sendable {
-    let request: [UInt8]
+package struct Exchange: Sendable {
+    package let request: [UInt8]
     let timeout: Duration
     /// Whether the answer grows with the data of the server.
     let isLong: Bool
@@ -27,10 +28,17 @@ struct Exchange: Sendable {
 
     var elapsed: Duration { turn.elapsed }
 
+    /// Adds bytes to the answer. This blocks.
+    package func receive(_ bytes: [UInt8]) throws(ManagementError) { try answer.append(bytes[...]) }
+
     /// Sends the request, and fills ``answer``.
     func perform() async throws(ManagementError) {
         defer { turn.end() }
         guard !Task.isCancelled else { throw .silent("interrupted") }
+        try await Current.machine.perform(self)
+    }
+
+    func transmit() async throws(ManagementError) {
         switch address {
         case .http(let web): try await perform(over: web)
         case .fifo(let path, let folder):

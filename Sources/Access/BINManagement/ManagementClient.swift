@@ -2,6 +2,7 @@ import BINFormats
 public import BINMessages
 public import BINWire
 package import ManagementProtocol
+import Scheduling
 import Synchronization
 
 /// The management interface (MI) of an OpenSIPS server of release 3.0 or later.
@@ -121,7 +122,7 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
     func reply(
         to command: ManagementRequest, within timeout: Duration, each: (AnswerReader.Element) -> Bool = { _ in true }
     ) async throws(ManagementError) -> Reply {
-        let end = ContinuousClock.now + timeout
+        let end = TimePoint.now + timeout
         let isQualified = traits.value.isQualified
         let first = try await send(command, isQualified: isQualified, within: timeout, each)
         guard case .error(Reply.unknownCommand, _) = first else { return first }

@@ -1,6 +1,7 @@
 import BINMessages
 import LibC
 import ManagementProtocol
+import Scheduling
 import Synchronization
 
 /// The turn of one request at a management interface, which answers one request at a time.
@@ -23,7 +24,7 @@ final class ManagementTurn: Sendable {
     private let isList: Bool
     private let timeout: Duration
     let patience: Duration
-    private let start = ContinuousClock.now
+    private let start = TimePoint.now
     /// The latest time at which a list was ahead, and whether it may still be.
     private let delay = Mutex((until: Duration.zero, mayLast: true))
 
@@ -31,7 +32,7 @@ final class ManagementTurn: Sendable {
     init(at address: ManagementAddress, isList: Bool, timeout: Duration, patience: Duration) async {
         (self.address, self.isList, self.timeout, self.patience) = (address, isList, timeout, patience)
         while !join(evenIfBusy: !isList || elapsed > timeout / 2 || Task.isCancelled) {
-            try? await Task.sleep(for: Self.pause)
+            try? await Task.wait(for: Self.pause)
         }
     }
 

@@ -1,5 +1,6 @@
 package import BINReplica
 import Metrics
+import Scheduling
 import Synchronization
 
 /// Writes records in batches, repeats failed ones, and keeps the status of a mirror.
@@ -43,13 +44,13 @@ package final class BatchWriter: Sendable {
                 taken.removeFirst(size)
                 continue
             }
-            let began = ContinuousClock.now
+            let began = TimePoint.now
             do throws(StoreFailure) {
                 try await store(batch)
                 taken.removeFirst(size)
                 size = min(batchLimit, size * 2)
                 writtenCounter.increment(by: batch.count)
-                batchTime.recordSeconds((ContinuousClock.now - began) / .seconds(1))
+                batchTime.recordSeconds((TimePoint.now - began) / .seconds(1))
                 update { ($0.written, $0.waiting, $0.failure) = ($0.written + UInt64(batch.count), taken.count, nil) }
             } catch {
                 note(error)
@@ -62,7 +63,7 @@ package final class BatchWriter: Sendable {
                     continue
                 }
                 guard untilDone, !Task.isCancelled else { return pending.putBack(taken) }
-                try? await Task.sleep(for: .milliseconds(500))
+                try? await Task.wait(for: .milliseconds(500))
             }
             if untilDone { await between() }
         }
@@ -78,7 +79,7 @@ package final class BatchWriter: Sendable {
                 return result
             } catch {
                 note(error)
-                try? await Task.sleep(for: .milliseconds(500))
+                try? await Task.wait(for: .milliseconds(500))
             }
         }
         return nil

@@ -1,6 +1,7 @@
 public import BINMessages
 public import BINReplica
 import Metrics
+import Scheduling
 import Synchronization
 
 /// Copies the changes of a replica to a database in batches, and retries failed batches.
@@ -33,11 +34,10 @@ public final class Mirror: Sendable {
     private let replica: any ReadableReplica
     private let interval: Duration
     private let acceptsSmallSyncs: Bool
-    private let executor = BlockingExecutor(label: "bin.mirror")
     private let writer: BatchWriter
     /// The kinds of records whose first sync has ended but is not completely written yet.
     private let ended = Mutex<[RecordKind]>([])
-    private let maintained = Mutex(ContinuousClock.now)
+    private let maintained = Mutex(TimePoint.now)
     private let waiting = Gauge(label: "bin_mirror_records_waiting")
 
     /// - Parameters:
@@ -68,7 +68,7 @@ public final class Mirror: Sendable {
 
     /// Returns the stored contacts that are still valid at `time` (seconds since 1970).
     public func storedContacts(at time: UInt64) async throws(StoreFailure) -> [Contact] {
-        try await withTaskExecutorPreference(executor) { () async throws(StoreFailure) in
+        try await withBlockingThread { () async throws(StoreFailure) in
             try await sink.contacts(at: time)
         }
     }
@@ -77,7 +77,7 @@ public final class Mirror: Sendable {
     public func synced(_ kind: RecordKind) { ended.withLock { $0.append(kind) } }
 
     /// Writes changes until the task is cancelled, then tries once more to write the remaining ones.
-    public func run() async { await withTaskExecutorPreference(executor) { await copyChanges() } }
+    public func run() async { await withBlockingThread { await copyChanges() } }
 
     private func copyChanges() async {
         await writer.insist(on: sink.beginResync)
@@ -90,7 +90,7 @@ public final class Mirror: Sendable {
             for kind in kinds { await end(kind) }
             await maintainIfDue()
             waiting.record(pending.count)
-            if pending.count == 0 { try? await Task.sleep(for: interval) }
+            if pending.count == 0 { try? await Task.wait(for: interval) }
         }
         await writePending(untilDone: false)
     }
@@ -98,7 +98,7 @@ public final class Mirror: Sendable {
     /// Calls ``RecordSink/maintain(_:)`` if the last call was at least a second ago.
     private func maintainIfDue() async {
         let isDue = maintained.withLock { maintained in
-            guard ContinuousClock.now - maintained >= .seconds(1) else { return false }
+            guard TimePoint.now - maintained >= .seconds(1) else { return false }
             maintained = .now
             return true
         }

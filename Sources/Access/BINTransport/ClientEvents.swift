@@ -38,11 +38,11 @@ public final class ClientEvents: AsyncSequence, Sendable {
     private let bell: AsyncStream<Void>
     private let ring: AsyncStream<Void>.Continuation
 
-    init() {
+    package init() {
         (bell, ring) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
-    func post(_ event: ClientEvent) {
+    package func post(_ event: ClientEvent) {
         buffer.withLock { events in
             if case .lost(let range, let reason) = event, case .lost(let last, reason)? = events.last,
                 last.upperBound + 1 == range.lowerBound
@@ -59,7 +59,7 @@ public final class ClientEvents: AsyncSequence, Sendable {
         ring.yield()
     }
 
-    func finish() { ring.finish() }
+    package func finish() { ring.finish() }
 
     /// Iterates over the events and ends after the client has stopped.
     public struct AsyncIterator: AsyncIteratorProtocol {

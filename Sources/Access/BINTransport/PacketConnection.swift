@@ -27,7 +27,7 @@ public final class PacketConnection: Sendable {
 
     private static let lastID = Atomic<UInt64>(0)
 
-    init(
+    package init(
         transport: BINEndpoint.Transport, remote: SocketAddress, local: SocketAddress, accountID: UInt64? = nil,
         stream: (any Channel)? = nil,
         answer: @escaping @Sendable ([UInt8]) async throws(SendError) -> Void,

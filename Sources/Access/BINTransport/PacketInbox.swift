@@ -1,3 +1,4 @@
+package import BINWire
 import NIOCore
 import Synchronization
 
@@ -76,6 +77,19 @@ public final class PacketInbox: AsyncSequence, Sendable {
             $0.sources[id] = nil
             $0.paused.remove(id)
         }
+    }
+
+    /// Adds packets that follow each other, and wakes a consumer. A simulated network uses this in the place of a socket.
+    package func deliver(_ packets: [UInt8], framing: Framing, from connection: PacketConnection) {
+        var splitter = StreamSplitter(framing: framing)
+        var entries: [InboundPackets.Entry] = []
+        var position = 0
+        while let frame = try? splitter.next(in: packets.span.bytes, at: &position), let start = frame.chunkOffset {
+            entries.append(InboundPackets.Entry(header: frame.header, start: start))
+        }
+        guard !entries.isEmpty else { return }
+        _ = deliver(InboundPackets(connection: connection, buffer: ByteBuffer(bytes: packets), entries: entries))
+        wakeConsumers()
     }
 
     /// Adds a batch. Call ``wakeConsumers()`` after the last batch of a read.

@@ -1,3 +1,5 @@
+import Scheduling
+
 /// Runs tasks at the same time, and returns the result or error of the one that ends first. The others are cancelled.
 package func race<Result: Sendable>(_ tasks: [@Sendable () async throws -> Result]) async throws -> Result {
     try await withThrowingTaskGroup(of: Result.self) { group in
@@ -16,7 +18,7 @@ package func within<Result: Sendable>(_ limit: Duration, _ work: @escaping @Send
     try await race([
         { try await work() },
         {
-            try await Task.sleep(for: limit)
+            try await Task.wait(for: limit)
             return nil
         },
     ])

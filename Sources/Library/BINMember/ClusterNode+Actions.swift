@@ -110,10 +110,10 @@ extension ClusterNode {
         _ = urls.contains { connections.offer(bytes, to: $0, run: start) }
     }
 
-    private nonisolated func start(_ client: TCPClient) { tasks.start { try? await client.run() } }
+    private nonisolated func start(_ client: any StreamClient) { tasks.start { try? await client.run() } }
 
     /// Tells ``member`` when a connection to `node` opens, fails or ends.
-    private func watch(_ client: TCPClient, of node: Int32) async {
+    private func watch(_ client: any StreamClient, of node: Int32) async {
         for await event in client.events {
             switch event {
             case .connected:

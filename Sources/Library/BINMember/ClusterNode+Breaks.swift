@@ -3,6 +3,7 @@ import BINTransport
 import BINWire
 import ClusterProtocol
 import NIOCore
+import Scheduling
 
 // The connections of a node that has a `LinkObserver`: their breaks, and their renewal after a cut.
 
@@ -58,12 +59,12 @@ extension ClusterNode {
     ///
     /// A server opens a new connection only for its next packet, and can lose that one. So it gets frequent PINGs for a while.
     func renewConnections() async {
-        var renewed: [Int32: (url: BINEndpoint, time: ContinuousClock.Instant)] = [:]
+        var renewed: [Int32: (url: BINEndpoint, time: TimePoint)] = [:]
         // The nodes whose incoming connections may be closed. The agent's own server joins them only after TCP has failed.
         // It is also silent during a large sync, and would send the rest through its peers (TR-12).
         var cutOff: Set<Int32> = []
         func isSilent(_ node: Int32) -> Bool { member.silentNodes(at: clock.now).contains { $0.node == node } }
-        while !isStopped, (try? await Task.sleep(for: .milliseconds(200))) != nil {
+        while !isStopped, (try? await Task.wait(for: .milliseconds(200))) != nil {
             renewed = renewed.filter { .now - $1.time < .seconds(20) }
             var urls = renewed.filter { !member.hasLink(to: $0.key) }.mapValues(\.url)
             // Further PINGs would keep a link up although its node hangs.
@@ -77,7 +78,7 @@ extension ClusterNode {
                     (lastConnection, renewed[node]) = (nil, (url, .now))
                     for connection in incoming { connection.close() }
                     // The node must see the end before it answers.
-                    try? await Task.sleep(for: .milliseconds(50))
+                    try? await Task.wait(for: .milliseconds(50))
                 }
                 guard renewed[node] != nil, isSilent(node) || !member.hasLink(to: node) else { continue }
                 act { $0.pingSilentNode(node, at: $1) }

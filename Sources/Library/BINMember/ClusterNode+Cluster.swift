@@ -1,6 +1,7 @@
 public import BINMessages
 public import ClusterProtocol
 import Logging
+import Scheduling
 
 extension ClusterNode {
     // MARK: Script messages
@@ -148,12 +149,12 @@ extension ClusterNode {
     private func waitForChunks(of offer: SyncOffer) async -> SyncChunkSource? {
         let waits = configuration.member.capabilities.contains { $0.name == offer.capability && $0.takesLateRequests }
         // The wait ends before a member repeats its request, so that only one task answers.
-        let deadline = ContinuousClock.now + configuration.member.timing.syncTimeout * 0.9
+        let deadline = TimePoint.now + configuration.member.timing.syncTimeout * 0.9
         // A request can arrive before the direct link is up. Packets on it would overtake those that others forward.
         try? await waitUntilLinked(offer.node, .seconds(3))
         while true {
             if let source = handlers[offer.capability]?.chunks(for: offer.node) { return source }
-            guard waits, .now < deadline, (try? await Task.sleep(for: .milliseconds(100))) != nil else { return nil }
+            guard waits, .now < deadline, (try? await Task.wait(for: .milliseconds(100))) != nil else { return nil }
         }
     }
 

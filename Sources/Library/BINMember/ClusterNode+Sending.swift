@@ -2,6 +2,7 @@ public import BINMessages
 import BINTransport
 import BINWire
 public import ClusterProtocol
+import Scheduling
 
 extension ClusterNode {
     /// Calls `body` with the member, and converts its error to a ``NodeError``.
@@ -211,17 +212,18 @@ extension ClusterNode {
     /// Sends a PING to a node and returns the round-trip time.
     /// - Throws: ``NodeError`` if there is no direct link or no answer arrives within `timeout`.
     public func ping(_ node: Int32, within timeout: Duration = .seconds(2)) async throws(NodeError) -> Duration {
-        let began = ContinuousClock.now
+        let began = TimePoint.now
         let number = act { member, now in member.ping(node, at: now) }
         guard let number else { throw .notSent(.unreachable) }
         _ = try await wait(for: .pong(node, number), within: timeout, else: .noReply(node))
-        return ContinuousClock.now - began
+        return TimePoint.now - began
     }
 
     func wait(
         for awaited: Awaited, within timeout: Duration, else error: NodeError
     ) async throws(NodeError) -> [UInt8] {
         let id = waits.nextID()
+        let executor = Current.executor
         let deadline = clock.now.advanced(by: timeout).nanoseconds
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
@@ -234,7 +236,7 @@ extension ClusterNode {
             }
         } onCancel: {
             // Cancellation may be reported on any thread, so a new task enters the actor.
-            Task { await self.cancelWait(id) }
+            Task(executorPreference: executor) { await self.cancelWait(id) }
         }
         return try result.get()
     }

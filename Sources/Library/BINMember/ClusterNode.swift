@@ -4,6 +4,7 @@ public import BINWire
 public import ClusterProtocol
 public import Logging
 import NIOCore
+import Scheduling
 public import ServiceLifecycle
 
 /// A running member of an OpenSIPS cluster. Connects to the other nodes, and passes their packets to handlers.
@@ -133,7 +134,7 @@ public actor ClusterNode: Service, MemberNode {
     /// Runs the node until the task is cancelled or a graceful shutdown begins.
     /// - Throws: an error if the node cannot listen.
     public func run() async throws {
-        let server: TCPServer
+        let server: any StreamListener
         do {
             server = try await connections.listen(on: configuration.listen ?? configuration.member.url)
         } catch {
@@ -154,7 +155,7 @@ public actor ClusterNode: Service, MemberNode {
 
     /// Waits until ``run()`` listens. Returns false if it has failed.
     package func waitUntilListening() async -> Bool {
-        while !isListening, !isStopped, (try? await Task.sleep(for: .milliseconds(2))) != nil {}
+        while !isListening, !isStopped, (try? await Task.wait(for: .milliseconds(2))) != nil {}
         return isListening
     }
 
@@ -162,7 +163,7 @@ public actor ClusterNode: Service, MemberNode {
         isStopped = true
         act { $0.leave(at: $1) }
         // Gives peers time to read the last packets before the connections close.
-        try? await Task.sleep(for: .milliseconds(100))
+        try? await Task.wait(for: .milliseconds(100))
         stop()
     }
 

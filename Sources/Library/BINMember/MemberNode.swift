@@ -3,6 +3,7 @@ package import BINTransport
 package import BINWire
 package import NIOCore
 import NIOPosix
+import Scheduling
 import ServiceLifecycle
 
 /// The code that ``ClusterNode`` and ``GossipNode`` share: running a state machine with sockets, clocks and tasks.
@@ -47,7 +48,7 @@ extension MemberNode {
             // Sleeps at most 100 ms, because a packet that arrives meanwhile may make the next tick due earlier.
             let longest = clock.now.nanoseconds + 100_000_000
             let due = min(member.nextTick ?? longest, longest)
-            try? await Task.sleep(until: clock.moment(due), tolerance: .milliseconds(5), clock: .continuous)
+            try? await Task.wait(until: clock.moment(due))
             guard !isStopped else { return }
             // Lets the node read received packets first. Otherwise the tick could report answered PINGs as unanswered.
             for _ in 0..<8 where inbox.unreadBytes > 0 { await Task.yield() }
@@ -86,10 +87,13 @@ package struct NodeTasks: Sendable {
     /// Runs jobs as they are started, until ``stop()``, a graceful shutdown or the cancellation of the caller's task.
     /// Then runs `end`, and waits for jobs that are still running. They are not cancelled, so `end` can send packets.
     package func run(until end: @escaping Job) async {
-        let work = Task.detached {
-            await withDiscardingTaskGroup { group in
-                for await job in jobs { group.addTask { await job() } }
-                await end()
+        // A detached task does not see the graceful shutdown, which would close the connections too early.
+        let work = Task.detached(executorPreference: Current.executor) { [runtime = Current.runtime] in
+            await Current.$runtime.withValue(runtime) {
+                await withDiscardingTaskGroup { group in
+                    for await job in jobs { group.addTask { await job() } }
+                    await end()
+                }
             }
         }
         await withTaskCancellationOrGracefulShutdownHandler {
@@ -112,7 +116,7 @@ extension BINEndpoint {
     /// Resolves the host and returns its address; nil if this fails.
     package func resolve() async -> SocketAddress? {
         let (host, port) = (host, port)
-        return try? await NIOThreadPool.singleton.runIfActive {
+        return try? await NIOThreadPool.singleton.offload {
             try SocketAddress.resolving(host, port: port)
         }
     }

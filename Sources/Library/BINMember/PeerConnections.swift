@@ -2,20 +2,23 @@ import BINMessages
 package import BINTransport
 package import BINWire
 import NIOCore
+import Scheduling
 import Synchronization
 
 /// The listener of a node, and one connection to each peer. A node sends its packets over connections that it opened
 /// itself. On connections that peers opened, it only answers (TR-3, TR-4 in Spec/framing.md).
 package final class PeerConnections: Sendable {
     private struct Peer {
-        var client: TCPClient
-        var lastUse: ContinuousClock.Instant
+        var client: any StreamClient
+        var lastUse: TimePoint
     }
 
     private struct State {
         var peers: [BINEndpoint: Peer] = [:]
         var local: SocketAddress?
-        var server: TCPServer?
+        var server: (any StreamListener)?
+        /// The network of the task that runs the node.
+        var network = Current.network
         var isClosed = false
     }
 
@@ -45,8 +48,8 @@ package final class PeerConnections: Sendable {
         self.inbox = inbox
     }
 
-    package func listen(on endpoint: BINEndpoint) async throws -> TCPServer {
-        let listener = try await TCPServer.bind(to: endpoint, configuration: server, inbox: inbox)
+    package func listen(on endpoint: BINEndpoint) async throws -> any StreamListener {
+        let listener = try await Current.network.listen(on: endpoint, server, inbox: inbox)
         send(from: listener.localAddress.ipAddress ?? "")
         state.withLock { $0.server = listener }
         return listener
@@ -55,28 +58,31 @@ package final class PeerConnections: Sendable {
     /// Sets the local address of outgoing connections. For a wildcard or a host name, the system chooses one.
     package func send(from address: String) {
         let isWildcard = ["0.0.0.0", "::"].contains(address)
-        state.withLock { $0.local = isWildcard ? nil : try? SocketAddress(ipAddress: address, port: 0) }
+        state.withLock { state in
+            state.local = isWildcard ? nil : try? SocketAddress(ipAddress: address, port: 0)
+            state.network = Current.network
+        }
     }
 
     /// Queues one or more packets for the peer at `url`, and opens a connection if necessary.
     /// - Parameter run: called with each new connection, whose `run()` it must start.
     /// - Returns: false if the packets could not be queued.
     @discardableResult
-    package func offer(_ packets: [UInt8], to url: BINEndpoint, run: (TCPClient) -> Void) -> Bool {
+    package func offer(_ packets: [UInt8], to url: BINEndpoint, run: (any StreamClient) -> Void) -> Bool {
         guard let client = client(to: url, run) else { return false }
         return (try? client.offer(packets.span.bytes)) != nil
     }
 
     /// Like ``offer(_:to:run:)``, for a packet whose answer returns on the same connection.
     /// - Returns: a function that tells whether the request or its answer is lost.
-    package func offer(request: [UInt8], to url: BINEndpoint, run: (TCPClient) -> Void) -> @Sendable () -> Bool {
+    package func offer(request: [UInt8], to url: BINEndpoint, run: (any StreamClient) -> Void) -> @Sendable () -> Bool {
         guard let used = client(to: url, run) else { return { true } }
         let before = failures(of: url)
         guard (try? used.offer(request.span.bytes)) != nil else { return { true } }
         return { self.failures(of: url) != before || self.client(to: url) !== used }
     }
 
-    private func client(to url: BINEndpoint, _ run: (TCPClient) -> Void) -> TCPClient? {
+    private func client(to url: BINEndpoint, _ run: (any StreamClient) -> Void) -> (any StreamClient)? {
         state.withLock { state in
             if state.isClosed { return nil }
             if let place = state.peers.index(forKey: url) {
@@ -86,7 +92,7 @@ package final class PeerConnections: Sendable {
             var configuration = client
             configuration.localAddress = state.local
             guard state.peers.count < limit,
-                let client = try? TCPClient(url, configuration: configuration, inbox: inbox)
+                let client = try? state.network.client(to: url, configuration, inbox: inbox)
             else { return nil }
             state.peers[url] = Peer(client: client, lastUse: .now)
             run(client)
@@ -106,7 +112,7 @@ package final class PeerConnections: Sendable {
         var configuration = client
         configuration.localAddress = state.withLock { $0.local }
         configuration.connectTimeout = .milliseconds(400)
-        guard let client = try? TCPClient(url, configuration: configuration) else { return .nothing }
+        guard let client = try? Current.network.client(to: url, configuration, inbox: nil) else { return .nothing }
         for packet in packets { _ = try? client.offer(packet.span.bytes) }
         return await withTaskGroup(of: Answer?.self) { group in
             group.addTask {
@@ -132,7 +138,7 @@ package final class PeerConnections: Sendable {
                 return nil
             }
             group.addTask {
-                try? await Task.sleep(for: .milliseconds(500))
+                try? await Task.wait(for: .milliseconds(500))
                 return .nothing
             }
             defer { group.cancelAll() }
@@ -141,18 +147,17 @@ package final class PeerConnections: Sendable {
         }
     }
 
-    func client(to url: BINEndpoint) -> TCPClient? { state.withLock { $0.peers[url]?.client } }
+    func client(to url: BINEndpoint) -> (any StreamClient)? { state.withLock { $0.peers[url]?.client } }
 
     /// Returns the number of connections to a peer that ended or could not be opened.
     func failures(of url: BINEndpoint) -> Int {
         // The client drops its queue before it counts a failure. If the number is unchanged, no packet was dropped.
-        guard let counters = state.withLock({ $0.peers[url]?.client.counters }) else { return 0 }
-        return counters.value(.connectionsClosed) + counters.value(.connectsFailed)
+        client(to: url)?.failures ?? 0
     }
 
     /// Closes connections over which nothing was sent for `time`.
     package func closeIdle(after time: Duration) {
-        let now = ContinuousClock.now
+        let now = TimePoint.now
         close { now - $1.lastUse > time }
     }
 

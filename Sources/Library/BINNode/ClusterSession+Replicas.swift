@@ -3,6 +3,7 @@ import BINMessages
 public import BINReplica
 import BINSources
 import ClusterProtocol
+import Scheduling
 
 extension ClusterSession {
     /// Joins a cluster, fetches all data of a capability from one node, and leaves.
@@ -48,7 +49,7 @@ extension ClusterSession {
         source.add(listener)
         return try await source.run {
             try await source.node.reach(first, within: timeout)
-            try? await Task.sleep(for: period)
+            try? await Task.wait(for: period)
             return listener.heard
         }
     }

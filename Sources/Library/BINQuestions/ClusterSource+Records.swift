@@ -5,6 +5,7 @@ import BINMessages
 package import BINReplica
 package import BINSources
 import ManagementProtocol
+import Scheduling
 
 /// A contact or dialog in the answer to a question.
 package struct FoundRecord: Sendable {
@@ -71,7 +72,7 @@ extension ClusterSource {
         for node in nodes {
             var (before, count) = (0, try await listLength(of: kind, on: node) ?? 0)
             for _ in 0..<20 where settles && doubtful.contains(count) && count - before >= 100 {
-                try await Task.sleep(for: .milliseconds(500))
+                try await Task.wait(for: .milliseconds(500))
                 (before, count) = (count, try await listLength(of: kind, on: node) ?? 0)
             }
             if count > doubtful.upperBound { return count }
@@ -109,7 +110,7 @@ extension ClusterSource {
             if case .contact(let contact) = $0.record { contact.aor } else { nil }
         }
         let part: RecordQuestion.Part = kind == .contact ? .addresses(Set(aors)) : .names(names)
-        try await Task.sleep(for: Survey.settling)
+        try await Task.wait(for: Survey.settling)
         survey.confirm(with: try await self.data(RecordQuestion(kind, part), of: nodes))
         return survey
     }

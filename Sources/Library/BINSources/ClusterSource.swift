@@ -4,6 +4,7 @@ package import BINMessages
 package import BINReplica
 package import BINWire
 package import ClusterProtocol
+import Scheduling
 
 /// A way to look at a cluster: a capture, the management interfaces of servers with their traffic, or a member.
 ///
@@ -101,8 +102,8 @@ extension ClusterSource {
     package func observe(for duration: Duration, unless isDone: () -> Bool = { false }) async throws {
         guard isLive else { return _ = try await advance { false } }
         _ = try await reach(unless: nil)
-        let end = ContinuousClock.now + duration
-        while .now < end, !isDone(), (try? await Task.sleep(for: .milliseconds(50))) != nil {}
+        let end = TimePoint.now + duration
+        while .now < end, !isDone(), (try? await Task.wait(for: .milliseconds(50))) != nil {}
     }
 }
 

@@ -1,6 +1,7 @@
 import BINMember
 import BINMessages
 import BINWire
+import Scheduling
 
 /// Counts what sources read for a task, so that people can see a long reading advance.
 package final class ReadProgress: Sendable {
@@ -21,12 +22,12 @@ package final class ReadProgress: Sendable {
     }
 
     private func tell(every pause: Duration, _ report: (String) -> Void) async {
-        let start = ContinuousClock.now
-        while (try? await Task.sleep(for: pause)) != nil {
+        let start = TimePoint.now
+        while (try? await Task.wait(for: pause)) != nil {
             let (records, bytes) = counts.act { $0 }
             let size = bytes < 1_000_000 ? "\(bytes / 1000) KB" : "\(bytes / 1_000_000) MB"
             let amount = records > 0 ? records.counted("record") : bytes > 0 ? size : "no answer"
-            report("\(amount) after \((ContinuousClock.now - start).components.seconds) s")
+            report("\(amount) after \((TimePoint.now - start).components.seconds) s")
         }
     }
 }

@@ -8,6 +8,7 @@ import BINWire
 import ClusterProtocol
 import Logging
 import NIOHTTP1
+import Scheduling
 
 extension Cluster {
     /// Uses the agents of a cluster while `body` runs. The servers do not notice the program.
@@ -116,7 +117,7 @@ extension Cluster {
                 try await source.run {
                     _ = try await source.reach(unless: nil)
                     outcome.yield(nil)
-                    while (try? await Task.sleep(for: .seconds(3600))) != nil {}
+                    while (try? await Task.wait(for: .seconds(3600))) != nil {}
                 }
             } catch {
                 let named = error is SessionError ? [] : source.member?.nodes.filter(\.isEnabled).map(\.node) ?? []

@@ -4,6 +4,7 @@ import BINMember
 import BINTransport
 import BINWire
 import NIOHTTP1
+import Scheduling
 
 // The things that only agents have: their shared state, and leases.
 
@@ -64,7 +65,7 @@ private struct HeldLease: Sendable {
     private let client: AgentClient
     private let agent: Int
     private let request: AgentRequest
-    private let end: SharedValue<ContinuousClock.Instant>
+    private let end: SharedValue<TimePoint>
 
     private static let pause = Duration.milliseconds(200)
 
@@ -75,14 +76,14 @@ private struct HeldLease: Sendable {
         var asked: Int?
         do {
             while true {
-                let start = ContinuousClock.now
+                let start = TimePoint.now
                 let answer = try await client.ask(request)
                 if let grant = Self.grant(in: answer.body, askedAt: start), grant.end > .now + Self.pause {
                     (fence, agent, end) = (grant.fence, answer.agent, SharedValue(grant.end))
                     return
                 }
                 asked = answer.agent
-                try await Task.sleep(for: Self.pause)
+                try await Task.wait(for: Self.pause)
             }
         } catch {
             // The agent would go on taking the lease for this program, and let the others wait.
@@ -91,8 +92,8 @@ private struct HeldLease: Sendable {
         }
     }
 
-    private static func grant(in body: [UInt8], askedAt start: ContinuousClock.Instant) -> (
-        fence: UInt64, end: ContinuousClock.Instant
+    private static func grant(in body: [UInt8], askedAt start: TimePoint) -> (
+        fence: UInt64, end: TimePoint
     )? {
         guard let object = try? JSONParser.parse(body), let fence = object["fence"]?.string.flatMap({ UInt64($0) }),
             let milliseconds = object["milliseconds"]?.integer, (0...60_000).contains(milliseconds)
@@ -106,8 +107,8 @@ private struct HeldLease: Sendable {
         try await race([
             {
                 while true {
-                    try await Task.sleep(for: Self.pause)
-                    let start = ContinuousClock.now
+                    try await Task.wait(for: Self.pause)
+                    let start = TimePoint.now
                     guard let answer = try? await client.ask(request, of: agent),
                         let grant = Self.grant(in: answer.body, askedAt: start), grant.fence == fence
                     else { continue }
@@ -115,7 +116,7 @@ private struct HeldLease: Sendable {
                 }
             },
             {
-                while case let time = end.act({ $0 }), time > .now { try await Task.sleep(until: time) }
+                while case let time = end.act({ $0 }), time > .now { try await Task.wait(until: time) }
                 throw ClusterError(
                     .unavailable, "the lease '\(name.printable)' is lost, because its agent has not renewed it")
             },

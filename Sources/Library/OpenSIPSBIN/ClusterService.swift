@@ -1,4 +1,5 @@
 import BINMember
+import Scheduling
 public import ServiceLifecycle
 
 /// Keeps a program in a cluster while its `ServiceGroup` runs. A graceful shutdown removes its held contacts.
@@ -27,7 +28,7 @@ public final class ClusterService: Service {
         get async throws(ClusterError) {
             repeat {
                 if let outcome = outcome.act({ $0 }) { return try outcome.get() }
-            } while (try? await Task.sleep(for: .milliseconds(10))) != nil
+            } while (try? await Task.wait(for: .milliseconds(10))) != nil
             throw .ended
         }
     }

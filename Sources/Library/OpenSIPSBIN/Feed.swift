@@ -1,5 +1,6 @@
 import BINMember
 import BINReplica
+import Scheduling
 
 /// The batches on their way from a producer to one loop. The producer learns when the loop has ended.
 final class Feed<Batch: Sendable>: Sendable {
@@ -20,7 +21,7 @@ final class Feed<Batch: Sendable>: Sendable {
         func makeRoom() async throws {
             var pause = Duration.milliseconds(1)
             while backlog >= 16 {
-                try await Task.sleep(for: pause)
+                try await Task.wait(for: pause)
                 pause = min(pause * 2, .milliseconds(100))
             }
         }

@@ -3,6 +3,7 @@ import BINMessages
 import BINReplica
 package import BINSources
 import ClusterProtocol
+import Scheduling
 
 /// A copy in this process, which a member or the local server feeds.
 struct LocalAccess: ClusterAccess {
@@ -100,7 +101,7 @@ extension LiveFollower {
         _ kind: ClusterRecord.Kind, within timeout: Duration, unless obstacle: ((Follower) -> ClusterGap?)? = nil,
         _ body: (Follower) -> Answer
     ) async throws(ClusterError) -> Answer {
-        let start = ContinuousClock.now
+        let start = TimePoint.now
         while !isEnded {
             var gap: ClusterGap?
             let answer: Answer? = act {
@@ -112,7 +113,7 @@ extension LiveFollower {
             if let gap, .now - start > timeout {
                 throw ClusterError(.stale, "the \(kind)s are not current: \(gap)", nodes: gap.node.map { [$0] } ?? [])
             }
-            do { try await Task.sleep(for: .milliseconds(20)) } catch { break }
+            do { try await Task.wait(for: .milliseconds(20)) } catch { break }
         }
         throw .ended
     }

@@ -6,6 +6,7 @@ package import BINSources
 public import BINStore
 import Metrics
 public import OpenSIPSBIN
+import Scheduling
 
 /// Keeps a database equal to the contacts, calls and counters of a cluster, and knows whether it is.
 ///
@@ -19,18 +20,18 @@ public final class ClusterMirror: Sendable {
         /// The number of gaps before the latest difference. The next one after a further gap comes from a sync.
         var compared: [Kind: Int] = [:]
         /// The start of the running call of the store.
-        var busySince: ContinuousClock.Instant?
+        var busySince: TimePoint?
         var isRunning = false
         var isRewriting = false
-        var maintained: ContinuousClock.Instant?
-        var keptCheck = ContinuousClock.now
+        var maintained: TimePoint?
+        var keptCheck = TimePoint.now
         var losses = ContactLosses()
         var warnings: Set<String> = []
         var storeProblem: String?
         /// The records of earlier runs, until the first list is read. They have fields that lists lack.
         var stored: [Kind: [ClusterRecord]] = [:]
         /// The latest note for the readers of the store.
-        var note: (time: ContinuousClock.Instant, isCurrent: Bool)?
+        var note: (time: TimePoint, isCurrent: Bool)?
     }
 
     /// The longest call of a store that still counts as prompt.
@@ -48,7 +49,6 @@ public final class ClusterMirror: Sendable {
     private let writer = BatchWriter(batchLimit: batchLimit)
     private let pending = PendingRecords()
     private let state = SharedValue(State())
-    private let executor = BlockingExecutor(label: "bin.mirror")
 
     /// Creates a mirror to an `SQLiteStore`, a `RedisStore`, or a `RecordSink` of your own.
     /// - Parameter replaces: whether the first sync deletes the stored records that the cluster lacks in any case.
@@ -113,14 +113,14 @@ public final class ClusterMirror: Sendable {
             throw StoreFailure(
                 "a mirror needs Cluster.join or Cluster.observe; an agent keeps one with its key 'mirror'")
         }
-        try await withTaskExecutorPreference(executor) { () async throws(StoreFailure) in
+        try await withBlockingThread { () async throws(StoreFailure) in
             try await store.claim(cluster: source.clusters.first ?? 1)
             state.act { $0.isRunning = true }
             if await writer.insist(on: store.beginResync) != nil {
                 if source.isLive { await recall() }
                 repeat {
                     await copy()
-                } while (try? await Task.sleep(for: .milliseconds(20))) != nil && !follower.isEnded
+                } while (try? await Task.wait(for: .milliseconds(20))) != nil && !follower.isEnded
                 await copy()
             }
             state.act { ($0.isRunning, $0.note) = (false, nil) }
@@ -282,7 +282,7 @@ public final class ClusterMirror: Sendable {
             state.act { ($0.isRewriting, $0.maintained) = (false, .now) }
         } catch {
             writer.note(error)
-            try? await Task.sleep(for: .milliseconds(500))
+            try? await Task.wait(for: .milliseconds(500))
             return
         }
         await adaptTables()

@@ -2,6 +2,7 @@ package import BINAnalysis
 import BINCapture
 package import BINQuestions
 package import BINWeb
+import Scheduling
 
 /// A result of a diagnosis that goes on.
 package enum DiagnosisReport: Sendable {
@@ -24,7 +25,7 @@ extension ServicePart {
             _ = try await examination.look(for: firstLook)
             async let _ = {
                 while true {
-                    try await Task.sleep(for: .seconds(600))
+                    try await Task.wait(for: .seconds(600))
                     try await examination.compareData()
                 }
             }()
@@ -51,7 +52,7 @@ extension ServicePart {
             }
             for spot in results.blindSpots where !spots.contains(spot) { report(.remark("not checked: \(spot)")) }
             (spots, silent) = (Set(results.blindSpots), failing)
-            try await Task.sleep(for: .seconds(2))
+            try await Task.wait(for: .seconds(2))
         }
     }
 }

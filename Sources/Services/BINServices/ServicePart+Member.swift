@@ -5,6 +5,7 @@ import BINReports
 package import BINSources
 package import BINWeb
 package import ClusterProtocol
+import Scheduling
 
 extension ServicePart {
     /// Runs a source for the parts that observe it.
@@ -20,7 +21,7 @@ extension ServicePart {
         let events = node.events()
         let watch = Job.once {
             // Waits for several attempts, because servers do not answer while they load their data.
-            try await Task.sleep(for: node.configuration.member.timing.nodeTimeout * 5)
+            try await Task.wait(for: node.configuration.member.timing.nodeTimeout * 5)
             let others = await node.snapshot.nodes.filter(\.isEnabled)
             if let first = others.first, others.allSatisfy(\.ignoresMember) {
                 throw SessionError.notReached(.notLinkedBack(first.node))

@@ -2,6 +2,7 @@ package import BINNode
 import BINRelay
 import BINReports
 package import BINWeb
+import Scheduling
 
 extension ServicePart {
     /// Runs a relay, and reports its events and whether the next server can be replaced. Its node is a part of its own.
@@ -15,7 +16,7 @@ extension ServicePart {
                 let status = relay.status
                 if status.obstacles != last { output.show(EventReport(status)) }
                 last = status.obstacles
-                try await Task.sleep(for: .seconds(1))
+                try await Task.wait(for: .seconds(1))
             }
         }
         let reports = Job.reporting(to: output) { for await event in events { output.show(EventReport(event)) } }

@@ -7,6 +7,7 @@ import BINWire
 import ClusterProtocol
 import NIOCore
 import NIOHTTP1
+import Scheduling
 
 /// The web page and the HTTP API of a gossip member.
 ///
@@ -172,7 +173,7 @@ public struct GossipSite: Sendable {
                     group.addTask {
                         // Empty comments reveal closed connections, and keep proxies from closing an idle stream.
                         while !Task.isCancelled {
-                            try? await Task.sleep(for: .seconds(5))
+                            try? await Task.wait(for: .seconds(5))
                             continuation.yield(ByteBuffer(string: ": \n\n"))
                         }
                     }

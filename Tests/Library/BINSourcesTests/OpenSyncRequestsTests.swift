@@ -1,4 +1,5 @@
 import BINMessages
+import Scheduling
 import Testing
 
 @testable import BINSources
@@ -8,7 +9,7 @@ import Testing
 @Suite struct OpenSyncRequestsTests {
     private static let (contacts, dialogs) = (WireName("contacts"), WireName("dialogs"))
     private var requests = OpenSyncRequests()
-    private let now = ContinuousClock.now
+    private let now = TimePoint.now
 
     init() {
         for _ in 0..<2 {

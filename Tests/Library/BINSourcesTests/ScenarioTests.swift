@@ -4,13 +4,14 @@ import BINMember
 import BINMessages
 import BINReplica
 import BINSources
-import BINWeb
 import Foundation
 import OpenSIPSBIN
+import Scheduling
+import SimulatedHosts
 import TestSupport
 import Testing
 
-/// Runs each script in `Scenarios` against each source, with a follower as its observer.
+/// Runs each script in `Scenarios` against each source, with a follower as its observer, in virtual time.
 ///
 /// | line | meaning |
 /// |---|---|
@@ -27,7 +28,7 @@ import Testing
 /// | `signal of N` | server 1 passes a packet of producer N on to the member |
 /// | `wait SECONDS` | time passes |
 /// | `settle` | waits until the running servers are linked and synced |
-/// | `SOURCE…: [gap,] current or stale[: USER…]` | the expected state; `gap` means one since the previous such line |
+/// | `SOURCE…: [gap,] current or stale[: USER…]` | the expected state; `gap` says whether there was one since the previous such line |
 @Suite(.timeLimit(.minutes(10))) struct ScenarioTests {
     enum Source: String, CaseIterable { case member, servers, capture }
 
@@ -52,20 +53,21 @@ import Testing
     func `a source reports what the script expects`(script: String, source: Source) async throws {
         let lines = try Self.lines(of: script)
         let given = lines.prefix(1).filter { $0.hasPrefix("given") }.flatMap { $0.split(separator: " ").dropFirst() }
-        let stage = Stage(given: Set(try given.map { try #require(Stage.Given(rawValue: String($0))) }))
-        let (listener, client) = try await stage.listen()
-        let look = Look(source, stage, client)
-        async let _ = listener.run()
-        do {
-            for id: Int32 in 1...3 { try await stage.start(id, isEmpty: false) }
-            try await stage.settle()
-            for line in lines.dropFirst(given.isEmpty ? 0 : 1) { try await perform(line, stage, look) }
-        } catch {
-            Issue.record(error)
+        let features = Set(try given.map { try #require(Stage.Given(rawValue: String($0))) })
+        try await SimulatedSite.run { site in
+            let stage = Stage(given: features, on: site)
+            let look = Look(source, stage)
+            do {
+                for id: Int32 in 1...3 { try await stage.start(id, isEmpty: false) }
+                try await stage.settle()
+                for line in lines.dropFirst(given.isEmpty ? 0 : 1) { try await perform(line, stage, look) }
+            } catch {
+                Issue.record(error)
+            }
+            await look.end()
+            await stage.switchOffPhone()
+            for id: Int32 in 1...3 { await stage.stop(id) }
         }
-        await look.end()
-        await stage.switchOffPhone()
-        for id: Int32 in 1...3 { await stage.stop(id) }
     }
 
     private func perform(_ line: String, _ stage: Stage, _ look: Look) async throws {
@@ -85,17 +87,19 @@ import Testing
                 words[1], registers: words[0] == "register", on: numbers[0], missing: numbers.dropFirst().first)
         case "publish":
             let (servers, contact) = (
-                "1=\(stage.url(1)), 9=bin:127.0.0.9:1",
+                "1=\(stage.url(1)), 9=bin:192.0.2.9:1",
                 Contact(aor: words[1], uri: "sip:a@192.0.2.1", expiresIn: .seconds(3600))
             )
             var options = Cluster.Options(timeout: busyLimit)
             options.skipsDownServers = true
-            try await Cluster.join(servers, as: 12, listeningOn: "\(stage.url(12))", options: options) {
-                try await $0.publish(contact)
+            try await stage.site.host(12).run { [options] in
+                try await Cluster.join(servers, as: 12, listeningOn: "\(stage.url(12))", options: options) {
+                    try await $0.publish(contact)
+                }
             }
         case "signal": try await stage.forwardSignal(of: numbers[0])
         case "repeat": await stage.keepRegistering(words[1], on: numbers)
-        case "wait": try await Task.sleep(for: .seconds(numbers[0]))
+        case "wait": try await Task.wait(for: .seconds(numbers[0]))
         case "look": try await look.begin()
         case "cut", "mend": await stage.setReachable(words[0] == "mend", numbers[0])
         case "stop": await stage.stop(numbers[0])
@@ -117,22 +121,21 @@ private actor Look {
         /// The registered users; nil if they do not matter.
         var users: [String]?
 
-        /// A busy machine can cause gaps of its own, so only a missing gap is wrong.
         func admits(_ found: State) -> Bool {
-            (found.hadGap || !hadGap) && found.isCurrent == isCurrent && (users ?? found.users) == found.users
+            found.hadGap == hadGap && found.isCurrent == isCurrent && (users ?? found.users) == found.users
         }
     }
 
     nonisolated let source: ScenarioTests.Source
     private let stage: Stage
-    private let client: ManagementClient
     private var follower = Look.newFollower()
-    private var task: Task<Void, any Error>?
-    /// The number of gaps at the previous expectation. The beginning of a capture is its first one.
-    private var gaps = 1
+    private var process: SimulatedProcess?
+    /// The number of gaps at the previous expectation. The gaps of a start do not count.
+    private var gaps: Int?
 
-    init(_ source: ScenarioTests.Source, _ stage: Stage, _ client: ManagementClient) {
-        (self.source, self.stage, self.client) = (source, stage, client)
+    init(_ source: ScenarioTests.Source, _ stage: Stage) {
+        self.source = source
+        self.stage = stage
     }
 
     private static func newFollower() -> LiveFollower {
@@ -143,38 +146,35 @@ private actor Look {
 
     func begin() async throws {
         stage.tap.clear()
-        let live: any ClusterSource
-        switch source {
-        case .capture: return
-        case .member: live = try MemberSource(stage.configuration(9))
-        case .servers:
-            live = try await ServerSource(
-                following: ServerGroup([(nil, client)], timeout: busyLimit), frames: stage.tap.frames)
+        guard source != .capture else { return }
+        let host = stage.site.host(source == .member ? 9 : 1)
+        let client = try ManagementClient(address: "fifo:/run/\(UUID())")
+        let live: any ClusterSource = try await host.run { [source, stage] in
+            if source == .member { return try MemberSource(stage.configuration(9)) }
+            return try await ServerSource(following: ServerGroup([(nil, client)]))
         }
         follower.attach(to: live)
-        task = Task { [follower] in try await live.run { await follower.recover(from: live) } }
+        process = host.launch { [follower] in try? await live.run { await follower.recover(from: live) } }
     }
 
-    func end() async {
-        task?.cancel()
-        _ = await task?.result
-    }
+    func end() async { await process?.stop() }
 
     /// Returns the state as soon as `wanted` admits it, or at the timeout.
     func wait(for wanted: State) async throws -> State {
-        let end = ContinuousClock.now + busyLimit
+        let end = TimePoint.now + busyLimit
         while true {
             if source == .capture { try await readCapture() }
             let (count, isCurrent, store) = follower.act {
                 ($0.gapCount(of: .contact), $0.gap(in: [.contact]) == nil, $0.replica.contacts)
             }
             let users = store.registered(at: 0).compactMap { store.copy(of: $0)?.aor.name }.sorted()
-            let found = State(hadGap: count > gaps, isCurrent: isCurrent, users: users)
+            let found = State(
+                hadGap: count > gaps ?? (source == .capture ? 1 : count), isCurrent: isCurrent, users: users)
             if wanted.admits(found) || .now > end {
                 gaps = count
                 return found
             }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.wait(for: .milliseconds(100))
         }
     }
 

@@ -4,22 +4,22 @@ import BINMember
 import BINMessages
 import BINReplica
 import BINTransport
-import BINWeb
 import BINWire
 import ClusterProtocol
 import Logging
-import NIOHTTP1
+import Scheduling
+import SimulatedHosts
 import TestSupport
 import Testing
 
-/// Three stand-ins for servers, which speak BIN on loopback addresses. Server 1 has a management interface and a tap.
+/// Three stand-ins for servers, each on a simulated host. Server 1 has a management interface.
 ///
 /// A change reaches the records of all running servers in any case, so that there is one right answer. Its packets
 /// go only where a link is up.
 actor Stage {
     private struct Server {
         let node: ClusterNode
-        let task: Task<Void, Never>
+        let process: SimulatedProcess
     }
 
     /// The ways in which a cluster differs from the usual one.
@@ -39,8 +39,7 @@ actor Stage {
     }
 
     nonisolated let given: Set<Given>
-    nonisolated let tap = Tap()
-    nonisolated let port = TestPort.next()
+    nonisolated let site: SimulatedSite
     private var servers: [Int32: Server] = [:]
     private var replicas: [Int32: LiveReplica] = [:]
     private var cut: Set<Int32> = []
@@ -52,26 +51,29 @@ actor Stage {
     private static let release = Release(4, 0, 1)
     private static let contacts = WireName(CapabilityName.contacts)
 
-    private nonisolated func address(_ id: Int32) -> IPAddress { IPAddress(127, 0, 0, UInt8(id)) }
+    nonisolated var tap: Tap { site.host(1).tap }
 
-    init(given: Set<Given>) { self.given = given }
-
-    nonisolated func url(_ id: Int32) -> BINEndpoint {
-        BINEndpoint(host: "\(address(id))", port: id == 1 && given.contains(.port) ? port + 2 : port)
+    init(given: Set<Given>, on site: SimulatedSite) {
+        self.given = given
+        self.site = site
     }
 
-    private nonisolated func site(_ id: Int32) -> String {
-        id > 3 ? given.contains(.site) ? site(1) : "" : given.contains(.federation) ? "192.0.2.\(id)" : ""
+    nonisolated func url(_ id: Int32) -> BINEndpoint {
+        BINEndpoint(host: "\(SimulatedSite.address(of: id))", port: id == 1 && given.contains(.port) ? 5557 : 5555)
+    }
+
+    private nonisolated func sipAddress(_ id: Int32) -> String {
+        id > 3 ? given.contains(.site) ? sipAddress(1) : "" : given.contains(.federation) ? "203.0.113.\(id)" : ""
     }
 
     nonisolated func configuration(_ id: Int32) -> ClusterNode.Configuration {
         var member = MemberConfiguration(cluster: 1, node: id, url: url(id), release: Self.release)
         member.nodes = (id > 3 && given.contains(.one) ? [1] : [1, 2, 3]).filter { $0 != id }.map { other in
             var node = NodeConfiguration(node: other, url: url(other))
-            if id <= 3 { node.sipAddress = site(other) }
+            if id <= 3 { node.sipAddress = sipAddress(other) }
             return node
         }
-        member.sipAddress = site(id)
+        member.sipAddress = sipAddress(id)
         member.discoversNodes = id <= 3 || !given.contains(.closed)
         member.timing.pingInterval = .seconds(1)
         member.timing.nodeTimeout = .seconds(1)
@@ -91,21 +93,19 @@ actor Stage {
         var capability = CapabilityConfiguration(Self.contacts)
         (capability.isAnnounced, capability.servesSync, capability.syncsAtStart) = (true, true, isEmpty)
         configuration.member.capabilities = [capability]
-        let (own, first) = (IPEndpoint(address(id), port: UInt16(url(id).port)), address(1))
-        configuration.observePacket = { [tap, arrival] bytes, _, source in
-            if own.address == first || source == first { tap.record(bytes.array, from: source, to: own) }
+        configuration.observePacket = { [arrival] bytes, _, _ in
             let content = bytes.array.dropLast(12)
             arrival.act { if $0.packet.elementsEqual(content) { $0.servers.insert(id) } }
         }
         let node = try ClusterNode(configuration, handlers: replicas[id]?.handlers ?? [])
-        servers[id] = Server(node: node, task: Task { try? await node.run() })
+        servers[id] = Server(node: node, process: site.host(id).launch { try? await node.run() })
+        if id == 1 { site.host(1).management = { command, _ in await self.result(of: command) } }
     }
 
     func stop(_ id: Int32) async {
         guard let server = servers.removeValue(forKey: id) else { return }
-        server.task.cancel()
-        await server.task.value
-        tap.reset(address(id))
+        site.host(id).management = nil
+        await server.process.kill()
     }
 
     /// Drops the records of a server, and stops it.
@@ -139,11 +139,11 @@ actor Stage {
 
     /// Lets a phone register at several servers, each time with the Call-ID of that server, until ``switchOffPhone()``.
     func keepRegistering(_ user: String, on ids: [Int32]) {
-        let task = Task {
+        let task = Task(executorPreference: Current.executor) {
             repeat {
-                for id in ids { try await change(user, registers: true, on: id, missing: nil, callID: "at \(id)") }
-                try await Task.sleep(for: .milliseconds(300))
-            } while phone?.isOn == true
+                for id in ids { try await self.change(user, registers: true, on: id, missing: nil, callID: "at \(id)") }
+                try await Task.wait(for: .milliseconds(300))
+            } while await self.phone?.isOn == true
         }
         phone = (task, true)
     }
@@ -169,12 +169,11 @@ actor Stage {
         }
         guard let node = servers[id]?.node else { return }
         arrival.act { $0 = (packet.dropLast(12), []) }
-        for peer in await node.snapshot.nodes.map(\.node) where peer != missing && site(peer) == site(id) {
+        for peer in await node.snapshot.nodes.map(\.node) where peer != missing && sipAddress(peer) == sipAddress(id) {
             if servers[peer] == nil || !cut.isDisjoint(with: [id, peer]) {
                 _ = await node.sendDirectly(packet, to: peer)
             } else {
-                // On a busy machine, a link between servers can be down for a moment. A second copy could arrive late.
-                try #require(await happens { await node.sendDirectly(packet, to: peer) })
+                try #require(await node.sendDirectly(packet, to: peer))
                 let hasArrived = await happens { [arrival] in arrival.act { $0.servers.contains(peer) } }
                 try #require(hasArrived)
             }
@@ -190,16 +189,6 @@ actor Stage {
     }
 
     // MARK: The management interface of server 1
-
-    func listen() async throws -> (HTTPListener, ManagementClient) {
-        let address = HostAndPort("127.0.0.1", port + 1)
-        let listener = try await HTTPListener.bind(.init(address)) { request in
-            guard let result = await self.result(of: (try? JSONParser.parse(request.body))?["method"]?.string ?? "")
-            else { return .text(.serviceUnavailable, "the server is down") }
-            return .json(JSONValue.object([("result", result)]).text)
-        }
-        return (listener, ManagementClient(address, path: "/mi"))
-    }
 
     private func result(of method: String) async -> JSONValue? {
         guard let snapshot = await servers[1]?.node.snapshot, let store = replicas[1]?.snapshot().contacts else {
@@ -232,7 +221,7 @@ actor Stage {
             return .null
         case "tcp:list":
             // A server has connections only while it has a peer.
-            let own: JSONValue = ["Type": "bin", "Local": .string("127.0.0.1:\(url(1).port)")]
+            let own: JSONValue = ["Type": "bin", "Local": .string("\(url(1).host):\(url(1).port)")]
             return ["Connections": .array(snapshot.nodes.contains { $0.link == .up } ? [own] : [])]
         case "usrloc:dump":
             let aors = store.registered(at: 0).compactMap { store.copy(of: $0) }.map { contact -> JSONValue in

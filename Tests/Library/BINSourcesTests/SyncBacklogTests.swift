@@ -1,6 +1,7 @@
 import BINMember
 import BINMessages
 import BINWire
+import Scheduling
 import Testing
 
 @testable import BINSources
@@ -34,7 +35,7 @@ import Testing
     }
 
     @Test func `the pause after failed syncs doubles up to five minutes`() {
-        var (rests, now) = (SyncRests(), ContinuousClock.now)
+        var (rests, now) = (SyncRests(), TimePoint.now)
         let pauses = (0..<8).map { _ in
             rests.noteFailure(at: now)
             defer { now += .seconds(1000) }

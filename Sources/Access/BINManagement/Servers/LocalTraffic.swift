@@ -4,14 +4,10 @@ import BINTransport
 package import BINWire
 package import ManagementProtocol
 import NIOCore
+import Scheduling
 
 /// The BIN traffic of the server on this machine. Watching it sends nothing.
 package struct LocalTraffic: Sendable {
-    /// Passes the frames that match a filter, until `isDone` holds or frames are lost. It blocks the thread.
-    package typealias Frames =
-        @Sendable (_ filter: String, _ isDone: () -> Bool, (RawSpan, CapturedFrame) -> Void) throws(CaptureError) ->
-        Void
-
     /// A fault of a connection with a peer.
     package enum Fault: Sendable {
         case ended
@@ -32,7 +28,6 @@ package struct LocalTraffic: Sendable {
         case foreignPing([UInt8], PacketHeader)
     }
 
-    package var frames: Frames = LocalTraffic.capture
     package let server: Server
     /// The addresses at which the server has accepted connections of other nodes.
     package let listening: [BINEndpoint]
@@ -48,9 +43,9 @@ package struct LocalTraffic: Sendable {
     /// Finds the first server of a group that runs on this machine; nil if there is none.
     package init?(of group: ServerGroup) async {
         let servers = group.servers
+        let own = await Self.ownAddresses
         let found = await BlockingWork.run { _ in
-            let own = Self.ownAddresses
-            return servers.first { server in
+            servers.first { server in
                 guard let host = server.client.address.host else { return true }
                 return Self.resolve(host).map { $0.isLoopback || own.contains($0) } ?? false
             }
@@ -62,7 +57,7 @@ package struct LocalTraffic: Sendable {
     /// - Parameter known: addresses at which the server was seen to listen.
     package init(of server: Server, knowing known: [BINEndpoint] = [], within timeout: Duration) async {
         let listed = server.clusters.values.flatMap(\.peers).compactMap { id, peer in peer.url.map { (id, $0) } }
-        let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
+        let sockets = await Self.sockets()?.sockets ?? []
         let open = Set(sockets.filter(\.isListening).map { Int($0.local.port) })
         let ends = sockets.count < Self.socketLimit ? try? await server.client.ownEndpoints(within: timeout) : nil
         self.server = server
@@ -85,8 +80,7 @@ package struct LocalTraffic: Sendable {
 
     /// Looks at the server anew. Returns nil unless its ports or peers have changed.
     package func renewed(for server: Server, within timeout: Duration) async -> LocalTraffic? {
-        var new = await LocalTraffic(of: server, knowing: listening, within: timeout)
-        new.frames = frames
+        let new = await LocalTraffic(of: server, knowing: listening, within: timeout)
         func ends(_ traffic: LocalTraffic) -> Set<[AnyHashable]> { Set(traffic.peers.map { [$0.id, $0.endpoint] }) }
         return Set(new.ports).isSubset(of: ports) && ends(new) == ends(self) ? nil : new
     }
@@ -102,18 +96,23 @@ package struct LocalTraffic: Sendable {
 
     /// Returns whether a host is an address of this machine.
     package static func isOwn(_ host: String) async -> Bool {
-        await BlockingWork.run { _ in resolve(host).map(ownAddresses.contains) ?? false }
+        let own = await ownAddresses
+        return await BlockingWork.run { _ in resolve(host).map(own.contains) ?? false }
     }
 
     /// Returns whether this machine has each of some addresses; nil if there are none, or one is a wildcard.
     package static func hasAll(_ addresses: [IPAddress]) async -> Bool? {
         guard !addresses.isEmpty, !addresses.contains(where: { $0 == IPAddress("0.0.0.0") || $0 == IPAddress("::") })
         else { return nil }
-        return await BlockingWork.run { _ in Set(addresses).subtracting(ownAddresses).allSatisfy(\.isLoopback) }
+        return await Set(addresses).subtracting(ownAddresses).allSatisfy(\.isLoopback)
     }
 
     private static var ownAddresses: [IPAddress] {
-        ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) }
+        get async { await BlockingWork.run { [machine = Current.machine] _ in machine.addresses } }
+    }
+
+    private static func sockets(withIPv6: Bool = true) async -> SocketTable? {
+        await BlockingWork.run { [machine = Current.machine] _ in machine.sockets(withIPv6: withIPv6) }
     }
 
     /// Returns the endpoints at which other nodes reach the server; none if nothing shows them. Without a link, only the
@@ -122,7 +121,7 @@ package struct LocalTraffic: Sendable {
         let isLocal = peers.allSatisfy(\.endpoint.address.isLoopback)
         let known = listening.filter { IPAddress($0.host).map { isLocal || !$0.isLoopback } ?? false }
         guard known.isEmpty else { return known }
-        let sockets = await BlockingWork.run { _ in SocketTable.read()?.sockets ?? [] }
+        let sockets = await Self.sockets()?.sockets ?? []
         let candidates = sockets.filter { socket in
             socket.isListening && socket.local.address != .unspecified && socket.local.address.isLoopback == isLocal
                 && peers.contains { $0.endpoint.port == socket.local.port }
@@ -158,7 +157,7 @@ package struct LocalTraffic: Sendable {
     /// Returns the server's connections with each peer to which it can send, or has sent late packets; nil if the system does not tell.
     package func connections() async -> [Int32: PeerSockets]? {
         let withIPv6 = peers.contains(where: \.endpoint.address.isIPv6) || listening.contains { $0.host.contains(":") }
-        guard let table = await BlockingWork.run({ _ in SocketTable.read(withIPv6: withIPv6) }) else { return nil }
+        guard let table = await Self.sockets(withIPv6: withIPv6) else { return nil }
         var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
         if ports.isEmpty { ports = Set(urls.map(\.port)) }
         // Other servers and agents of this machine connect to the same peers, but from other addresses.
@@ -189,9 +188,7 @@ package struct LocalTraffic: Sendable {
     }
 
     /// Throws the reason why the traffic cannot be read, if there is one.
-    package func check() async throws(ServerFailure) {
-        try await read(in: nil) { [frames] filter, _ throws(CaptureError) in try frames(filter, { true }, { _, _ in }) }
-    }
+    package func check() async throws(ServerFailure) { try await capture(in: nil, to: nil) }
 
     /// Passes the packets of the server's clusters to `receive`, until the task is cancelled.
     /// - Parameters:
@@ -206,51 +203,33 @@ package struct LocalTraffic: Sendable {
         receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
     ) async throws(ServerFailure) {
         let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
-        try await read(in: cluster) { filter, work throws(CaptureError) in
-            var sink = Sink(
-                clusters: clusters, known: Set(server.clusters.keys), peers: peers, broke: broke, other: other,
-                body: receive)
-            while true {
-                // After lost frames, an assembler would wait for the missing bytes, which no one sends again.
+        while true {
+            try await capture(in: cluster) {
+                var sink = Sink(
+                    clusters: clusters, known: Set(server.clusters.keys), peers: peers, broke: broke, other: other,
+                    body: receive)
+                // Each capture needs a new assembler. The former one would wait for lost bytes, which no one sends again.
                 var assembler = PacketAssembler()
-                try frames(filter, { work.isCancelled }) { bytes, frame in
+                return { bytes, frame in
                     // A switch floods frames for a host whose port is down. Their answers never reach this capture.
                     guard !frame.linkType.isForOtherHost(bytes) else { return }
                     assembler.receive(
                         frame: bytes, linkType: frame.linkType, originalLength: frame.originalLength, at: frame.time,
                         into: &sink)
                 }
-                guard !work.isCancelled else { return }
-                gap()
             }
+            guard !Task.isCancelled else { return }
+            gap()
         }
     }
 
-    private func read(
-        in cluster: Int32?, _ body: @escaping @Sendable (_ filter: String, BlockingWork) throws(CaptureError) -> Void
-    ) async throws(ServerFailure) {
+    private func capture(in cluster: Int32?, to receiver: LocalMachine.FrameReceiver?) async throws(ServerFailure) {
         guard !isEncrypted(in: cluster) else { throw ServerFailure(Self.encrypted) }
         guard !ports.isEmpty else { throw ServerFailure("the server lists no other node") }
-        let all = ports.map { "tcp port \($0)" }.joined(separator: " or ")
-        let filter = agent.map { "(\(all)) and not host \($0)" } ?? all
         do {
-            try await BlockingWork.run { (work) throws(CaptureError) in try body(filter, work) }
+            try await Current.machine.capture(CaptureFilter(ports: ports, excluded: agent), to: receiver)
         } catch {
             throw ServerFailure("\(error)".contains("permi") ? "capturing needs root, or CAP_NET_RAW" : "\(error)")
-        }
-    }
-
-    @Sendable private static func capture(
-        _ filter: String, until isDone: () -> Bool, _ receive: (RawSpan, CapturedFrame) -> Void
-    ) throws(CaptureError) {
-        var capture = try LiveCapture(interface: "any", filter: filter)
-        var checked = ContinuousClock.now
-        while !isDone() {
-            if .now - checked > .seconds(1) {
-                if capture.droppedFrames ?? 0 > 0 { return }
-                checked = .now
-            }
-            if let frame = try capture.next(timeoutMilliseconds: 50) { receive(capture.bytes(of: frame), frame) }
         }
     }
 

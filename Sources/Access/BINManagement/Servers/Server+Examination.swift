@@ -1,6 +1,7 @@
 package import BINFormats
 import BINMessages
 package import ManagementProtocol
+import Scheduling
 import ServerFacts
 
 extension Server {
@@ -60,7 +61,7 @@ extension Server {
         while let reading = ServerExamination.Memory(statistics: try await ask(.memory)) {
             readings.append(reading)
             guard reading.isScarce, readings.count < 4 else { break }
-            try? await Task.sleep(for: .milliseconds(50))
+            try? await Task.wait(for: .milliseconds(50))
         }
         return readings.max { $0.free < $1.free }
     }

@@ -1,3 +1,5 @@
+import Scheduling
+
 #if Redis
     import BINWire
 
@@ -124,7 +126,7 @@
         mutating func run(_ commands: [RedisCommand]) throws(StoreFailure) -> [RedisReply] {
             var replies = [RedisReply?](repeating: nil, count: commands.count)
             var waiting = Array(commands.indices)
-            let end = ContinuousClock.now + patience
+            let end = TimePoint.now + patience
             var trouble = "no server accepts commands"
             while !waiting.isEmpty {
                 var groups: [HostAndPort: [Int]] = [:]
@@ -149,7 +151,7 @@
                 }
                 waiting = waiting.filter { replies[$0] == nil }
                 guard !waiting.isEmpty else { break }
-                guard ContinuousClock.now < end else { throw StoreFailure("Redis: \(trouble)") }
+                guard TimePoint.now < end else { throw StoreFailure("Redis: \(trouble)") }
                 if isStale {
                     RedisConnection.pause()
                     do throws(StoreFailure) { try refresh() } catch { trouble = error.description }

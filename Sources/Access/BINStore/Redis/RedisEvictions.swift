@@ -1,3 +1,5 @@
+import Scheduling
+
 #if Redis
     import BINWire
 
@@ -9,7 +11,7 @@
         private var counts: [HostAndPort: String] = [:]
         /// The servers that have evicted keys since their records were last written.
         private var waiting: Set<HostAndPort> = []
-        private var rewritten: ContinuousClock.Instant?
+        private var rewritten: TimePoint?
         /// Set until a rewrite has passed without a further eviction.
         private(set) var problem: String?
         /// The first reason to expect lost keys.
@@ -35,7 +37,7 @@
         }
 
         /// Returns the servers whose records must be written again now.
-        mutating func takeDue(at now: ContinuousClock.Instant) -> Set<HostAndPort> {
+        mutating func takeDue(at now: TimePoint) -> Set<HostAndPort> {
             problem = waiting.map(\.description).min().map {
                 "Redis at \($0) evicts keys, so records may be missing; raise its maxmemory"
             }

@@ -1,3 +1,5 @@
+import Scheduling
+
 #if Redis
     public import BINMessages
     public import BINReplica
@@ -39,8 +41,8 @@
         /// The cluster of a follower, which decides by itself which version of a record is right; nil for other writers.
         var claimed: Int32?
         /// When this mirror last registered, and when it last saw the mirrors change.
-        private var registered: ContinuousClock.Instant?
-        private var divided = ContinuousClock.now
+        private var registered: TimePoint?
+        private var divided = TimePoint.now
         var cluster: RedisCluster
         /// The Call-ID with which each contact was last written, by serial number. An update may change the Call-ID.
         private var callIDs: [UInt64: String] = [:]
@@ -55,7 +57,7 @@
         /// The kinds of records whose first sync has ended.
         private var complete: Set<RecordKind> = []
         /// The time at which all counters were last written.
-        private var refreshed = ContinuousClock.now
+        private var refreshed = TimePoint.now
 
         /// Connects to Redis. Each mirror needs a unique `name`.
         public init(_ location: RedisLocation, name: String) throws(StoreFailure) {
@@ -260,7 +262,7 @@
             conflict = try cluster.versionConflict(marks: true)
             if conflict == nil, let claimed { conflict = try cluster.clusterConflict(with: claimed) }
             if let conflict { throw conflict }
-            let start = ContinuousClock.now
+            let start = TimePoint.now
             let now = try cluster.now()
             let key = cluster.mirrorsKey
             let answers = try cluster.run([
@@ -311,7 +313,7 @@
 
         /// Returns the counters that must be written again, before their keys expire.
         private func ownCounters(_ replica: @Sendable () -> Replica, isDue: Bool) -> [RecordChange] {
-            let now = ContinuousClock.now
+            let now = TimePoint.now
             guard isDue || now - refreshed >= .seconds(Int64(RedisCounters.refreshSeconds)) else { return [] }
             refreshed = now
             let copy = replica()

@@ -46,7 +46,7 @@ package struct RecordVersion: Hashable, Sendable {
     var matching = Matching.keeps
     /// Whether the contact has the key/values of `mid_registrar` (HE-26).
     var isOfMidRegistrar = false
-    var packet: [UInt8]
+    package var packet: [UInt8]
 
     init(_ key: Key, packet: [UInt8]) { (self.key, self.packet) = (key, packet) }
 

@@ -3,6 +3,7 @@ public import BINReplica
 import BINTransport
 package import BINWire
 import ClusterProtocol
+import Scheduling
 public import ServiceLifecycle
 import Synchronization
 
@@ -74,7 +75,7 @@ public final class LiveReplica: Service, ReadableReplica {
         await cancelWhenGracefulShutdown {
             while !Task.isCancelled {
                 self.advance()
-                try? await Task.sleep(for: .seconds(1))
+                try? await Task.wait(for: .seconds(1))
             }
         }
     }

@@ -2,6 +2,7 @@ import BINMessages
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 import Synchronization
 
 /// Sends packets as a member of the receiver's cluster. Each packet gets a new routing trailer.
@@ -76,7 +77,7 @@ final class MemberRoute: DeliveryRoute {
 
     func informedGuard() async -> CrashGuard {
         // By default, servers broadcast five times a second.
-        if !hasListened.exchange(true, ordering: .relaxed) { try? await Task.sleep(for: .seconds(1)) }
+        if !hasListened.exchange(true, ordering: .relaxed) { try? await Task.wait(for: .seconds(1)) }
         return crashGuard.act { $0 }
     }
 

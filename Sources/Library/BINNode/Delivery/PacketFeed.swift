@@ -1,6 +1,7 @@
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 /// Sends the packets of a ``PacketSupply`` over a ``DeliveryRoute``, each when it is due.
 actor PacketFeed {
@@ -41,11 +42,11 @@ actor PacketFeed {
     /// Sends all packets. Returns false if sending failed.
     func send(to route: any DeliveryRoute) async -> Bool {
         do throws(SendError) {
-            let start = ContinuousClock.now
+            let start = TimePoint.now
             while let packet = upcoming {
                 if let due = packet.due, start + due > .now {
                     try await route.flush()
-                    try? await Task.sleep(until: start + due, tolerance: .zero, clock: .continuous)
+                    try? await Task.wait(until: start + due)
                 }
                 if Task.isCancelled { return true }
                 try await send(packet, to: route)

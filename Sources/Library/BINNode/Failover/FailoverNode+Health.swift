@@ -3,6 +3,7 @@ import BINGossip
 import BINMessages
 import BINWire
 import Logging
+import Scheduling
 
 // Checks the server, and compares it with the others (FO-10, FO-11).
 
@@ -28,7 +29,7 @@ extension FailoverNode {
         guard let sip = configuration.sip else { return }
         var (counts, failures) = (sip.isCertain, 0)
         while !Task.isCancelled {
-            let next = ContinuousClock.now + configuration.lease / 4
+            let next = TimePoint.now + configuration.lease / 4
             let passed = await SIPProbe(server: sip.address).isAnswered(within: configuration.lease / 2)
             counts = counts || passed
             if counts {
@@ -41,16 +42,16 @@ extension FailoverNode {
                     )
                 }
             }
-            try? await Task.sleep(until: failures < 3 || counts ? next : next + .seconds(10))
+            try? await Task.wait(until: failures < 3 || counts ? next : next + .seconds(10))
         }
     }
 
     func runChecks() async {
         while let check = configuration.check, !Task.isCancelled {
-            let next = ContinuousClock.now + configuration.lease / 4
+            let next = TimePoint.now + configuration.lease / 4
             let passed = await check()
             act { $0.checked(.command, passed: passed, at: $1) }
-            try? await Task.sleep(until: next)
+            try? await Task.wait(until: next)
         }
     }
 

@@ -1,5 +1,6 @@
 import BINFailover
 import BINMessages
+import BINTransport
 import LibC
 import Logging
 import NIOPosix
@@ -40,7 +41,7 @@ extension FailoverNode {
         guard let path = configuration.orderFile else { return }
         let bytes: [UInt8]
         do {
-            bytes = try await NIOThreadPool.singleton.runIfActive { try WholeFile(path).contents(upTo: 1 << 16) }
+            bytes = try await NIOThreadPool.singleton.offload { try WholeFile(path).contents(upTo: 1 << 16) }
         } catch {
             if (error as? SystemError)?.code != ENOENT { configuration.logger.error("cannot read \(path): \(error)") }
             return
@@ -71,7 +72,7 @@ extension FailoverNode {
         let lines = orders.map { String(decoding: $0.key + [UInt8(ascii: " ")] + $0.value, as: UTF8.self) }.sorted()
         let bytes = Array(([Self.fileHeader] + lines + [""]).joined(separator: "\n").utf8)
         do {
-            try await NIOThreadPool.singleton.runIfActive {
+            try await NIOThreadPool.singleton.offload {
                 WholeFile(path).createFolders()
                 try WholeFile(path).replace(with: bytes, mode: 0o600)
             }

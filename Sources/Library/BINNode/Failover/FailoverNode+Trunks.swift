@@ -4,6 +4,7 @@ import BINMessages
 import BINWire
 import Logging
 import ManagementProtocol
+import Scheduling
 
 // The owner of a tag registers its trunks at once, and watches them (FO-13).
 
@@ -30,7 +31,7 @@ extension FailoverNode {
         var (registrar, watches) = (Registrar?.none, [WireName: (lease: UInt64, watch: TrunkWatch)]())
         var switcher = await TrunkSwitcher(client, file: configuration.trunkFile, logger: configuration.logger)
         while !Task.isCancelled {
-            let (leases, start) = (working, ContinuousClock.now)
+            let (leases, start) = (working, TimePoint.now)
             watches = watches.filter { leases[$0.key] == $0.value.lease }
             await switcher.finish()
             for tag in trunkFaults.keys where leases[tag] == nil { noteTrunks(of: tag, nil) }
@@ -53,8 +54,8 @@ extension FailoverNode {
                     }
                 }
             }
-            let end = ContinuousClock.now + pause
-            while .now < end, working == leases, (try? await Task.sleep(for: .milliseconds(50))) != nil {}
+            let end = TimePoint.now + pause
+            while .now < end, working == leases, (try? await Task.wait(for: .milliseconds(50))) != nil {}
         }
     }
 

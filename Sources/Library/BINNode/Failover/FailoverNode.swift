@@ -4,6 +4,7 @@ public import BINMessages
 package import BINWire
 import ClusterProtocol
 public import Logging
+import Scheduling
 public import ServiceLifecycle
 
 /// Moves the sharing tags of one OpenSIPS server: makes a tag active on the server while this node owns the flag of the
@@ -129,7 +130,7 @@ public actor FailoverNode: Service {
                 // A server that seems to be down may only have another management address.
                 if keeper.isStopping { return true }
             }
-            try? await Task.sleep(for: .milliseconds(20))
+            try? await Task.wait(for: .milliseconds(20))
         }
         return false
     }
@@ -166,9 +167,9 @@ public actor FailoverNode: Service {
     private func handOverAll() async {
         act { $0.stop(at: $1) }
         let end = clock.now.advanced(by: configuration.lease + configuration.workLimit)
-        while !keeper.hasStopped, clock.now < end { try? await Task.sleep(for: .milliseconds(5)) }
+        while !keeper.hasStopped, clock.now < end { try? await Task.wait(for: .milliseconds(5)) }
         // Lets the last actions reach the other nodes.
-        try? await Task.sleep(for: .milliseconds(20))
+        try? await Task.wait(for: .milliseconds(20))
     }
 
     func act(_ body: (inout TagKeeper, Instant) -> Void) {
@@ -200,7 +201,7 @@ public actor FailoverNode: Service {
             await exchangeReports()
             await announceReasons()
             await handBack()
-            try? await Task.sleep(for: .milliseconds(50))
+            try? await Task.wait(for: .milliseconds(50))
         }
     }
 
@@ -247,7 +248,7 @@ public actor FailoverNode: Service {
             metrics.record(keeper)
             let pause = keeper.isWaiting ? Self.shortestLook : lookInterval
             let next = askedAt.advanced(by: pause)
-            try? await Task.sleep(for: .nanoseconds(max(next.nanoseconds - clock.now.nanoseconds, 1_000_000)))
+            try? await Task.wait(for: .nanoseconds(max(next.nanoseconds - clock.now.nanoseconds, 1_000_000)))
         }
     }
 

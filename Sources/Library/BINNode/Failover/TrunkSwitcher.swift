@@ -1,4 +1,5 @@
 import BINManagement
+import BINTransport
 import BINWire
 import LibC
 import Logging
@@ -20,7 +21,7 @@ struct TrunkSwitcher: Sendable {
     init(_ client: ManagementClient, file: String?, logger: Logger) async {
         (self.client, self.file, self.logger) = (client, file, logger)
         guard let file,
-            let bytes = try? await NIOThreadPool.singleton.runIfActive({ try WholeFile(file).contents(upTo: 16 << 20) })
+            let bytes = try? await NIOThreadPool.singleton.offload({ try WholeFile(file).contents(upTo: 16 << 20) })
         else { return }
         guard let names = Trunk.Name.list(in: bytes) else {
             logger.error("cannot read \(file): it is damaged, or of a later version")
@@ -63,7 +64,7 @@ struct TrunkSwitcher: Sendable {
     private func store(_ trunks: [Trunk.Name]) async {
         guard let file else { return }
         let failure = await Task {
-            try await NIOThreadPool.singleton.runIfActive {
+            try await NIOThreadPool.singleton.offload {
                 guard !trunks.isEmpty else { return _ = unlink(file) }
                 WholeFile(file).createFolders()
                 try WholeFile(file).replace(with: Trunk.Name.text(of: trunks), mode: 0o600)

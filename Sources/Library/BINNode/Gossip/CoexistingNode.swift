@@ -3,6 +3,7 @@ import BINMessages
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 public import ServiceLifecycle
 
 /// A member of both an OpenSIPS cluster and the gossip, at the same address (Spec/extensions/gossip.md, coexistence).
@@ -43,7 +44,7 @@ public struct CoexistingNode: Service {
     /// Runs only the gossip member. The caller must run ``cluster``.
     /// - Throws: an error if the node cannot listen.
     public func runBeside() async throws {
-        async let _: Void = { while (try? await Task.sleep(for: .seconds(2))) != nil { await observe() } }()
+        async let _: Void = { while (try? await Task.wait(for: .seconds(2))) != nil { await observe() } }()
         try await gossip.run()
     }
 

@@ -4,6 +4,7 @@ package import BINTransport
 import BINWire
 import Logging
 import NIOCore
+import Scheduling
 
 /// An action that the ``BINGossip/GossipMember`` requested.
 struct GossipStep: Sendable {
@@ -42,7 +43,7 @@ extension GossipNode {
     }
 
     private func push(at due: Int64) async {
-        try? await Task.sleep(until: clock.moment(due), clock: .continuous)
+        try? await Task.wait(until: clock.moment(due))
         guard awaitedPush == due, !isStopped else { return }
         awaitedPush = .max
         act { $0.tick(at: $1) }

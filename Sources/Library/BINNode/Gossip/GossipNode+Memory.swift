@@ -1,8 +1,10 @@
 import BINGossip
 import BINMessages
+import BINTransport
 import BINWire
 import Logging
 import NIOPosix
+import Scheduling
 
 /// The outcome of the latest write of a memory file.
 package struct DiskState: Hashable, Sendable {
@@ -53,9 +55,9 @@ extension GossipNode {
 
     func store(_ bytes: [UInt8]) async {
         guard let memory else { return }
-        let start = ContinuousClock.now
+        let start = TimePoint.now
         do {
-            try await NIOThreadPool.singleton.runIfActive { try memory.write(bytes) }
+            try await NIOThreadPool.singleton.offload { try memory.write(bytes) }
             if disk.failure != nil { configuration.logger.notice("the memory file can be written again") }
             disk.failure = nil
         } catch {

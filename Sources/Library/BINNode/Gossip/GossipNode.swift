@@ -5,6 +5,7 @@ import BINWire
 import ClusterProtocol
 public import Logging
 import NIOCore
+import Scheduling
 public import ServiceLifecycle
 
 /// A running member of the gossip (Spec/extensions/gossip.md): membership, shared state and ownership of flags.
@@ -100,7 +101,7 @@ public actor GossipNode: Service, MemberNode {
         var encryptingNodes: Set<Int32> = []
     #endif
     var refusalsReported: [GossipRefusal: Instant] = [:]
-    var datagrams: UDPTransport?
+    var datagrams: (any DatagramSocket)?
     var resolved: [BINEndpoint: ResolvedHost] = [:]
     var gate = StoreGate<GossipStep>()
     /// The latest content of the memory file, which may not be on disk yet.
@@ -185,8 +186,8 @@ public actor GossipNode: Service, MemberNode {
             socket.datagramsARead = 8
             socket.logger = configuration.logger
             do {
-                let datagrams = try await UDPTransport.bind(
-                    to: BINEndpoint(.udp, host: host, port: url.port), configuration: socket, inbox: inbox)
+                let datagrams = try await Current.network.bind(
+                    to: BINEndpoint(.udp, host: host, port: url.port), socket, inbox: inbox)
                 self.datagrams = datagrams
                 tasks.start { try? await datagrams.run() }
             } catch {
@@ -207,7 +208,7 @@ public actor GossipNode: Service, MemberNode {
         isStopped = true
         // Waits up to 2 s for a running write of the memory file. If it is still running then, the file is not written
         // again, because two writes must not overlap.
-        for _ in 0..<400 where gate.isWriting { try? await Task.sleep(for: .milliseconds(5)) }
+        for _ in 0..<400 where gate.isWriting { try? await Task.wait(for: .milliseconds(5)) }
         if configuration.leavesAtEnd {
             let now = clock.now
             member.leave(at: now)

@@ -4,6 +4,7 @@ import BINReplica
 import BINWire
 import ClusterProtocol
 import Logging
+import Scheduling
 public import ServiceLifecycle
 
 /// A ``BINRelay/Relay`` with a cluster node: it translates contacts between servers of different releases.
@@ -85,7 +86,7 @@ public final class RelayNode: Service {
         while !Task.isCancelled {
             for _ in 0..<5 {
                 relay.act { $0.tick(at: $1) }
-                try? await Task.sleep(for: .milliseconds(200))
+                try? await Task.wait(for: .milliseconds(200))
             }
             await updateNodes()
             metrics.record(status)

@@ -7,6 +7,7 @@ package import BINReplica
 package import BINSources
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 /// Observes a live cluster: as a member without data, and through the management interfaces of its servers.
 ///
@@ -115,18 +116,18 @@ public final class ClusterDoctor: Sendable {
     /// Returns at once if neither a node nor a management interface answers.
     /// - Throws: ``BINNode/SessionError/notReached(_:)`` if no node can be reached, and no management interface is known.
     public func look(for duration: Duration) async throws {
-        let end = ContinuousClock.now + duration
+        let end = TimePoint.now + duration
         let isReached = try await source.reach {
             Set(self.cluster.findings().filter { $0.rule == "node-down" }.compactMap(\.place.node))
         }
         guard isReached else { return }
         if joinFailure == nil {
             // Nodes need time to link to a member. A capture must run before the lists, or it would miss changes.
-            try await Task.sleep(
+            try await Task.wait(
                 for: source.member == nil ? min(duration, .seconds(1)) : min(duration / 4, .seconds(5)))
             try await compareData()
         }
-        try await Task.sleep(until: end)
+        try await Task.wait(until: end)
     }
 
     /// Gets the contacts and dialogs of each node, and compares them.
@@ -169,8 +170,8 @@ public final class ClusterDoctor: Sendable {
 
     /// Waits until the local server has tried its failed links again, if its traffic can be read.
     /// - Parameter progress: gets the largest number of seconds that remain, now and then.
-    func awaitAttempts(since start: ContinuousClock.Instant, progress: (Int) -> Void) async throws {
-        var told: ContinuousClock.Instant?
+    func awaitAttempts(since start: TimePoint, progress: (Int) -> Void) async throws {
+        var told: TimePoint?
         while case let cluster = cluster, cluster.awaitsAttempt, evidence.state.act({ $0.trafficObstacle == nil }) {
             // An attempt takes some seconds, too.
             let rest = start + .seconds(cluster.nodeTimeout + 15) - .now
@@ -179,10 +180,10 @@ public final class ClusterDoctor: Sendable {
                 progress(Int(rest.components.seconds))
                 told = .now
             }
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
         }
         // The first packets of an attempt do not show all of it.
-        if told != nil { try await Task.sleep(for: .seconds(4)) }
+        if told != nil { try await Task.wait(for: .seconds(4)) }
     }
 
     /// Returns the nodes whose records can be read now. A silent server has its own finding.

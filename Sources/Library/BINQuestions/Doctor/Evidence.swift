@@ -7,6 +7,7 @@ package import BINSources
 package import BINWire
 import ClusterProtocol
 import ManagementProtocol
+import Scheduling
 
 /// Collects what a live source shows about the health of one cluster.
 final class Evidence: SourceObserver {
@@ -23,9 +24,9 @@ final class Evidence: SourceObserver {
         var trafficObstacle: String?
         var hasPackets = false
         /// The latest time at which the capture lost frames.
-        var loss: ContinuousClock.Instant?
+        var loss: TimePoint?
         /// The latest time at which the logs of the agents stood in for the traffic.
-        var logged: ContinuousClock.Instant?
+        var logged: TimePoint?
     }
 
     let state: SharedValue<State>

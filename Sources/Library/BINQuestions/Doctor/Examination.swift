@@ -5,6 +5,7 @@ package import BINMessages
 import BINReplica
 package import BINSources
 import BINWire
+import Scheduling
 
 /// The diagnosis of all clusters that a source shows.
 package struct Examination: Sendable {
@@ -34,7 +35,7 @@ package struct Examination: Sendable {
             let result = observer.observations().map { Diagnosis($0, ignoring: guest, with: files) }
             return result.map { observer.cluster() == nil && $0.findings.isEmpty ? [] : [$0] } ?? []
         }
-        let start = ContinuousClock.now
+        let start = TimePoint.now
         _ = try await doctors.concurrentMap { try await $0.look(for: duration) }
         for doctor in doctors { if let waiting { try await doctor.awaitAttempts(since: start, progress: waiting) } }
         var results = diagnoses

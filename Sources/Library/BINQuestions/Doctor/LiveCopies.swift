@@ -7,6 +7,7 @@ package import BINReplica
 package import BINSources
 import BINTransport
 package import BINWire
+import Scheduling
 
 /// Keeps the records of each node of a live cluster: its latest sync, with all changes since.
 package final class LiveCopies: SourceObserver {
@@ -38,7 +39,7 @@ package final class LiveCopies: SourceObserver {
         /// The server whose traffic is read.
         var local: Int32?
         var shortfall = ContactShortfall()
-        var behindAt: ContinuousClock.Instant?
+        var behindAt: TimePoint?
 
         mutating func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress, _ keeper: Keeper?) {
             keeper?.take(bytes, header, address)
@@ -171,12 +172,12 @@ package final class LiveCopies: SourceObserver {
         // A reading that is not due cannot make the copies current. A server that has just linked is due in a moment.
         if keeper != nil, !isMember, nodes[.contact]?.contains(where: { !$0.isListed }) == true {
             for _ in 0..<20 where schedule.act({ !$0.hasRead(.contact) && !$0.due.contains(.contact) }) {
-                try await Task.sleep(for: .milliseconds(100))
+                try await Task.wait(for: .milliseconds(100))
             }
         }
         schedule.act { for kind in $0.due { $0.beginReading(kind) } }
         var failures: [ClusterRecord.Kind: [SourceNode: String]] = [:]
-        let start = ContinuousClock.now
+        let start = TimePoint.now
         for kind in Self.kinds {
             let nodes = nodes[kind] ?? []
             // A list may be older than the changes that arrive before it.
@@ -197,7 +198,7 @@ package final class LiveCopies: SourceObserver {
             try Task.checkCancellation()
         }
         if !isMember || nodes.values.allSatisfy(\.isEmpty) {
-            let (duration, isListed) = (ContinuousClock.now - start, nodes.values.joined().contains(where: \.isListed))
+            let (duration, isListed) = (TimePoint.now - start, nodes.values.joined().contains(where: \.isListed))
             let (share, count) = (duration * 20, data.nodes.map { $0.contacts.count + $0.dialogs.count }.max() ?? 0)
             // A short list that took long has waited for something else, such as a pause of this process. A sync
             // occupies only one worker of the server, so its pause is shorter.
@@ -207,7 +208,7 @@ package final class LiveCopies: SourceObserver {
             state.act { $0.rest = max(min(share, limit), failures.isEmpty ? .zero : afterFailure) }
         } else {
             // Changes from the last moment may still be on their way.
-            try await Task.sleep(for: Survey.settling)
+            try await Task.wait(for: Survey.settling)
         }
         return (data, failures)
     }
@@ -232,7 +233,7 @@ package final class LiveCopies: SourceObserver {
         // The syncs of a member are in its traffic.
         let receive: SyncReceiver = { if !self.isMember { self.take($0, $1, .unspecified) } }
         guard node.isListed || isMember else {
-            let clock = SharedValue<(last: ContinuousClock.Instant?, silence: Duration)>((nil, .zero))
+            let clock = SharedValue<(last: TimePoint?, silence: Duration)>((nil, .zero))
             let timed: SyncReceiver = { bytes, header in
                 receive(bytes, header)
                 // The new copy exists from the first packet on, and takes the changes of contacts in any order.

@@ -8,6 +8,7 @@ package import BINReplica
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Scheduling
 
 /// The agents of a cluster, asked through one of them (AG-15). They answer from their copies, so the servers do no work.
 ///
@@ -68,7 +69,7 @@ package struct AgentSource: ClusterSource {
         if !absences.isEmpty { observer.note(.noTraffic("agents do not pass it on", cluster: nil)) }
     }
 
-    @Sendable package func run() async throws { while true { try await Task.sleep(for: .seconds(3600)) } }
+    @Sendable package func run() async throws { while true { try await Task.wait(for: .seconds(3600)) } }
 
     package func reach(unless down: (@Sendable () -> Set<Int32>)?) -> Bool { true }
 

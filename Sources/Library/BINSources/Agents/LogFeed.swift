@@ -7,6 +7,7 @@ import BINMessages
 import BINReplica
 import BINWire
 package import ManagementProtocol
+import Scheduling
 
 /// The part of a ``ServerSource`` that finds the changes and the gaps while the traffic shows none.
 ///
@@ -124,7 +125,7 @@ package final class LogFeed: Sendable {
     func run() async {
         await withDiscardingTaskGroup { [members] tasks in
             tasks.addTask { await members.run() }
-            while (try? await Task.sleep(for: .milliseconds(200))) != nil {
+            while (try? await Task.wait(for: .milliseconds(200))) != nil {
                 let due = state.act { state in
                     state.merge.nodes.filter { $0 != state.own && state.asked.insert($0).inserted }
                 }

@@ -9,6 +9,7 @@ import BINTransport
 package import BINWire
 import ClusterProtocol
 package import ManagementProtocol
+import Scheduling
 
 /// An agent as a member of its own server, once for each cluster that has a ``LoopbackRow``.
 ///
@@ -62,7 +63,7 @@ package final class LoopbackMembers: SourceObserver {
     let tap: Tap?
     private let state = SharedValue(State())
     private let answers = AsyncStream.makeStream(of: Server.self, bufferingPolicy: .bufferingNewest(1))
-    private let start = ContinuousClock.now
+    private let start = TimePoint.now
 
     /// How long a list is put off for a sync. A server gives up its own sync after 15 seconds, and the healing then
     /// completes that (HE-23). It needs the management interface for this, which a long list would block.
@@ -206,7 +207,7 @@ package final class LoopbackMembers: SourceObserver {
     /// Lets the member come up before the server answers (GU-9). After a restart, the management interface can take seconds,
     /// and the changes of that time would reach no log.
     private func comeUpAlone(_ source: MemberSource, in cluster: Int32) async {
-        while let tap, (try? await Task.sleep(for: .milliseconds(250))) != nil {
+        while let tap, (try? await Task.wait(for: .milliseconds(250))) != nil {
             guard let (server, seat) = state.act({ state in state.seats[cluster].map { (state.server, $0) } }),
                 seat.failure == nil, seat.member?.source === source
             else { return }

@@ -1,5 +1,6 @@
 package import BINMember
 package import BINReplica
+import Scheduling
 import Synchronization
 
 /// A `Follower` that one source feeds and several tasks read. The source never waits for a reader.
@@ -17,7 +18,7 @@ package final class LiveFollower: Sendable {
     /// Is called after changes, and with each tick.
     package let onProgress = SharedValue<(@Sendable () -> Void)?>(nil)
     private let state: Mutex<State>
-    private let start = ContinuousClock.now
+    private let start = TimePoint.now
 
     /// - Parameter offers: the kinds that other nodes may sync from this copy.
     package init(_ follower: Follower, offers: [Follower.Kind: CopyOffer] = [:]) {

@@ -3,6 +3,7 @@ import BINMember
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 extension MemberSource {
     package func reach(unless down: (@Sendable () -> Set<Int32>)?) async throws -> Bool {
@@ -46,7 +47,7 @@ extension MemberSource {
     /// Waits until a named node is reachable, or all are known to be down.
     /// - Throws: ``SessionError`` if a node accepts connections, but not this member.
     private func reachAny(unless down: () -> Set<Int32>) async throws -> Bool {
-        let start = ContinuousClock.now
+        let start = TimePoint.now
         var hasLooked = false
         var obstacle: NodeObstacle?
         while true {
@@ -58,7 +59,7 @@ extension MemberSource {
             if let obstacle { throw SessionError.blocked(obstacle) }
             if down().isSuperset(of: nodes.map(\.node)) { return false }
             guard .now - start < options.timeout else { throw SessionError.notReached(.notReached(nodes[0].node)) }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.wait(for: .milliseconds(100))
             guard !hasLooked, .now - start > .seconds(1) else { continue }
             hasLooked = true
             for case let found? in try await nodes.concurrentMap({ await self.node.obstacle(to: $0.node) }) {
@@ -74,7 +75,7 @@ extension MemberSource {
 
     /// Tries to connect to each node to which no other node has a link, until the task is cancelled.
     func probeLostNodes(for observers: SourceObservers) async {
-        while (try? await Task.sleep(for: .seconds(2))) != nil {
+        while (try? await Task.wait(for: .seconds(2))) != nil {
             for peer in await node.snapshot.nodes where peer.nextHop == nil && peer.isEnabled {
                 let result = await SourceEvent.probe(peer.node, at: peer.url)
                 if !Task.isCancelled { observers.note(result) }

@@ -5,6 +5,7 @@ import BINReplica
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 extension MemberSource {
     /// The time after which a question gives up a sync that still goes on.
@@ -54,7 +55,7 @@ extension MemberSource {
         let kind = Kind(capability: capability)
         if kind == .contact, let syncObstacle { throw BrokenSync(description: syncObstacle) }
         if let rest = feed.state.act({ $0.rests[donor.id]?.rest(at: .now) }) {
-            try await Task.sleep(for: min(rest, Self.longestWait))
+            try await Task.wait(for: min(rest, Self.longestWait))
             guard rest <= Self.longestWait else { throw BrokenSync(description: "its latest sync has broken off") }
         }
         let backlog = SyncBacklog { [progress = ReadProgress.current] bytes, header in
@@ -80,9 +81,9 @@ extension MemberSource {
 
     /// Waits for a donor that has too many open requests. Returns false if they stay open.
     private func mayRequest(_ capability: String, from donor: Int32) async -> Bool {
-        let end = ContinuousClock.now + Self.longestWait
+        let end = TimePoint.now + Self.longestWait
         while !feed.state.act({ $0.requests.allows(WireName(capability), from: donor, at: .now) }) {
-            guard .now < end, (try? await Task.sleep(for: .milliseconds(500))) != nil else { return false }
+            guard .now < end, (try? await Task.wait(for: .milliseconds(500))) != nil else { return false }
         }
         return true
     }
@@ -137,12 +138,12 @@ extension MemberSource {
             {
                 while true {
                     do { return try await self.copy(kind, of: id) } catch is BrokenSync where self.options.isBrief {
-                        try await Task.sleep(for: .milliseconds(500))
+                        try await Task.wait(for: .milliseconds(500))
                     }
                 }
             },
             { [options] in
-                try await Task.sleep(for: options.isBrief ? options.timeout : Self.syncLimit)
+                try await Task.wait(for: options.isBrief ? options.timeout : Self.syncLimit)
                 throw SessionError.noData(from: id, capability: kind.capability, reason: "its data are not complete")
             },
             { throw try await self.lack(of: kind.capability, on: id) },
@@ -162,9 +163,9 @@ extension MemberSource {
 
     /// Waits until it is certain that a node does not share a capability, and returns the error that says so.
     private func lack(of capability: String, on id: Int32) async throws -> SessionError {
-        let start = ContinuousClock.now
+        let start = TimePoint.now
         while true {
-            try await Task.sleep(for: .milliseconds(200))
+            try await Task.wait(for: .milliseconds(200))
             let names = await node.snapshot.nodes.first { $0.node == id }?.capabilities.map { "\($0.name)" } ?? []
             // Nodes list all their capabilities when a link comes up (CL-30), and send nothing if they have none.
             guard !names.contains(capability), .now - start > .seconds(names.isEmpty ? 5 : 1) else { continue }

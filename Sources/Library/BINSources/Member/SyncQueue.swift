@@ -1,4 +1,5 @@
 import BINMember
+import Scheduling
 
 /// The callers that want a sync of one capability. A member can have one at a time, and callers that wait together share it.
 final class SyncQueue: Sendable {
@@ -27,9 +28,9 @@ final class SyncQueue: Sendable {
         await turns.take()
         defer { turns.pass() }
         if case (true, let failure) = reader.outcome.act({ $0 }) { return failure }
-        let end = ContinuousClock.now + gathering
+        let end = TimePoint.now + gathering
         while .now < end, waiting.act({ $0.count { $0.donor == donor } }) < 2 {
-            try await Task.sleep(for: .milliseconds(50))
+            try await Task.wait(for: .milliseconds(50))
         }
         try Task.checkCancellation()
         let readers = waiting.act { waiting in

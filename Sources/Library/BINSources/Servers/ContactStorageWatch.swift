@@ -1,6 +1,7 @@
 import BINManagement
 import BINMember
 import BINReplica
+import Scheduling
 
 /// Keeps the copies of contacts stale while a server keeps them only in a database. It then neither lists nor sends any.
 struct ContactStorageWatch: Sendable {
@@ -17,10 +18,10 @@ struct ContactStorageWatch: Sendable {
         await withDiscardingTaskGroup { tasks in
             for server in group.servers {
                 tasks.addTask {
-                    repeat { await ask(server) } while (try? await Task.sleep(for: Self.pause)) != nil
+                    repeat { await ask(server) } while (try? await Task.wait(for: Self.pause)) != nil
                 }
             }
-            while (try? await Task.sleep(for: .milliseconds(100))) != nil {
+            while (try? await Task.wait(for: .milliseconds(100))) != nil {
                 if let gap = gaps.act({ $0.min { $0.key < $1.key }?.value }) { observers.note(.gap(gap, [.contact])) }
             }
         }

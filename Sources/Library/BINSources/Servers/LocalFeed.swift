@@ -6,6 +6,7 @@ import BINReplica
 import BINTransport
 import BINWire
 import ManagementProtocol
+import Scheduling
 
 /// The part of a ``ServerSource`` that reads the traffic of the local server: it finds the changes and the gaps.
 final class LocalFeed: Sendable {
@@ -16,7 +17,7 @@ final class LocalFeed: Sendable {
     private let poll: ServerPoll
     private let observers: SourceObservers
     private let changes: SharedValue<LocalChanges>
-    private let start = ContinuousClock.now
+    private let start = TimePoint.now
 
     init(of traffic: LocalTraffic, id: Int32, poll: ServerPoll, observers: SourceObservers) {
         (self.traffic, self.id, self.poll, self.observers) = (SharedValue(traffic), id, poll, observers)
@@ -48,11 +49,11 @@ final class LocalFeed: Sendable {
     func watchSockets(_ pause: ([Int32: PeerSockets]?, Duration) -> Duration) async {
         var next = Duration.zero
         repeat {
-            let began = ContinuousClock.now
+            let began = TimePoint.now
             let sockets = await traffic.act { $0 }.connections()
             next = pause(sockets, .now - began)
             if let sockets { observers.note(.sockets(sockets)) }
-        } while (try? await Task.sleep(for: next)) != nil
+        } while (try? await Task.wait(for: next)) != nil
     }
 
     /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.
@@ -111,15 +112,15 @@ final class LocalFeed: Sendable {
             }
             try Task.checkCancellation()
             act { $0.captureEnded() }
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
         }
     }
 
     /// Waits until the traffic needs another filter. A server tells its own port only while a peer is connected (MI-7).
     private func renewal(of traffic: LocalTraffic, within timeout: Duration) async throws -> LocalTraffic {
-        var (looked, pause) = (ContinuousClock.now, Duration.zero)
+        var (looked, pause) = (TimePoint.now, Duration.zero)
         while true {
-            try await Task.sleep(for: .milliseconds(500))
+            try await Task.wait(for: .milliseconds(500))
             let server = server
             let hasLink = server.clusters.values.contains { $0.peers.values.contains { $0.link == "Up" } }
             guard traffic.isOutdated(by: server) || hasLink && changes.act({ $0.lacksWitness }) else {
@@ -142,7 +143,7 @@ final class LocalFeed: Sendable {
             let count = isNeeded ? try? await server.client.statistics(within: timeout).registrations : nil
             hasRisen = count.flatMap { count in last.map { count > $0 } } ?? false
             last = count
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        } while (try? await Task.wait(for: .seconds(1))) != nil
     }
 
     @discardableResult

@@ -4,6 +4,7 @@ import BINMessages
 import BINReplica
 import BINWire
 import ManagementProtocol
+import Scheduling
 
 /// Asks servers again and again for their nodes, links and capabilities.
 package final class ServerPoll: Sendable {
@@ -75,7 +76,7 @@ package final class ServerPoll: Sendable {
             let errors = state.act { Array($0.errors.values) }
             if errors.contains(nil) { return true }
             if errors.count == clients.count { return false }
-            try await Task.sleep(for: .milliseconds(50))
+            try await Task.wait(for: .milliseconds(50))
         }
     }
 
@@ -90,7 +91,7 @@ package final class ServerPoll: Sendable {
                 tasks.addTask {
                     repeat {
                         await self.ask(client, id, observers)
-                    } while (try? await Task.sleep(for: .seconds(id == followed ? 1 : 2))) != nil
+                    } while (try? await Task.wait(for: .seconds(id == followed ? 1 : 2))) != nil
                 }
             }
         }
@@ -99,7 +100,7 @@ package final class ServerPoll: Sendable {
     /// Examines a server whenever it answers. The first results come quickly, because a difference must show three times.
     private func examine(_ id: Int32, _ observers: SourceObservers) async {
         var (count, pause) = (0, Duration.zero)
-        while (try? await Task.sleep(for: pause)) != nil {
+        while (try? await Task.wait(for: pause)) != nil {
             let (server, errors, connected) = state.act { ($0.servers[id], $0.errors, $0.connected) }
             pause = .milliseconds(100)
             guard let server, errors[id] == .some(nil) else { continue }
@@ -107,7 +108,7 @@ package final class ServerPoll: Sendable {
             let hasSilentPeer = server.clusters.values.contains {
                 $0.peers.contains { $1.link == "Up" && errors[$0] != .some(nil) && !connected.contains($0) }
             }
-            let start = ContinuousClock.now
+            let start = TimePoint.now
             if let result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
                 observers.note(.examined(id, result))
                 count += 1
@@ -120,7 +121,7 @@ package final class ServerPoll: Sendable {
     /// Tries to connect to the silent nodes whose link a server calls up (CL-88), until the task is cancelled.
     /// - Parameter isUnheard: tells whether the traffic lacks the packets of a node.
     func probeSilentNodes(for observers: SourceObservers, isUnheard: (Int32) -> Bool = { _ in false }) async {
-        while observers.interests.contains(.health), (try? await Task.sleep(for: .seconds(2))) != nil {
+        while observers.interests.contains(.health), (try? await Task.wait(for: .seconds(2))) != nil {
             let (servers, errors) = state.act { ($0.servers, $0.errors) }
             var urls: [Int32: BINEndpoint] = [:]
             for (id, server) in servers where errors[id] == .some(nil) {

@@ -5,6 +5,7 @@ import BINMessages
 package import BINReplica
 import BINWire
 package import ManagementProtocol
+import Scheduling
 
 /// Running servers: their management interfaces, and the traffic of the one on this machine. The cluster notices nothing.
 package final class ServerSource: ClusterSource {
@@ -28,14 +29,10 @@ package final class ServerSource: ClusterSource {
     }
 
     /// Creates a source for a follower. Throws an error unless the traffic of a server can be read, or it has a row.
-    /// - Parameter frames: takes the place of the network interfaces.
-    package convenience init(following group: ServerGroup, frames: LocalTraffic.Frames? = nil, logs: LogFeed? = nil)
-        async throws
-    {
+    package convenience init(following group: ServerGroup, logs: LogFeed? = nil) async throws {
         _ = try group.clusters(only: nil)
-        guard var local = await LocalTraffic(of: group) else { throw ServerFailure(LocalTraffic.elsewhere) }
+        guard let local = await LocalTraffic(of: group) else { throw ServerFailure(LocalTraffic.elsewhere) }
         guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
-        if let frames { local.frames = frames }
         self.init(group, cluster: nil, logs: logs)
         traffic.act { $0 = local }
         guard logs?.members.rows.isEmpty != false else { return }
@@ -62,7 +59,7 @@ package final class ServerSource: ClusterSource {
 
     package func reach(unless down: (@Sendable () -> Set<Int32>)?) async throws -> Bool {
         let interests = observers.act { $0.interests }
-        while !interests.isEmpty, !hasStarted.act({ $0 }) { try await Task.sleep(for: .milliseconds(5)) }
+        while !interests.isEmpty, !hasStarted.act({ $0 }) { try await Task.wait(for: .milliseconds(5)) }
         return interests.contains(.health) ? try await poll.waitForAnswer() : true
     }
 
@@ -129,7 +126,7 @@ package final class ServerSource: ClusterSource {
     private func tick(_ observers: SourceObservers, after events: @Sendable () -> [SourceEvent]) async {
         repeat {
             for event in events() + [.tick] { observers.note(event) }
-        } while (try? await Task.sleep(for: .milliseconds(100))) != nil
+        } while (try? await Task.wait(for: .milliseconds(100))) != nil
     }
 
     // MARK: Records

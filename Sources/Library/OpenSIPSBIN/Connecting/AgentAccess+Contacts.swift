@@ -7,6 +7,7 @@ import BINWire
 import Logging
 import ManagementProtocol
 import NIOHTTP1
+import Scheduling
 
 extension AgentAccess {
     func send(_ contacts: [Contact], as intent: Outlet.Intent) async throws(ClusterError) {
@@ -53,7 +54,7 @@ extension AgentAccess {
     /// Renews the held contacts until the task is cancelled.
     func renewContacts() async {
         var epochs: Set<Int32> = []
-        while (try? await Task.sleep(for: .milliseconds(500))) != nil {
+        while (try? await Task.wait(for: .milliseconds(500))) != nil {
             guard held.act({ !$0.isEmpty }) else { continue }
             let answer = try? await object(AgentRequest(.GET, ProgramRoute.cluster, ["epochs": "1"]))
             epochs = answer?["epochs"]?.array.map { Set($0.compactMap(\.int32)) } ?? epochs

@@ -1,6 +1,7 @@
 import BINFormats
 import BINMember
 import NIOHTTP1
+import Scheduling
 
 extension AgentAccess {
     func set(_ count: OwnCount) async throws(ClusterError) {
@@ -22,7 +23,7 @@ extension AgentAccess {
 
     /// Repeats the counts until the task is cancelled.
     func repeatCounts() async {
-        while (try? await Task.sleep(for: .seconds(2))) != nil {
+        while (try? await Task.wait(for: .seconds(2))) != nil {
             var (pieces, size) = ([[[String]]](), Int.max)
             for (key, count) in counts.act({ $0 }) {
                 // JSON can take six bytes for one.

@@ -3,6 +3,7 @@ import BINMember
 import BINWire
 import NIOCore
 import NIOHTTP1
+import Scheduling
 
 extension AgentAccess {
     func signals(of kinds: Set<ClusterSignal.Kind>) -> Feed<[ClusterSignal]> {
@@ -20,7 +21,7 @@ extension AgentAccess {
                     }
                     inlet.put([.stale(reason)])
                     try await inlet.makeRoom()
-                    try await Task.sleep(for: .milliseconds(200))
+                    try await Task.wait(for: .milliseconds(200))
                 }
             }
         }
@@ -30,7 +31,7 @@ extension AgentAccess {
         _ request: AgentRequest, from agent: Int, of client: AgentClient, into inlet: Feed<[ClusterSignal]>.Inlet
     ) async throws(ClusterError) {
         let (rest, gap) = (
-            SharedValue<[UInt8]>([]), SharedValue<(reason: String, since: ContinuousClock.Instant)?>(nil)
+            SharedValue<[UInt8]>([]), SharedValue<(reason: String, since: TimePoint)?>(nil)
         )
         try await client.read(request, from: agent) { bytes in
             var lines = (rest.act { $0 } + bytes.readableBytesView).split(

@@ -6,6 +6,7 @@ import LibC
 import Logging
 import NIOCore
 import NIOHTTP1
+import Scheduling
 
 /// A request to the API of an agent.
 struct AgentRequest: Sendable {
@@ -96,7 +97,7 @@ final class AgentClient: Sendable {
 
     /// Returns the answer of the first agent that has one. Tries them again until the timeout.
     func ask(_ request: AgentRequest) async throws(ClusterError) -> Answer {
-        let end = ContinuousClock.now + timeout
+        let end = TimePoint.now + timeout
         while true {
             var failures: [ClusterError] = []
             for agent in order {
@@ -115,7 +116,7 @@ final class AgentClient: Sendable {
                     failures.contains { $0.kind == .stale } ? .stale : .unavailable,
                     failures.map(\.description).joined(separator: "; "), nodes: failures.flatMap(\.nodes))
             }
-            do { try await Task.sleep(for: .milliseconds(200)) } catch { throw .ended }
+            do { try await Task.wait(for: .milliseconds(200)) } catch { throw .ended }
         }
     }
 
@@ -142,7 +143,7 @@ final class AgentClient: Sendable {
         async throws(ClusterError) -> HTTPResponseStatus
     {
         guard state.act({ $0.tasks != nil }) else { throw .ended }
-        let (call, heardAt) = (calls[agent], SharedValue<ContinuousClock.Instant?>(.now))
+        let (call, heardAt) = (calls[agent], SharedValue<TimePoint?>(.now))
         let exchange: @Sendable () async throws -> HTTPResponseStatus = {
             var (status, failure, isWhole) = (HTTPResponseStatus.ok, [UInt8](), false)
             try await call.exchange(request.method, request.target, request.body, request.type) { part in
@@ -164,7 +165,7 @@ final class AgentClient: Sendable {
             // Counting steps keeps a pause of this process from looking like one of the agent.
             var (latest, silence) = (heardAt.act { $0 }, Duration.zero)
             while silence < request.patience {
-                try await Task.sleep(for: .milliseconds(250))
+                try await Task.wait(for: .milliseconds(250))
                 let time = heardAt.act { $0 }
                 silence =
                     time == nil || Swift.exchange(&latest, with: time) != time ? .zero : silence + .milliseconds(250)

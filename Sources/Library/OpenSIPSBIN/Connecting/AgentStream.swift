@@ -6,6 +6,7 @@ import BINWire
 import Logging
 import NIOCore
 import NIOHTTP1
+import Scheduling
 
 /// One stream of changes. It goes on with the best agent whenever its own fails, or stays stale.
 struct AgentStream: Sendable {
@@ -28,7 +29,7 @@ struct AgentStream: Sendable {
         while true {
             let agent = await bestAgent(isFirst: last == nil)
             // The other agent may get a change a moment later than this stream has.
-            if let last { try await Task.sleep(for: .milliseconds(last == agent ? 200 : 500)) }
+            if let last { try await Task.wait(for: .milliseconds(last == agent ? 200 : 500)) }
             last = agent
             var reason = "the agent has ended the stream"
             let tasks: [@Sendable () async throws -> Void] = [
@@ -93,9 +94,9 @@ struct AgentStream: Sendable {
     private func waitForBetterAgent(than agent: Int) async throws {
         // Only another agent has the calls that begin and end during a gap.
         let patience = Duration.seconds(kinds.contains(.dialog) ? 0 : 5)
-        var (currentAt, askedAt) = (ContinuousClock.now + .seconds(1), ContinuousClock.now)
+        var (currentAt, askedAt) = (TimePoint.now + .seconds(1), TimePoint.now)
         while true {
-            try await Task.sleep(for: .milliseconds(300))
+            try await Task.wait(for: .milliseconds(300))
             if copy.act({ !$0.isStale }) { currentAt = max(currentAt, .now) }
             let isDue = .now - currentAt > patience + .milliseconds(100)
             guard client.calls.count > 1, isDue || .now - askedAt > .seconds(5) else { continue }

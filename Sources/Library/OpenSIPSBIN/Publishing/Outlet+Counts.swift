@@ -4,6 +4,7 @@ import BINReplica
 import BINSources
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 extension Outlet {
     func set(_ count: OwnCount) async throws(ClusterError) {
@@ -56,7 +57,7 @@ extension Outlet {
 
     /// Repeats the counts until the task is cancelled.
     func repeatCounts() async {
-        while (try? await Task.sleep(for: .milliseconds(500))) != nil { await sendRound(on: node) }
+        while (try? await Task.wait(for: .milliseconds(500))) != nil { await sendRound(on: node) }
     }
 
     func sendRound(on node: isolated ClusterNode) {

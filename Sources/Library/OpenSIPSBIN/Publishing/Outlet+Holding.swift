@@ -4,13 +4,14 @@ import BINReplica
 import BINSources
 import BINTransport
 import ClusterProtocol
+import Scheduling
 
 extension Outlet {
     private var linkedServers: [Roster.Peer] { source.roster.servers(of: CapabilityName.contacts).filter(\.isLinked) }
 
     /// Renews the held contacts until the task is cancelled.
     func renewContacts() async {
-        while (try? await Task.sleep(for: .milliseconds(250))) != nil {
+        while (try? await Task.wait(for: .milliseconds(250))) != nil {
             // No removal can come between the choice of the contacts and their packets.
             await turns.take()
             defer { turns.pass() }

@@ -6,6 +6,7 @@ import BINTransport
 import BINWire
 import ClusterProtocol
 import Logging
+import Scheduling
 
 // What a program must know of the servers before it sends a contact.
 
@@ -21,7 +22,7 @@ extension Outlet {
         try? await deliver(to: unknown, skipsDown: true) { receiver in
             _ = try await within(self.options.timeout) {
                 while (try? await self.learnRelease(of: receiver, with: contact)) == nil {
-                    try await Task.sleep(for: .milliseconds(500))
+                    try await Task.wait(for: .milliseconds(500))
                 }
             }
         }
@@ -42,7 +43,7 @@ extension Outlet {
                 let packet = try producer.insert(AoRRecord(contact.aor, label: contact.sentID.recordLabel))
                 try await node.send(packet, to: id)
             }
-            try await Task.sleep(for: .milliseconds(50 * attempt * attempt))
+            try await Task.wait(for: .milliseconds(50 * attempt * attempt))
             try await source.peek(at: .contact, of: id) { [follower] bytes, header in
                 follower.act { _ = $0.releases.release(of: id, bytes, header, looksCloser: false) }
             }

@@ -5,6 +5,7 @@ import BINSources
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 /// The member through which a program publishes, and the nodes that it sends to.
 final class Outlet: Sendable {
@@ -141,7 +142,7 @@ final class Outlet: Sendable {
         let id = receiver.peer.id
         guard !isDown(id) else { return false }
         let watch: @Sendable () async throws -> Void = {
-            while !self.isDown(id) { try await Task.sleep(for: .milliseconds(100)) }
+            while !self.isDown(id) { try await Task.wait(for: .milliseconds(100)) }
             throw NodeError.notReached(id)
         }
         return (try? await race([{ @Sendable in try await send(receiver) }, watch])) != nil

@@ -1,6 +1,7 @@
 import BINMember
 import BINReplica
 import BINSources
+import Scheduling
 
 /// Writes the changes of a follower to a journal, and passes them to any number of streams. No stream waits for another.
 final class ChangeHub: Sendable {
@@ -41,7 +42,7 @@ final class ChangeHub: Sendable {
 
     /// Fills the journal until the task is cancelled.
     func run() async {
-        var wokenAt = ContinuousClock.now
+        var wokenAt = TimePoint.now
         for await _ in progress.stream {
             let before = journal.act { $0.end }
             await turns.take()
@@ -89,7 +90,7 @@ final class ChangeHub: Sendable {
             return streams.lastNumber
         }
         defer { streams.act { $0.alarms[number] = nil } }
-        var (reader, toldAt) = (reader, ContinuousClock.now)
+        var (reader, toldAt) = (reader, TimePoint.now)
         alarm.yield()
         for await _ in alarms {
             while !Task.isCancelled {

@@ -11,6 +11,7 @@ import ClusterProtocol
 import ManagementProtocol
 import NIOCore
 import NIOHTTP1
+import Scheduling
 
 extension ProgramDesk {
     private static let lines = "application/x-ndjson"
@@ -95,7 +96,7 @@ extension ProgramDesk {
             of: try kinds(in: request, "kinds").orAll, after: cursor, wantsCopy: isBinary && request.isSet("copy"))
         let selection = ChangeSelection().only(aors: request.names("aor"), callIDs: request.names("callid"))
         let body = HTTPResponse.Body.stream { [hub] write in
-            var (bytes, refiner, toldAt) = ([UInt8](), DetailRefiner(), ContinuousClock.now)
+            var (bytes, refiner, toldAt) = ([UInt8](), DetailRefiner(), TimePoint.now)
             try await hub.read(reader) { list in
                 for index in list.indices where selection.admits(list.changes[index]) {
                     if isBinary {

@@ -8,6 +8,7 @@ import BINTransport
 import BINWire
 import ManagementProtocol
 import NIOHTTP1
+import Scheduling
 
 /// The API with which an agent serves programs (Spec/extensions/programs.md).
 package final class ProgramDesk: Sendable {
@@ -23,7 +24,7 @@ package final class ProgramDesk: Sendable {
     let turns = Turns()
     /// Ends with the first request.
     private let firstRequest = AsyncStream.makeStream(of: Never.self)
-    private let start = ContinuousClock.now
+    private let start = TimePoint.now
 
     /// How long a request waits for a copy. The library then asks the next agent.
     static let patience = Duration.milliseconds(2500)
@@ -53,7 +54,7 @@ package final class ProgramDesk: Sendable {
                 var places: [Int32: SignalLog.Place] = [:]
                 await self.board.run(members: { self.host.members }, fetch: { await self.fetchSignals(&places) })
             }
-            while (try? await Task.sleep(for: .milliseconds(500))) != nil {
+            while (try? await Task.wait(for: .milliseconds(500))) != nil {
                 await repeatCounts()
                 for name in claims.act({ $0.expire(at: uptime) }) { _ = await host.lease(name, isWanted: false) }
             }

@@ -3,6 +3,7 @@ import BINReplica
 import BINSources
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 /// Keeps the gateways and the cache that members hear of, and passes signals to any number of loops.
 ///
@@ -14,9 +15,9 @@ final class SignalBoard: SourceObserver {
         let kinds: Set<Kind>
         let inlet: Feed<[ClusterSignal]>.Inlet
         /// It learns of no gap before this time, because the state is probably about to come.
-        let quietUntil: ContinuousClock.Instant
+        let quietUntil: TimePoint
         var mark: ClusterSignal?
-        var toldAt = ContinuousClock.now
+        var toldAt = TimePoint.now
         /// The number of gaps before its latest `current`.
         var gaps = 0
         var isBehind = false
@@ -31,9 +32,9 @@ final class SignalBoard: SourceObserver {
         var table: [[[UInt8]]: ClusterSignal] = [:]
         /// The changes during a read; nil while none runs.
         var held: [ClusterSignal]?
-        var gap: (reason: String, time: ContinuousClock.Instant)?
+        var gap: (reason: String, time: TimePoint)?
         var gaps = 0
-        var sweptAt = ContinuousClock.now
+        var sweptAt = TimePoint.now
         var isEnded = false
 
         mutating func noteGap(_ reason: String) {
@@ -136,7 +137,7 @@ final class SignalBoard: SourceObserver {
             if let obstacle = Self.obstacle(to: members) { noteGap(obstacle) }
             tell()
             await readStates(from: members)
-        } while (try? await Task.sleep(for: .milliseconds(100))) != nil
+        } while (try? await Task.wait(for: .milliseconds(100))) != nil
         let subscribers = state.act { state in
             state.isEnded = true
             return Array(state.subscribers.values)

@@ -7,6 +7,7 @@ import BINTransport
 import BINWire
 import ClusterProtocol
 import NIOHTTP1
+import Scheduling
 
 extension TestCluster {
     /// Runs a stand-in for an agent while `body` runs, and passes its address for ``Cluster/connect(_:token:options:_:)``.
@@ -55,7 +56,7 @@ extension Cluster {
 /// What the agents of one test cluster share.
 struct TestAgents: Sendable {
     private var lastID: Int32 = 99
-    private var state: [String: (value: [UInt8], end: ContinuousClock.Instant?)] = [:]
+    private var state: [String: (value: [UInt8], end: TimePoint?)] = [:]
     private var owners: [String: (node: Int32, fence: UInt64)] = [:]
     private var lastFence: UInt64 = 0
     /// Whether an agent has stopped, and its programs may still believe in their leases.
@@ -83,7 +84,7 @@ struct TestAgents: Sendable {
 
     mutating func respond(_ request: HTTPRequest) -> HTTPResponse {
         guard request.method == .GET else {
-            let end = request.value("lifetime").flatMap { Int32($0) }.map { ContinuousClock.now + .seconds($0) }
+            let end = request.value("lifetime").flatMap { Int32($0) }.map { TimePoint.now + .seconds($0) }
             state[request.path] = request.method == .PUT ? (request.body, end) : nil
             return .text(.ok, "ok")
         }

@@ -4,6 +4,7 @@ public import BINReplica
 import BINTransport
 import BINWire
 import ClusterProtocol
+import Scheduling
 
 /// Stand-ins for OpenSIPS servers, for the tests of a program. They speak the real protocol on loopback addresses.
 ///
@@ -73,7 +74,7 @@ public struct TestCluster: Sendable {
                 guard await member.node.waitUntilListening() else { return }
                 group.addTask { await member.replica.run() }
             }
-            while (try? await Task.sleep(for: .milliseconds(200))) != nil { await sendCounts(from: members[0].node) }
+            while (try? await Task.wait(for: .milliseconds(200))) != nil { await sendCounts(from: members[0].node) }
         }
     }
 

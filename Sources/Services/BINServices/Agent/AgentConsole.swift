@@ -12,6 +12,7 @@ import BINWeb
 import ManagementProtocol
 import NIOHTTP1
 import OpenSIPSBIN
+import Scheduling
 
 /// The cluster as an agent shows it. Until the agent has found its server, that is the only finding.
 final class AgentConsole: ConsoleModel {
@@ -61,7 +62,7 @@ final class AgentConsole: ConsoleModel {
     @Sendable func hosts() async throws -> (own: OwnHost, others: OtherHosts) {
         while true {
             if case .running(let own, let others) = state.act({ $0 }) { return (own, others) }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.wait(for: .milliseconds(100))
         }
     }
 

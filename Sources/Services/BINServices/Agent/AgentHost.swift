@@ -13,6 +13,7 @@ import BINWire
 import ClusterProtocol
 import ManagementProtocol
 import OpenSIPSBIN
+import Scheduling
 import ServiceLifecycle
 
 /// What an agent lends to the programs that connect to it: its copy, its members, the other agents and its leases.
@@ -26,7 +27,7 @@ final class AgentHost: ProgramHost {
     private let settings: Provisioning
     private let gossip: @Sendable () -> GossipNode?
     /// The members that are not servers. Finding them out is slow, so the answer lasts a second.
-    private let known = SharedValue<(ids: Set<Int32>, time: ContinuousClock.Instant)?>(nil)
+    private let known = SharedValue<(ids: Set<Int32>, time: TimePoint)?>(nil)
 
     /// Must be created before the source runs.
     init(
@@ -62,14 +63,14 @@ final class AgentHost: ProgramHost {
                 }
                 return (copy.contacts, copy.dialogs)
             }
-            try await Task.sleep(for: .milliseconds(50))
+            try await Task.wait(for: .milliseconds(50))
         }
     }
 
     /// Keeps the follower stale while the agent's copy is, and compares the two after each reading.
     @Sendable private func followCopy() async {
         var readAt = own.console.readAt
-        while (try? await Task.sleep(for: .milliseconds(100))) != nil {
+        while (try? await Task.wait(for: .milliseconds(100))) != nil {
             let wasRead = exchange(&readAt, with: own.console.readAt) != readAt
             for kind in follower.act({ $0.followed }) where kind.subject != nil {
                 let reason = own.console.doctor.copies.staleness(of: kind)

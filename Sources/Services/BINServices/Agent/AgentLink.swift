@@ -5,6 +5,7 @@ import BINNode
 import BINTransport
 import BINWeb
 import BINWire
+import Scheduling
 
 /// The requests and answers between agents, over the connections and with the keys of their gossip.
 final class AgentLink: Sendable {
@@ -91,7 +92,7 @@ final class AgentLink: Sendable {
         defer { waiting.act { $0[message.number] = nil } }
         let isLost = await gossip.send(payload: try message.encoded(), to: peer.node, at: peer.url)
         let giveUp: @Sendable () async throws -> Content? = {
-            repeat { try await Task.sleep(for: .milliseconds(100)) } while !isLost()
+            repeat { try await Task.wait(for: .milliseconds(100)) } while !isLost()
             return nil
         }
         let arrival: @Sendable () async throws -> Content? = { await answers.first { _ in true } }

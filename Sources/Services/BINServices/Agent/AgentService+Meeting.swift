@@ -6,6 +6,7 @@ import BINProvisioning
 import BINWeb
 import BINWire
 import ManagementProtocol
+import Scheduling
 import ServiceLifecycle
 
 // The gossip of an agent. It carries the reports and searches of the agents, and their votes on tags.
@@ -61,7 +62,7 @@ extension AgentService {
         Stages<ManagementClient> {
             while true {
                 if let client = try await model.hosts().own.server?.client { return client }
-                try await Task.sleep(for: .milliseconds(200))
+                try await Task.wait(for: .milliseconds(200))
             }
         } then: { client in
             let address = try? seat.plan?.node(seat.node).server?.sip?.address
@@ -84,7 +85,7 @@ extension AgentService {
             {
                 return BINEndpoint(host: end.host, port: AgentSettings.defaultPort)
             }
-            try await Task.sleep(for: .seconds(2))
+            try await Task.wait(for: .seconds(2))
         }
     }
 

@@ -9,6 +9,7 @@ import BINSources
 import BINWeb
 import BINWire
 import ManagementProtocol
+import Scheduling
 import ServiceLifecycle
 
 // Failover inside an agent. With a plan, it uses the ports and members of that plan. Otherwise it uses those of the agent.
@@ -75,7 +76,7 @@ extension AgentService {
             while true {
                 let doubt = await model.parts.act { $0.failover }?.doubt()
                 model.parts.act { $0.tagDoubt = doubt ?? plan.weaknesses.first }
-                try await Task.sleep(for: .seconds(1))
+                try await Task.wait(for: .seconds(1))
             }
         }
         let stated = try plan.node(seat.node).server
@@ -111,7 +112,7 @@ extension AgentService {
                 return (planned(server, at: url, row), node)
             }
             model.parts.act { $0.tagObstacle = obstacle }
-            try await Task.sleep(for: .milliseconds(200))
+            try await Task.wait(for: .milliseconds(200))
         }
     }
 
@@ -123,7 +124,7 @@ extension AgentService {
             if model.parts.act({ exchange(&$0.tagObstacle, with: obstacle) }) == nil, let obstacle {
                 output.complain("warning: the agent cannot take tags from its server, because \(obstacle)")
             }
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
         }
     }
 

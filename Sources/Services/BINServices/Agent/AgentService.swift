@@ -18,6 +18,7 @@ import ManagementProtocol
 import Metrics
 import NIOHTTP1
 import OpenSIPSBIN
+import Scheduling
 import ServiceLifecycle
 
 /// The settings of an agent, from which its part is assembled: a console of the local server, a member of that server, the
@@ -173,7 +174,7 @@ package struct AgentService: Sendable {
                 last = "\(error)"
                 model.state.act { $0 = .waiting("\(error)") }
             }
-            try await Task.sleep(for: .seconds(2))
+            try await Task.wait(for: .seconds(2))
         }
     }
 

@@ -4,6 +4,7 @@ import BINCapture
 import BINFormats
 import BINMember
 import BINReplica
+import BINTransport
 import NIOHTTP1
 import NIOPosix
 
@@ -43,7 +44,7 @@ struct ClusterWideData: ConsoleData {
     private func page(_ search: RecordSearch) async throws -> ConsolePage {
         async let remote = others.search(search)
         let answers = try await [(own.node, own.search(search))] + remote
-        return try await NIOThreadPool.searches.runIfActive { merged(answers.sorted { $0.0 < $1.0 }, of: search.kind) }
+        return try await NIOThreadPool.searches.offload { merged(answers.sorted { $0.0 < $1.0 }, of: search.kind) }
     }
 
     /// Returns the records up to the position that all answers have reached, each with the nodes that have it.

@@ -12,13 +12,14 @@ import BINReplica
 import BINSources
 import BINWire
 import ManagementProtocol
+import Scheduling
 
 /// Keeps a ``HostTable`` up to date: asks the other agents for their reports, and compares the records with theirs.
 final class OtherHosts: Sendable {
     let table: SharedValue<HostTable>
     private let own: OwnHost
     private let link = SharedValue<AgentLink?>(nil)
-    private let start = ContinuousClock.now
+    private let start = TimePoint.now
 
     /// - Parameter absence: why no other agent is known until ``jobs(over:port:)`` is called.
     init(beside own: OwnHost, absence: String) {
@@ -39,13 +40,13 @@ final class OtherHosts: Sendable {
             Job {
                 while true {
                     try await self.askForReports(over: link, port: port)
-                    try await Task.sleep(for: .seconds(2))
+                    try await Task.wait(for: .seconds(2))
                 }
             },
             Job {
                 while true {
                     let duration = try await self.compare(over: link)
-                    try await Task.sleep(for: min(max(.seconds(3), duration * 4), .seconds(30)))
+                    try await Task.wait(for: min(max(.seconds(3), duration * 4), .seconds(30)))
                 }
             },
         ]

@@ -7,12 +7,14 @@ import BINMessages
 import BINQuestions
 import BINReplica
 import BINSources
+import BINTransport
 import BINWeb
 import BINWire
 import LibC
 import ManagementProtocol
 import NIOPosix
 import OpenSIPSBIN
+import Scheduling
 
 /// What an agent knows at first hand, and its answers to the other agents.
 final class OwnHost: SourceObserver {
@@ -26,11 +28,11 @@ final class OwnHost: SourceObserver {
     let otherDoctors: [ClusterDoctor]
     /// Answers the requests of programs that other agents pass on.
     let desk = SharedValue<ProgramDesk?>(nil)
-    private let latest = SharedValue<(server: Server, time: ContinuousClock.Instant)?>(nil)
+    private let latest = SharedValue<(server: Server, time: TimePoint)?>(nil)
     private let guests = SharedValue<Set<Int32>>([])
     private let known: SharedValue<HostReport>
     private let callDigest = SharedValue<
-        (digest: RecordDigest, time: ContinuousClock.Instant, readAt: ContinuousClock.Instant)?
+        (digest: RecordDigest, time: TimePoint, readAt: TimePoint)?
     >(nil)
 
     /// How long a digest of the calls serves all agents that ask. What changes meanwhile is a difference that does not last.
@@ -164,15 +166,15 @@ final class OwnHost: SourceObserver {
         if let last = callDigest.act({ $0 }), .now - last.time < Self.digestLifetime, last.readAt == readAt {
             return last.digest
         }
-        let time = ContinuousClock.now
-        let digest = try await NIOThreadPool.singleton.runIfActive { records.digest(of: kind) }
+        let time = TimePoint.now
+        let digest = try await NIOThreadPool.singleton.offload { records.digest(of: kind) }
         callDigest.act { $0 = (digest, time, readAt) }
         return digest
     }
 
     func search(_ search: RecordSearch) async throws -> FoundRecords {
         // A search that waits holds no copy, and finds the latest records.
-        try await NIOThreadPool.searches.runIfActive { [self] in
+        try await NIOThreadPool.searches.offload { [self] in
             let isCurrent = doubt(about: search.kind) == nil
             var found = try console.latest.only([node]).page(search, of: server?.release)
             found.isComplete = found.isComplete && isCurrent

@@ -2,6 +2,7 @@ package import BINAnalysis
 package import BINCapture
 package import BINFormats
 package import BINReplica
+import BINTransport
 import NIOPosix
 
 /// The contacts, dialogs and counters of a ``ConsoleModel`` at one moment. Contacts and dialogs are JSON objects.
@@ -32,18 +33,18 @@ extension ClusterData: ConsoleData {
     package func counts() -> [JSONValue] { nodes.map { $0.counts(isComplete: !partlySeen.contains($0.id)) } }
 
     package func contacts(ofUser name: String) async throws -> [JSONValue] {
-        try await NIOThreadPool.searches.runIfActive { contacts(of: name).map(\.json) }
+        try await NIOThreadPool.searches.offload { contacts(of: name).map(\.json) }
     }
 
     package func contacts(_ query: ConsoleQuery) async throws -> ConsolePage {
-        try await NIOThreadPool.searches.runIfActive {
+        try await NIOThreadPool.searches.offload {
             let page = contacts(containing: query.text, after: query.after, limit: query.limit)
             return ConsolePage(records: page.elements.map(\.json), next: page.next)
         }
     }
 
     package func dialogs(_ query: ConsoleQuery) async throws -> ConsolePage {
-        try await NIOThreadPool.searches.runIfActive {
+        try await NIOThreadPool.searches.offload {
             let page = dialogs(containing: query.text, after: query.after, limit: query.limit)
             return ConsolePage(records: page.elements.map(\.json), next: page.next)
         }

@@ -1,6 +1,7 @@
 package import BINAnalysis
 package import BINCapture
 package import BINFormats
+import BINTransport
 import NIOPosix
 
 /// A cluster that a ``ConsoleSite`` shows.
@@ -51,9 +52,9 @@ package final class CaptureConsole: ConsoleModel {
 
     package init(_ cluster: CapturedCluster) {
         self.cluster = cluster
-        hosts = Task { try await NIOThreadPool.singleton.runIfActive { cluster.hostNames() } }
+        hosts = Task { try await NIOThreadPool.singleton.offload { cluster.hostNames() } }
         // Takes seconds for a long capture. Meanwhile, the page shows the nodes.
-        states = Task { try await NIOThreadPool.singleton.runIfActive { CapturedData(of: cluster) } }
+        states = Task { try await NIOThreadPool.singleton.offload { CapturedData(of: cluster) } }
     }
 
     deinit { states.cancel() }
@@ -67,18 +68,18 @@ package final class CaptureConsole: ConsoleModel {
 
     package func picture(at time: CaptureTime?) async throws -> ClusterPicture {
         try await pictures.answer(at: time ?? cluster.period.upperBound) { [cluster] time in
-            try await NIOThreadPool.singleton.runIfActive { cluster.picture(at: time) }
+            try await NIOThreadPool.singleton.offload { cluster.picture(at: time) }
         }
     }
 
     package func data(at time: CaptureTime?) async throws -> any ConsoleData {
         try await records.answer(at: time ?? cluster.period.upperBound) { [states] time in
             let states = try await states.value
-            return try await NIOThreadPool.singleton.runIfActive { states.data(at: time) }
+            return try await NIOThreadPool.singleton.offload { states.data(at: time) }
         }
     }
 
     package func story(of subject: Timeline.Subject) async throws -> ClusterStory {
-        try await NIOThreadPool.singleton.runIfActive { [cluster] in cluster.story(of: subject) }
+        try await NIOThreadPool.singleton.offload { [cluster] in cluster.story(of: subject) }
     }
 }

@@ -2,6 +2,7 @@ package import BINCapture
 package import BINFormats
 package import NIOCore
 import NIOPosix
+import Scheduling
 import Synchronization
 
 /// The latest events of a cluster, for any number of clients.
@@ -41,8 +42,8 @@ package final class EventLog: Sendable {
         /// The waiting clients, with the id of the last event that each one has.
         var waiting: [Int: (client: CheckedContinuation<Batch, Never>, last: Int64)] = [:]
         var nextClient = 0
-        var lastRead: ContinuousClock.Instant?
-        var lastWake = ContinuousClock.now
+        var lastRead: TimePoint?
+        var lastWake = TimePoint.now
         /// Whether clients will be woken for `next`.
         var isWakeDue = false
     }

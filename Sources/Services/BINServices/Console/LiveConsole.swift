@@ -8,11 +8,13 @@ import BINReplica
 import BINReports
 import BINSources
 import BINStore
+import BINTransport
 import BINWeb
 import BINWire
 import ClusterProtocol
 import NIOHTTP1
 import NIOPosix
+import Scheduling
 
 /// A live cluster for the console, observed by a ``ClusterDoctor``.
 package final class LiveConsole: ConsoleModel {
@@ -25,7 +27,7 @@ package final class LiveConsole: ConsoleModel {
     private let isUnattended: Bool
     private let hosts = HostDirectory()
     private let needsCheck = SharedValue(false)
-    private let readingStart = SharedValue(ContinuousClock.now)
+    private let readingStart = SharedValue(TimePoint.now)
     /// How far a long reading has come.
     private let progress = SharedValue<String?>(nil)
     private let pastIncidents = SharedValue<[Incident]>([])
@@ -88,7 +90,7 @@ package final class LiveConsole: ConsoleModel {
             Job.once { if let file = self.file { try await self.save(to: file) } },
             Job {
                 while true {
-                    try await Task.sleep(for: .seconds(10))
+                    try await Task.wait(for: .seconds(10))
                     self.events.wakeClients()
                 }
             },
@@ -99,17 +101,17 @@ package final class LiveConsole: ConsoleModel {
     func requestCheck() { needsCheck.act { $0 = true } }
 
     /// The start of the latest complete reading (AG-20).
-    var readAt: ContinuousClock.Instant { readingStart.act { $0 } }
+    var readAt: TimePoint { readingStart.act { $0 } }
 
     /// Gets the data of all nodes now, after a gap, when a new node has data, and again at times.
     private func fetchData(_ report: @escaping @Sendable (DiagnosisReport) -> Void) async throws {
         var known: Set<Int32> { Set(latest.nodes.map(\.id)) }
         try await read(report) { try await doctor.look(for: .seconds(1)) }
-        var (last, asked) = (ContinuousClock.now, known)
+        var (last, asked) = (TimePoint.now, known)
         while true {
             // Waits five seconds, unless the data must be read again earlier.
             for _ in 0..<10 {
-                try await Task.sleep(for: .milliseconds(500))
+                try await Task.wait(for: .milliseconds(500))
                 if doctor.copies.isDue || needsCheck.act({ $0 }), .now - last > doctor.copies.rest { break }
             }
             if doctor.copies.isBehind { continue }
@@ -126,7 +128,7 @@ package final class LiveConsole: ConsoleModel {
             if doctor.copies.isDue || needsCheck.act({ $0 }) { pause = .zero }
             guard !asked.isSuperset(of: holders) || .now - last > max(pause, doctor.copies.rest) else { continue }
             needsCheck.act { $0 = false }
-            let start = ContinuousClock.now
+            let start = TimePoint.now
             try await read(report, doctor.compareData)
             if doctor.copies.wereAllRead { readingStart.act { $0 = start } }
             (asked, last) = (holders, .now)
@@ -182,16 +184,16 @@ package final class LiveConsole: ConsoleModel {
                 case .over(let finding): events.append("over", finding, at: picture.time)
                 }
             }
-            try await Task.sleep(for: LiveConsole.pause)
+            try await Task.wait(for: LiveConsole.pause)
         }
     }
 
     /// Writes the packets that have left the memory.
     private func save(to file: HistoryFile) async throws {
         while true {
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
             for packets in history.act({ $0.takeForgotten() }) {
-                try await NIOThreadPool.singleton.runIfActive {
+                try await NIOThreadPool.singleton.offload {
                     try file.append(packets.bytes, from: packets.start.nanosecondsSinceEpoch)
                 }
             }
@@ -235,7 +237,7 @@ package final class LiveConsole: ConsoleModel {
         return try await records.answer(at: time) { [history, file] time in
             // Works on a copy, so that the member can go on.
             let copy = history.act { $0 }
-            return try await LiveConsole.reader.runIfActive {
+            return try await LiveConsole.reader.offload {
                 guard let file, time < copy.start else { return copy.data(at: time, now: time) }
                 var past = copy.forgottenData()
                 let end = time.nanosecondsSinceEpoch
@@ -248,7 +250,7 @@ package final class LiveConsole: ConsoleModel {
 
     package func story(of subject: Timeline.Subject) async throws -> ClusterStory {
         let copy = history.act { $0 }
-        return try await LiveConsole.reader.runIfActive { [file] in
+        return try await LiveConsole.reader.offload { [file] in
             let end = copy.start.nanosecondsSinceEpoch - 1
             return try copy.story(of: subject) { body throws(StoreFailure) in
                 try file?.forEachPart(in: .min...end, body)

@@ -1,4 +1,5 @@
 import BINCapture
+import Scheduling
 import Synchronization
 
 /// The answers about the latest moments. The page asks several questions about each moment, some at the same time.
@@ -13,7 +14,7 @@ final class RecentAnswers<Answer: Sendable>: Sendable {
     ) async throws -> Answer {
         let task = answers.withLock { answers in
             if let known = answers.first(where: { $0.time == time }) { return known.task }
-            let task = Task { try await find(time) }
+            let task = Task(executorPreference: Current.executor) { try await find(time) }
             if answers.count == RecentAnswers.limit { answers.removeFirst() }
             answers.append((time, task))
             return task

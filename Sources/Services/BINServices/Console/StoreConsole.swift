@@ -3,6 +3,7 @@ package import BINCapture
 import BINFormats
 import BINReplica
 package import BINStore
+import BINTransport
 import NIOHTTP1
 import NIOPosix
 
@@ -16,7 +17,7 @@ package struct StoreConsole: ConsoleModel {
     package var isStore: Bool { true }
     package var isLive: Bool { false }
     package var staleness: String? {
-        get async throws { try await NIOThreadPool.singleton.runIfActive { try store.currency().doubt } }
+        get async throws { try await NIOThreadPool.singleton.offload { try store.currency().doubt } }
     }
     package var rates: TrafficRates { TrafficRates() }
     package var period: ClosedRange<CaptureTime> {
@@ -72,6 +73,6 @@ private struct StoredData: ConsoleData {
     private func reading<Result: Sendable>(
         _ body: @escaping @Sendable (StoreLocation) throws -> Result
     ) async throws -> Result {
-        try await NIOThreadPool.singleton.runIfActive { try body(store) }
+        try await NIOThreadPool.singleton.offload { try body(store) }
     }
 }

@@ -9,6 +9,7 @@ import BINWire
 import ClusterProtocol
 import LibC
 import ManagementProtocol
+import Scheduling
 
 extension FailoverService {
     /// Ends the work of all tags, and makes the server give them up, after the process that kept them has ended.
@@ -54,15 +55,15 @@ extension FailoverService {
         configuration.listen = BINEndpoint(server.memberURL.transport, host: server.memberURL.host, port: 0)
         let member = try ClusterNode(configuration)
         return try await running(member.run) {
-            let end = ContinuousClock.now + limit
+            let end = TimePoint.now + limit
             while true {
                 do {
                     return try await FailoverNode.fence(
                         plan.tags.map(\.name), on: node, of: plan.cluster, through: member, server.client, within: limit
                     )
-                } catch NodeError.notSent(.disabled) where ContinuousClock.now < end {
+                } catch NodeError.notSent(.disabled) where TimePoint.now < end {
                     // The member has not started yet, which takes long on a busy machine.
-                    try await Task.sleep(for: .milliseconds(10))
+                    try await Task.wait(for: .milliseconds(10))
                 }
             }
         }

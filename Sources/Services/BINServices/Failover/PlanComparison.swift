@@ -5,6 +5,7 @@ package import BINProvisioning
 import BINWire
 import ManagementProtocol
 import NIOCore
+import Scheduling
 
 /// Compares a plan with the server. As a service, it warns of the differences as soon as the server answers.
 package struct PlanComparison: Sendable {
@@ -80,7 +81,7 @@ package struct PlanComparison: Sendable {
                 }
                 hasFailed = true
             }
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
         }
     }
 }

@@ -1,4 +1,5 @@
 import LibC
+import Scheduling
 import Subprocess
 
 #if canImport(System)
@@ -21,7 +22,7 @@ struct ShellCommand: Sendable {
                     [isQuiet ? "exec >/dev/null 2>&1\n" + text : text], input: .none, grace: .milliseconds(100))
             }
             group.addTask {
-                try? await Task.sleep(for: limit)
+                try? await Task.wait(for: limit)
                 return "it did not end in time"
             }
             defer { group.cancelAll() }
@@ -40,7 +41,7 @@ struct ShellCommand: Sendable {
         _ = fcntl(pipe.writeEnd.rawValue, F_SETFL, O_NONBLOCK)
         // This task is unstructured, so that it goes on while a cancelled command ends.
         let renewal = Task { [end = pipe.writeEnd] in
-            var next = ContinuousClock.now
+            var next = TimePoint.now
             while !Task.isCancelled {
                 let left = await remaining()
                 if left == nil || next <= .now {
@@ -49,7 +50,7 @@ struct ShellCommand: Sendable {
                     let times = [max(0.01, seconds), min(1, seconds * 0.8)].map { ($0 * 100).rounded(.down) / 100 }
                     _ = try? end.writeAll("\(times[0]) \(times[1])\n".utf8)
                 }
-                try? await Task.sleep(for: .milliseconds(50))
+                try? await Task.wait(for: .milliseconds(50))
             }
         }
         let failure = await execute(

@@ -2,6 +2,7 @@ import BINFailover
 package import BINMessages
 package import BINNode
 import BINProvisioning
+import Scheduling
 import ServiceLifecycle
 
 /// The node for which ``TagCommands`` work.
@@ -40,7 +41,7 @@ package struct TagCommands: Service {
                 steps[tag.name] = change
                 group.addTask { await self.follow(changes, tag) }
             }
-            var nextResort = ContinuousClock.now
+            var nextResort = TimePoint.now
             for await event in events {
                 switch event {
                 case .started(let tag, let fence): steps[tag]?.yield(fence)
@@ -62,7 +63,7 @@ package struct TagCommands: Service {
     private func follow(_ changes: AsyncStream<UInt64?>, _ tag: FailoverPlan.Tag) async {
         // An earlier run may have crashed, and left its work behind. If another process has the ports of this one, it also
         // does the work, and this process ends within the pause.
-        guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
+        guard (try? await Task.wait(for: .seconds(1))) != nil else { return }
         var fence = await holder.hasAdoptedWork(of: tag.name) ? TagKeeper.adoptedWork : nil
         if fence == nil { await commands.end(tag, fence: 0) }
         var work: Task<Void, Never>?
@@ -90,19 +91,19 @@ package struct TagCommands: Service {
         guard let text = tag.started else { return }
         var failures = 0
         while !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil {
-            let begin = ContinuousClock.now
+            let begin = TimePoint.now
             let failure = await commands.command(text, tag.name, fence).run {
                 await holder.remainingLease(on: tag.name)
             }
             guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
-            let hasLasted = ContinuousClock.now - begin > .seconds(60)
+            let hasLasted = TimePoint.now - begin > .seconds(60)
             guard let failure else { return await holder.setWork(of: tag.name, hasFailed: false) }
             commands.report(failure, of: text, tag.name)
             // Adopted work is in place, and commands such as 'ip addr add' fail then.
             if isAdopted, !hasLasted, failures == 0 { return }
             failures = hasLasted ? 1 : failures + 1
             if failures >= Self.attempts { await holder.setWork(of: tag.name, hasFailed: true) }
-            try? await Task.sleep(for: failures < Self.attempts ? .milliseconds(500) : .seconds(10))
+            try? await Task.wait(for: failures < Self.attempts ? .milliseconds(500) : .seconds(10))
         }
     }
 }

@@ -1,5 +1,6 @@
 import BINFormats
 import LibC
+import Scheduling
 
 /// The time since the boot of the machine. It tells how long no agent ran, whatever the wall clock did.
 enum BootClock {
@@ -7,11 +8,13 @@ enum BootClock {
         decoding: (try? WholeFile("/proc/sys/kernel/random/boot_id").contents(upTo: 64))?.prefix(36) ?? [],
         as: UTF8.self)
 
-    private static var milliseconds: Int64 {
+    private static let bootTime: TimePoint = {
         var time = timespec()
         clock_gettime(CLOCK_BOOTTIME, &time)
-        return Int64(time.tv_sec) * 1000 + Int64(time.tv_nsec) / 1_000_000
-    }
+        return .system - .seconds(time.tv_sec) - .nanoseconds(time.tv_nsec)
+    }()
+
+    private static var milliseconds: Int64 { Int64((TimePoint.now - bootTime) / .milliseconds(1)) }
 
     /// The present moment as a text: the id of the boot, and the milliseconds since.
     static var now: String { "\(boot) \(milliseconds)" }

@@ -5,10 +5,12 @@ import BINMember
 import BINMessages
 import BINReplica
 package import BINSources
+import BINTransport
 import BINWire
 import ClusterProtocol
 import ManagementProtocol
 import NIOPosix
+import Scheduling
 
 /// Reads the servers of a cluster through a member, and writes a ``RepairPlan`` to them.
 package struct ClusterRepair: Sendable {
@@ -29,7 +31,7 @@ package struct ClusterRepair: Sendable {
         var earlier: [Int32: [[UInt8]]] = [:]
         for (node, capabilities) in nodes { earlier[node] = try await read(capabilities, on: node, source) }
         // Changes that were on their way have arrived by then.
-        try await Task.sleep(for: .seconds(1))
+        try await Task.wait(for: .seconds(1))
         var later: [Int32: [[UInt8]]] = [:]
         for (node, capabilities) in nodes { later[node] = try await read(capabilities, on: node, source) }
         let snapshot = await source.node.snapshot
@@ -37,7 +39,7 @@ package struct ClusterRepair: Sendable {
         for (node, _) in nodes {
             let routing = Routing(cluster: source.clusters[0], source: source.member?.node ?? 0, destination: node)
             let asked = group?.servers.first { $0.id == node }
-            var server = try await NIOThreadPool.singleton.runIfActive { [earlier, later] in
+            var server = try await NIOThreadPool.singleton.offload { [earlier, later] in
                 // A server without contacts does not show its layout, so those of the others stand in.
                 let own = later[node] ?? []
                 let release =
@@ -60,7 +62,7 @@ package struct ClusterRepair: Sendable {
             servers.append(server)
         }
         let (now, split) = (NodeClock().now, split.map { $0.nanosecondsSinceEpoch / 1_000_000_000 })
-        return try await NIOThreadPool.singleton.runIfActive { [servers] in RepairPlan(servers, split: split, at: now) }
+        return try await NIOThreadPool.singleton.offload { [servers] in RepairPlan(servers, split: split, at: now) }
     }
 
     private static let otherReleases =
@@ -79,7 +81,7 @@ package struct ClusterRepair: Sendable {
         let named = source.namedNodes(for: .contact).compactMap(\.id)
         for node in named { try await source.node.reach(node, directly: true, within: source.timeout) }
         // Each server lists its capabilities, and then syncs its dialogs because of this member (DL-35).
-        try await Task.sleep(for: .seconds(2))
+        try await Task.wait(for: .seconds(2))
         // A guest that serves its copy reads the servers again after the repairs.
         let peers = source.roster.peers.filter { $0.isServer && !$0.isGuest }
         let servers = peers.map(\.id).filter(named.contains).sorted()
@@ -109,10 +111,10 @@ package struct ClusterRepair: Sendable {
 
     /// Waits while a server gets a sync of its own, because it could hang after many packets (CL-92).
     private func waitForSyncs(of kinds: [ClusterRecord.Kind], on node: Int32, _ source: MemberSource) async throws {
-        let end = ContinuousClock.now + source.timeout
+        let end = TimePoint.now + source.timeout
         while !kinds.allSatisfy({ source.roster.donors(of: $0.capability).contains(node) }) {
             guard .now < end else { throw ServerFailure("it is getting a sync, or has lost its link") }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.wait(for: .milliseconds(100))
         }
     }
 
@@ -123,7 +125,7 @@ package struct ClusterRepair: Sendable {
             let node = packets.routing.destination
             do {
                 let sync = try await read(kinds.map(\.capability), on: node, source)
-                let records = try await NIOThreadPool.singleton.runIfActive { packets.versions(inSync: sync) }
+                let records = try await NIOThreadPool.singleton.offload { packets.versions(inSync: sync) }
                 guard let records else { throw ServerFailure(Self.otherReleases) }
                 var extended = plan
                 try await write(extended.withdrawCopies(of: node, keeping: records), in: source)

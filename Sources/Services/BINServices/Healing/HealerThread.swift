@@ -2,6 +2,7 @@ import BINHealing
 import BINMember
 import BINMessages
 import BINReplica
+import BINTransport
 import NIOPosix
 
 /// A ``Healer`` on a thread of its own. A large comparison then delays neither the agent's member nor its leases.
@@ -54,7 +55,7 @@ final class HealerThread: Sendable {
     var isBehind: Bool { inbox.act { $0.backlog.isBehind(at: .nanoseconds(clock.now.nanoseconds)) } }
 
     func replace(by make: @escaping @Sendable (Instant) -> Healer?) async throws {
-        try await Self.thread.runIfActive { [self] in
+        try await Self.thread.offload { [self] in
             let new = make(clock.now)
             healer.act { $0 = new }
         }
@@ -63,7 +64,7 @@ final class HealerThread: Sendable {
     /// Passes the queued events to the healer, and then calls `body`. Returns nil until a healer has started.
     @discardableResult
     func act<Result: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Result) async throws -> Result? {
-        try await Self.thread.runIfActive { [self] in
+        try await Self.thread.offload { [self] in
             let (items, now) = inbox.act { ($0.take(), clock.now) }
             return healer.act { stored in
                 guard var healer = stored.take() else { return nil }

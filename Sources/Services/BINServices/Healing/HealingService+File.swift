@@ -4,7 +4,9 @@ import BINMember
 import BINMessages
 import BINProvisioning
 import BINStore
+import BINTransport
 import NIOPosix
+import Scheduling
 
 // The log of a healer in the agent's folder.
 
@@ -79,10 +81,10 @@ extension HealingService {
         var saved: HealerMemory?
         var isLast = false
         while !isLast {
-            isLast = (try? await Task.sleep(for: .milliseconds(200))) == nil
-            let start = ContinuousClock.now
+            isLast = (try? await Task.wait(for: .milliseconds(200))) == nil
+            let start = TimePoint.now
             // A task of its own is not cancelled, so no batch is lost between the healer and the file.
-            let writing = Task { [saved, isLast] in
+            let writing = Task(executorPreference: Current.executor) { [self, saved, isLast] in
                 if isLast, (try? await own.server?.client.start(within: .milliseconds(500))) != nil {
                     try await thread.act { healer, _ in healer.noteExit() }
                 }
@@ -95,7 +97,7 @@ extension HealingService {
                 // The file keeps an earlier state. The next process takes the rest for a gap.
                 note(failure, output)
                 try await thread.act { healer, _ in healer.markAllUnsaved() }
-                try await Task.sleep(for: max(.seconds(2), (.now - start) * 10))
+                try await Task.wait(for: max(.seconds(2), (.now - start) * 10))
             }
         }
         throw CancellationError()
@@ -110,7 +112,7 @@ extension HealingService {
         let repairs = journal.act { $0.unsavedLines }
         guard !batch.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { return saved }
         let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
-        try await Self.worker.runIfActive {
+        try await Self.worker.offload {
             try file.write(values, batch: batch.isEmpty ? nil : (batch.forgotten, batch.entries), keeps: batch.keeps)
             if !repairs.isEmpty { try file.append(repairs: repairs, keeping: RepairJournal.limit) }
         }

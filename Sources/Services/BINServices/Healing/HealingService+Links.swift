@@ -10,13 +10,14 @@ import BINQuestions
 import BINSources
 import BINWeb
 import ManagementProtocol
+import Scheduling
 
 extension HealingService {
     /// Frees the links that a doctor has found stuck at the own server, each at most once a minute (HE-29).
     func freeLinks(_ place: Place, _ packets: RecordPackets, _ own: OwnHost, _ others: OtherHosts) async throws {
-        var tried: [Int32: ContinuousClock.Instant] = [:]
+        var tried: [Int32: TimePoint] = [:]
         while true {
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
             tried = tried.filter { .now - $0.value < .seconds(60) }
             let peers = own.server?.clusters[place.cluster]?.peers ?? [:]
             let probed = peers.filter { $1.link == "Probe" && $0 != place.row && tried[$0] == nil }.keys
@@ -43,7 +44,7 @@ extension HealingService {
     {
         var (linkedSeconds, wait) = (0, DonorWait(packets))
         while true {
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
             linkedSeconds = own.logs.members.isLinked(in: place.cluster) ? linkedSeconds + 1 : 0
             guard linkedSeconds > 2, let member = own.logs.members.member(in: place.cluster)?.node else {
                 wait = DonorWait(packets)

@@ -5,10 +5,12 @@ import BINMessages
 import BINProvisioning
 import BINReplica
 import BINSources
+import BINTransport
 import BINWire
 import ClusterProtocol
 import ManagementProtocol
 import NIOPosix
+import Scheduling
 
 // The tasks that tell a healer of its own server.
 
@@ -16,7 +18,7 @@ extension HealingService {
     /// Passes the links, the tags and the start of the server. Returns when the place has changed.
     func tick(_ place: Place, _ own: OwnHost) async throws {
         let members = own.logs.members
-        var linkedSince: ContinuousClock.Instant?
+        var linkedSince: TimePoint?
         while try self.place(of: own) == place {
             let listing = own.server?.clusters[place.cluster]
             let links = own.logs.links(in: listing, except: idleGuests.union([place.row]))
@@ -43,20 +45,20 @@ extension HealingService {
                     $0.knowsAllPeers = healer.knowsAllPeers
                 }
             }
-            try await Task.sleep(for: .milliseconds(links.values.contains(where: \.holdsPackets) ? 25 : 100))
+            try await Task.wait(for: .milliseconds(links.values.contains(where: \.holdsPackets) ? 25 : 100))
         }
     }
 
     func beat() async throws {
         while true {
             thread.receive(.beat)
-            try await Task.sleep(for: .milliseconds(200))
+            try await Task.wait(for: .milliseconds(200))
         }
     }
 
     /// Accepts a start only with the release of `place`. Otherwise a healer could write its log to an upgraded server.
     func askForStart(_ place: Place, _ own: OwnHost) async throws {
-        var askedAt = ContinuousClock.now
+        var askedAt = TimePoint.now
         while true {
             let isLinked = own.logs.members.isLinked(in: place.cluster)
             if !isLinked { state.act { $0.serverStart.text = nil } }
@@ -72,7 +74,7 @@ extension HealingService {
                     }
                 }
             }
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.wait(for: .milliseconds(100))
         }
     }
 
@@ -84,14 +86,14 @@ extension HealingService {
                 if let mode = settings.matchingMode { traits.keepsTwins = mode == 1 }
                 try await thread.act { [traits] healer, _ in healer.note(traits) }
             }
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
         }
     }
 
     func watchSyncs(_ place: Place, _ own: OwnHost) async throws {
         while true {
             try await noteSyncs(place, own)
-            try await Task.sleep(for: .milliseconds(300))
+            try await Task.wait(for: .milliseconds(300))
         }
     }
 
@@ -112,12 +114,12 @@ extension HealingService {
     func readServer(_ place: Place, _ packets: RecordPackets, _ own: OwnHost) async throws {
         let members = own.logs.members
         while true {
-            try await Task.sleep(for: .milliseconds(100))
+            try await Task.wait(for: .milliseconds(100))
             guard let source = members.source(in: place.cluster), !own.isBehind, source.syncObstacle == nil,
                 let (kinds, ids) = try await thread.act({ ($0.beginReading(at: $1), $0.ids) }), !kinds.isEmpty
             else { continue }
             let sync = try? await place.snapshot(of: kinds, own)
-            let records = try await Self.worker.runIfActive { sync.flatMap { ServerRecords($0, packets, ids) } }
+            let records = try await Self.worker.offload { sync.flatMap { ServerRecords($0, packets, ids) } }
             try await thread.act { $0.endReading(records, at: $1) }
         }
     }

@@ -4,11 +4,13 @@ import BINHealing
 import BINManagement
 import BINMember
 import BINProvisioning
+import BINTransport
 import BINWeb
 import ManagementProtocol
 import Metrics
 import NIOHTTP1
 import NIOPosix
+import Scheduling
 
 // The state of healing in the API and the metrics, and the orders of operators.
 
@@ -86,9 +88,9 @@ extension HealingService {
 
     private func forget() async throws -> HTTPResponse {
         // An agent needs some seconds to notice that its server has ended.
-        let deadline = ContinuousClock.now + .seconds(5)
+        let deadline = TimePoint.now + .seconds(5)
         while try await thread.act({ healer, _ in healer.runningNode != nil }) == true, .now < deadline {
-            try await Task.sleep(for: .milliseconds(200))
+            try await Task.wait(for: .milliseconds(200))
         }
         guard let (running, unread) = try await thread.act({ ($0.forget(at: $1), $0.unreadSources) }) else {
             throw idle
@@ -97,7 +99,7 @@ extension HealingService {
             throw ServerFailure("node \(running) still runs, and would pass its records on; stop all servers first")
         }
         // The other agents and the file have it by then.
-        try await Task.sleep(for: .seconds(1))
+        try await Task.wait(for: .seconds(1))
         return Self.response(["unreached": .array(unread.map { .of($0) })])
     }
 
@@ -115,7 +117,7 @@ extension HealingService {
         let (plan, omissions) = try await repair.plan(following: node, kinds: kinds, applies: applies) {
             isWanted($0.aor, $0.callID)
         }
-        return try await NIOThreadPool.searches.runIfActive {
+        return try await NIOThreadPool.searches.offload {
             let repairs = plan.repairs
             let listed = repairs.prefix(RepairJournal.limit).map {
                 JSONValue.object($1.members(on: $0, isWritten: false))
@@ -128,7 +130,7 @@ extension HealingService {
     }
 
     func repairs(of subject: Timeline.Subject?, limit: Int) async throws -> [JSONValue] {
-        try await NIOThreadPool.searches.runIfActive { [journal] in
+        try await NIOThreadPool.searches.offload { [journal] in
             journal.act { $0 }.repairs(of: subject, limit: limit)
         }
     }

@@ -16,6 +16,7 @@ import BINWire
 import ClusterProtocol
 import ManagementProtocol
 import NIOPosix
+import Scheduling
 
 /// Runs the ``Healer`` of an agent: gives it the server's packets, syncs and links, and sends its repairs.
 final class HealingService: Sendable {
@@ -45,7 +46,7 @@ final class HealingService: Sendable {
         /// Why the log is only in memory, as a sentence.
         var fileFailure: String?
         /// The latest time at which a lasting difference caused a sync.
-        var differedAt: ContinuousClock.Instant?
+        var differedAt: TimePoint?
 
         /// Why the healing of the own server is not shown to work.
         var problem: String? { obstacle ?? doubt }
@@ -128,7 +129,7 @@ final class HealingService: Sendable {
             } catch let failure as ServerFailure {
                 state.act { ($0.place, $0.obstacle) = (nil, failure.description) }
                 try await thread.replace { _ in nil }
-                try await Task.sleep(for: .milliseconds(200))
+                try await Task.wait(for: .milliseconds(200))
             }
         }
     }
@@ -164,7 +165,7 @@ final class HealingService: Sendable {
                         while try await self.readPage(of: node, place, own, others) {}
                     }
                 }
-                try await Task.sleep(for: .milliseconds(isUrgent ? 50 : 200))
+                try await Task.wait(for: .milliseconds(isUrgent ? 50 : 200))
             }
         }
     }
@@ -203,7 +204,7 @@ final class HealingService: Sendable {
             }
             if isBulk, await !isSynced(place, own) {
                 // The pause limits the packets that the server gets until the healer knows the state of its sync (CL-92).
-                try await Task.sleep(for: .milliseconds(25))
+                try await Task.wait(for: .milliseconds(25))
                 try await noteSyncs(place, own)
             }
             let (repairs, isUrgent) =
@@ -213,7 +214,7 @@ final class HealingService: Sendable {
                 ?? ([], false)
             isBulk = repairs.count >= Repair.batch
             guard !repairs.isEmpty else {
-                try await Task.sleep(for: .milliseconds(isUrgent ? 20 : 100))
+                try await Task.wait(for: .milliseconds(isUrgent ? 20 : 100))
                 continue
             }
             journal.act { $0.note(repairs, on: place.node, at: .now) }
@@ -242,7 +243,7 @@ final class HealingService: Sendable {
     private func tell(_ output: any EventOutput, _ own: OwnHost) async throws {
         var wasStopped = false
         while true {
-            try await Task.sleep(for: .seconds(5))
+            try await Task.wait(for: .seconds(5))
             operatorRepair.act { $0 }?.expire()
             let (isStopped, doubt) = state.act { ($0.isStopped, $0.doubt ?? "") }
             if exchange(&wasStopped, with: isStopped) != isStopped {

@@ -3,9 +3,11 @@ import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
+import BINTransport
 import BINWire
 import ManagementProtocol
 import NIOPosix
+import Scheduling
 
 /// Compares all servers with the server that an operator has named as right (HE-42).
 final class OperatorRepair: Sendable {
@@ -16,7 +18,7 @@ final class OperatorRepair: Sendable {
     private let others: OtherHosts
     private let thread: HealerThread
     /// The snapshot that another agent is fetching.
-    private let offered = SharedValue<(ticket: Int32, packets: [[UInt8]], usedAt: ContinuousClock.Instant)?>(nil)
+    private let offered = SharedValue<(ticket: Int32, packets: [[UInt8]], usedAt: TimePoint)?>(nil)
     private let isPlanning = SharedValue(false)
 
     private static let byteLimit = 1 << 30
@@ -50,7 +52,7 @@ final class OperatorRepair: Sendable {
         }
         func records(of node: Int32) async throws -> ServerRecords {
             let sync = try await node == place.node ? read(kinds) : fetch(kinds, of: node)
-            guard let records = try await NIOThreadPool.singleton.runIfActive({ ServerRecords(sync, packets, ids) })
+            guard let records = try await NIOThreadPool.singleton.offload({ ServerRecords(sync, packets, ids) })
             else { throw ServerFailure("the records of node \(node) cannot be decoded") }
             return records
         }
@@ -59,7 +61,7 @@ final class OperatorRepair: Sendable {
         for other in nodes.sorted() where other != node {
             do {
                 let theirs = try await records(of: other)
-                plan = try await NIOThreadPool.singleton.runIfActive { [plan] in
+                plan = try await NIOThreadPool.singleton.offload { [plan] in
                     var plan = plan
                     plan.compare(theirs, of: other, where: isWanted)
                     return plan
@@ -69,7 +71,7 @@ final class OperatorRepair: Sendable {
             }
         }
         // The logs then have the changes that were on their way during the snapshots.
-        try await Task.sleep(for: .seconds(1))
+        try await Task.wait(for: .seconds(1))
         plan = try await act { [plan] healer, now in
             var plan = plan
             healer.review(&plan, applies: applies, at: now)
@@ -100,7 +102,7 @@ final class OperatorRepair: Sendable {
         var packets: [[UInt8]] = []
         var size = 0
         let isInReach = try await act { healer, _ in !healer.unreadSources.contains(node) }
-        let deadline = ContinuousClock.now + Self.timeout * 2
+        let deadline = TimePoint.now + Self.timeout * 2
         while size < Self.byteLimit, request.offset < 1 << 20, .now < deadline {
             let answer = await others.ask(
                 .askSnapshot(request), of: node, within: isInReach ? Self.timeout : .seconds(2))

@@ -9,6 +9,7 @@ package import BINStore
 package import BINWeb
 import ClusterProtocol
 import Metrics
+import Scheduling
 
 /// A mirror with its reports of progress and health.
 package struct MirrorService: Sendable {
@@ -84,7 +85,7 @@ package struct MirrorService: Sendable {
         let (metrics, lost) = (MirrorMetrics(), Gauge(label: "bin_mirror_contacts_lost"))
         var last: (status: Mirror.Status, sequence: UInt64, counts: [Int]) = (Mirror.Status(), 0, [0, 0, 0, 0])
         while true {
-            try await Task.sleep(for: .seconds(1))
+            try await Task.wait(for: .seconds(1))
             let status = status ?? Mirror.Status()
             let (counts, sequence) = follower.act { (MirroredCounts($0.replica), $0.replica.sequence) }
             metrics.record(status, counts)

@@ -1,6 +1,7 @@
 import BINFormats
 import BINReports
 import Metrics
+import Scheduling
 import ServiceLifecycle
 
 /// Says when a copy becomes current or stale, as events and as the metric `bin_copy_current`.
@@ -18,7 +19,7 @@ struct CurrencyReports: Service {
                 gauge.record(reason == nil ? 1 : 0)
                 if reason != last { printer.show(EventReport(staleBecause: reason)) }
                 last = reason
-            } while (try? await Task.sleep(for: .milliseconds(250))) != nil
+            } while (try? await Task.wait(for: .milliseconds(250))) != nil
         }
     }
 }

@@ -1,4 +1,5 @@
 import LibC
+import Scheduling
 import ServiceLifecycle
 
 /// Tells systemd that this process works (`Type=notify`, `WatchdogSec=`). Without systemd, it does nothing.
@@ -37,7 +38,7 @@ struct ServiceManager: Service {
             while !Task.isCancelled {
                 await isAlive()
                 tell("WATCHDOG=1", at: path)
-                try? await Task.sleep(for: interval)
+                try? await Task.wait(for: interval)
             }
         }
         tell("STOPPING=1", at: path)

@@ -1,5 +1,6 @@
 import BINTransport
 package import BINWeb
+import Scheduling
 import ServiceLifecycle
 
 /// One thing that a process does for as long as it runs. A ``ServiceRunner`` runs any number of parts together.
@@ -31,7 +32,7 @@ struct Job: Service {
     static func once(_ body: @escaping @Sendable () async throws -> Void) -> Job {
         Job {
             try await body()
-            while true { try await Task.sleep(for: .seconds(3600)) }
+            while true { try await Task.wait(for: .seconds(3600)) }
         }
     }
 
@@ -41,7 +42,7 @@ struct Job: Service {
     static func reporting(to output: any EventOutput, _ body: @escaping @Sendable () async -> Void) -> Job {
         Job {
             await body()
-            while !output.isClosed { try await Task.sleep(for: .seconds(3600)) }
+            while !output.isClosed { try await Task.wait(for: .seconds(3600)) }
         }
     }
 

@@ -2,6 +2,7 @@ import ManagementProtocol
 import Metrics
 import NIOCore
 import NIOPosix
+import Scheduling
 
 /// The port on loopback at which the events of a routing script arrive. A sender of UDP never waits for its reader.
 struct ScriptInbox: Sendable {
@@ -36,7 +37,7 @@ struct ScriptInbox: Sendable {
     /// Passes on the changes until the task is cancelled, and counts those that are refused.
     /// - Parameter report: receives a sentence about each kind of refusal, at most once a minute.
     func run(_ take: (ScriptWrite) async throws(ScriptWrite.Refusal) -> Void, report: (String) -> Void) async {
-        var reported: [ScriptWrite.Refusal: ContinuousClock.Instant] = [:]
+        var reported: [ScriptWrite.Refusal: TimePoint] = [:]
         defer { channel.close(promise: nil) }
         let accepted = Counter(label: "bin_state_writes")
         for refusal in ScriptWrite.Refusal.allCases { Self.count(refusal, by: 0) }

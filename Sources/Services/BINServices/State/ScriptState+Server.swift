@@ -7,6 +7,7 @@ import BINProvisioning
 import BINWeb
 import BINWire
 import ManagementProtocol
+import Scheduling
 
 // Announces the state of the server, notices its restarts, and keeps the subscription to its events.
 
@@ -16,13 +17,13 @@ extension ScriptState {
         let start: String?
         let hasTags: Bool
         /// When the subscription is renewed; nil if the script does not write, or cannot.
-        var subscribeAt: ContinuousClock.Instant?
+        var subscribeAt: TimePoint?
     }
 
     func watchServer(port: Int) async {
         let sip = address?.description ?? HostAndPort(gossip.settings.url.host, 5060).description
         await announce(ScriptValues.addressKey, sip)
-        var (process, silentSince) = (Process?.none, ContinuousClock.Instant?.none)
+        var (process, silentSince) = (Process?.none, TimePoint?.none)
         repeat {
             do throws(ManagementError) {
                 try await look(at: &process, port: port)
@@ -43,7 +44,7 @@ extension ScriptState {
             state.act { $0.facts.setAll(facts) }
             // This also lets the cache get the values that are due again.
             changes.continuation.yield()
-        } while (try? await Task.sleep(for: .milliseconds(500))) != nil
+        } while (try? await Task.wait(for: .milliseconds(500))) != nil
     }
 
     private func look(at process: inout Process?, port: Int) async throws(ManagementError) {

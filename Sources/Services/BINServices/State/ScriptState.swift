@@ -7,6 +7,7 @@ import BINProvisioning
 import BINWire
 import ManagementProtocol
 import Metrics
+import Scheduling
 import ServiceLifecycle
 
 /// Connects the routing script of a server to the shared state (Spec/extensions/script-state.md).
@@ -66,7 +67,7 @@ final class ScriptState: Service {
                     for await event in events where event.event.changesMembers { await self.followAll() }
                 }
                 // Streams lose changes that come too fast.
-                repeat { await followAll() } while (try? await Task.sleep(for: .seconds(10))) != nil
+                repeat { await followAll() } while (try? await Task.wait(for: .seconds(10))) != nil
             }
         }
     }
@@ -123,7 +124,7 @@ final class ScriptState: Service {
                 let repetition = await send(\.keys) { $0.nextRepetition(at: $1) }
                 guard fact || change || repetition else { break }
                 // Leaves the management interface to others.
-                if !fact, !change { try? await Task.sleep(for: .milliseconds(1)) }
+                if !fact, !change { try? await Task.wait(for: .milliseconds(1)) }
             }
         }
     }
@@ -133,7 +134,7 @@ final class ScriptState: Service {
         _ feed: any WritableKeyPath<State, CacheFeed> & Sendable,
         _ next: (inout CacheFeed, Instant) -> CacheFeed.Command?
     ) async -> Bool {
-        let (now, start) = (clock.now, ContinuousClock.now)
+        let (now, start) = (clock.now, TimePoint.now)
         guard let command = state.act({ $0.isReachable ? next(&$0[keyPath: feed], now) : nil }) else { return false }
         do throws(ManagementError) {
             try await client.perform(command, cache: settings.cache, prefix: settings.prefix, within: Self.timeout)
@@ -147,7 +148,7 @@ final class ScriptState: Service {
             guard case .refused = error else { return true }
             note(reading: "the server refuses to write to its cache '\(settings.cache)': \(error)")
             // The server logs an error for each attempt.
-            try? await Task.sleep(for: .seconds(10))
+            try? await Task.wait(for: .seconds(10))
         }
         return true
     }

@@ -4,8 +4,8 @@ import BINReplica
 import BINWire
 
 /// The records of a server, for simulations. It matches packets as OpenSIPS does, and makes changes of its own.
-package struct ModelServer {
-    private(set) var replica = Replica(ReplicaConfiguration(release: release, seed: 1))
+package struct ModelServer: Sendable {
+    private(set) var replica: Replica
     package var dialogs: [ModelCall] = []
     /// The flags of each gateway of `drouting`: 0 if it works, 4 after failed probes, and 12 if it is switched off.
     package var gateways: [String: Int32] = [:]
@@ -19,7 +19,13 @@ package struct ModelServer {
     private static let clusterer = ReplicationLayouts(release).sync ?? .a
     private static let bucketSize: Int32 = 1 << 16
 
-    package init(_ node: Int32) { routing = Routing(cluster: 1, source: node, destination: 99) }
+    /// - Parameter keepsTwins: whether the server has `matching_mode` 1.
+    package init(_ node: Int32, keepsTwins: Bool = false) {
+        var rules = ReplicaConfiguration(release: Self.release, seed: 1)
+        rules.matchingMode = keepsTwins ? .uriAndCallID : .uri
+        replica = Replica(rules)
+        routing = Routing(cluster: 1, source: node, destination: 99)
+    }
 
     package var contacts: [Contact] {
         var all: [Contact] = []
@@ -90,6 +96,32 @@ package struct ModelServer {
 
     // MARK: Syncs
 
+    /// Adds the records in one packet of a sync.
+    package mutating func apply(sync packet: [UInt8]) {
+        for version in RecordPackets(Self.release, routing: routing)?.versions(inSync: packet) ?? [] {
+            apply(version.packet)
+        }
+    }
+
+    /// Returns the chunks in which a sync has the contacts or the dialogs.
+    package func chunks(of capability: String) -> (version: Int16, chunks: [[UInt8]]) {
+        do throws(ProductionFailure) {
+            var contents = try ChunkContents(for: Self.release)
+            guard capability == CapabilityName.dialogs else {
+                var chunks: [[UInt8]] = []
+                for contact in contacts { chunks.append(try contents.content(of: contact)) }
+                return (contents.contactVersion ?? 0, chunks)
+            }
+            let chunks = dialogs.map { $0.packet(routing: routing) }.compactMap { packet in
+                (try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3)).flatMap { Self.message(packet, $0) }
+                    .map { Array(packet[$1]) }
+            }
+            return (contents.dialogVersion ?? 0, chunks)
+        } catch {
+            preconditionFailure("a record of the model cannot be synced: \(error)")
+        }
+    }
+
     /// Adds the contacts of a donor (UL-46).
     package mutating func syncContacts(from donor: ModelServer) {
         for var contact in donor.contacts {
@@ -124,11 +156,11 @@ package struct ModelServer {
     /// The packets of a sync of the contacts, without its end.
     private var contactSync: [[UInt8]] {
         var packets: [[UInt8]] = []
+        let (version, chunks) = chunks(of: CapabilityName.contacts)
         do throws(ProductionFailure) {
-            var contents = try ChunkContents(for: Self.release)
             var packer = try SyncPacker(
-                CapabilityName.contacts, dataVersion: contents.contactVersion ?? 0, for: Self.release, routing: routing)
-            for contact in contacts { try packer.add(contents.content(of: contact)) { packets.append($0.array) } }
+                CapabilityName.contacts, dataVersion: version, for: Self.release, routing: routing)
+            for chunk in chunks { try packer.add(chunk) { packets.append($0.array) } }
             try packer.end { packets.append($0.array) }
         } catch {
             preconditionFailure("a record of the model cannot be synced: \(error)")
@@ -147,7 +179,8 @@ package struct ModelServer {
     }
 
     package mutating func register(_ contact: Contact) -> [[UInt8]] {
-        let isKnown = !contacts(like: contact).isEmpty
+        let keepsTwins = replica.configuration.matchingMode == .uriAndCallID
+        let isKnown = contacts(like: contact).contains { !keepsTwins || $0.callID == contact.callID }
         return perform { [isKnown ? try $0.update(contact) : try $0.insert(contact)] }
     }
 

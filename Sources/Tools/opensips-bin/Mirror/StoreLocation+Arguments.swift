@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINFormats
 import BINStore
+import Scheduling
 
 extension StoreLocation {
     /// Parses a store to write; nil for `memory:`, with which a mirror only prints the numbers of records.
@@ -25,7 +26,7 @@ extension StoreLocation {
 
     /// Lets `body` read the store on a thread that may block. Then warns if the store was not current at the start.
     func read(_ body: (StoreLocation) async throws -> Void) async throws {
-        try await withTaskExecutorPreference(BlockingExecutor(label: "bin.store")) {
+        try await withBlockingThread {
             let warning = try currency().warning
             try await body(self)
             if let warning { Terminal.complain("warning: \(warning)") }

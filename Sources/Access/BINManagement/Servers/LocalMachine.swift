@@ -1,0 +1,70 @@
+package import BINCapture
+import BINTransport
+package import BINWire
+import ManagementProtocol
+import NIOCore
+package import Scheduling
+
+/// The parts of a machine through which a program sees a server. Tests replace them with a simulated host.
+package protocol LocalMachine: Sendable {
+    /// Creates the function that gets the frames of one capture. Only the thread of that capture uses it.
+    typealias FrameReceiver = @Sendable () -> (RawSpan, CapturedFrame) -> Void
+
+    /// The addresses of all network interfaces. Reading them blocks.
+    var addresses: [IPAddress] { get }
+
+    /// Returns the TCP sockets; nil if the system does not tell. This blocks.
+    func sockets(withIPv6: Bool) -> SocketTable?
+
+    /// Passes on the frames that match a filter, until the task is cancelled or frames are lost.
+    /// - Parameter receiver: nil to find out only whether capturing is possible.
+    func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError)
+
+    /// Sends a request to a management interface, and passes the answer to the exchange.
+    func perform(_ exchange: Exchange) async throws(ManagementError)
+}
+
+/// Selects the TCP segments of some ports.
+package struct CaptureFilter: Sendable {
+    package let ports: [UInt16]
+    /// A host whose segments are left out.
+    package let excluded: IPAddress?
+
+    /// The filter in the syntax of tcpdump.
+    fileprivate var expression: String {
+        let all = ports.map { "tcp port \($0)" }.joined(separator: " or ")
+        return excluded.map { "(\(all)) and not host \($0)" } ?? all
+    }
+}
+
+extension Current {
+    package static var machine: any LocalMachine { runtime as? any LocalMachine ?? ThisMachine() }
+}
+
+private struct ThisMachine: LocalMachine {
+    /// The longest time for which a capture waits for a frame before it notices a cancellation.
+    private static let captureTimeoutMilliseconds = 250
+
+    var addresses: [IPAddress] { ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) } }
+
+    func sockets(withIPv6: Bool) -> SocketTable? { SocketTable.read(withIPv6: withIPv6) }
+
+    func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
+        try await BlockingWork.run { (work) throws(CaptureError) in
+            var capture = try LiveCapture(interface: "any", filter: filter.expression)
+            guard let receive = receiver?() else { return }
+            var checkedAt = TimePoint.system
+            while !work.isCancelled {
+                if .system - checkedAt > .seconds(1) {
+                    if capture.droppedFrames ?? 0 > 0 { return }
+                    checkedAt = .system
+                }
+                if let frame = try capture.next(timeoutMilliseconds: Self.captureTimeoutMilliseconds) {
+                    receive(capture.bytes(of: frame), frame)
+                }
+            }
+        }
+    }
+
+    func perform(_ exchange: Exchange) async throws(ManagementError) { try await exchange.transmit() }
+}

@@ -1,0 +1,109 @@
+import BINFormats
+import BINGossip
+import BINManagement
+import BINMember
+import BINNode
+import BINProvisioning
+import BINReports
+import BINStore
+import BINWeb
+import Foundation
+import Logging
+import NIOCore
+import NIOHTTP1
+import Scheduling
+import SimulatedHosts
+import Testing
+
+@testable import BINServices
+
+/// One run of a complete agent, as `opensips-bin agent` starts it. It heals, keeps a mirror, and serves programs.
+final class SimulatedAgent: Sendable {
+    private struct Journal: EventOutput {
+        let note: @Sendable (String) -> Void
+        var isClosed: Bool { false }
+        func show(_ report: EventReport) { note(report.sentence) }
+        func complain(_ sentence: String) { note(sentence) }
+    }
+
+    let process: SimulatedProcess
+    private let site: SharedValue<ServicePart.Site?>
+    private let store: StoreLocation
+
+    /// - Parameter note: gets what the agent prints.
+    init(on host: SimulatedHost, folder: URL, note: @escaping @Sendable (String) -> Void) throws {
+        var service = AgentService(Provisioning())
+        service.settings.heal.mode = .on
+        // Clients with the same address wait for each other's lists, also those of other simulations.
+        service.interfaces = [(nil, try ManagementClient(address: "fifo:\(folder.path)/fifo"))]
+        service.stateFolder = folder.path
+        store = try StoreLocation(url: "sqlite:\(folder.path)/mirror.db")
+        service.store = store
+        service.prepareMember = { $0.logger = .silent }
+        service.prepareGossip = { configuration in
+            configuration.logger = .silent
+            configuration.keys = try GossipKeys(parsing: String(repeating: "07", count: 32))
+        }
+        let site = SharedValue<ServicePart.Site?>(nil)
+        self.site = site
+        process = host.launch { [service] in
+            let runner = ServiceRunner(http: nil, logger: .silent, complain: note)
+            do {
+                let part = try await service.part(in: runner, access: ConsoleAccess(), Journal(note: note)) {
+                    note("\($0)")
+                }
+                site.act { $0 = part.site }
+                try await ServiceRunner.run(part.services, logger: .silent)
+            } catch {
+                if !Task.isCancelled { Issue.record(error, "an agent has ended") }
+            }
+        }
+    }
+
+    /// Returns the JSON values in the lines of an answer; nil if the request fails.
+    func get(_ target: String) async throws -> [JSONValue]? {
+        var request = try #require(HTTPRequest(.GET, target: target, body: []))
+        request.headers["host"] = "127.0.0.1:5580"
+        let body = SharedValue<[UInt8]>([])
+        let isRight = try await process.run { [request] in
+            guard let response = await site.act({ $0 })?(request), response.status == .ok else { return false }
+            switch response.body {
+            case .bytes(let bytes): body.act { $0 = bytes }
+            case .stream(let write): try await write { part in body.act { $0 += part.readableBytesView } }
+            }
+            return true
+        }
+        return try isRight ? body.act { $0 }.split(separator: 10).map { try JSONParser.parse(Array($0)) } : nil
+    }
+
+    /// Returns what keeps `status` from saying `healthy`.
+    func complaints() async throws -> [String] {
+        guard let answer = try await get("/v1/findings")?.first else { return ["no answer"] }
+        let findings = (answer["findings"]?.array ?? []).filter { $0["severity"] != "notice" }
+        return findings.map { "\($0["summary"]?.string ?? "")" }
+            + (answer["notChecked"]?.array ?? []).compactMap(\.string)
+    }
+
+    /// Returns the Call-IDs of the contacts and calls that each reader of this agent has; nil for one that is stale.
+    func copies(of node: Int32) async throws -> [String: [String]?] {
+        func callID(_ record: JSONValue) -> String {
+            (record["contact"]?["callid"] ?? record["dialog"]?["callid"] ?? record["callid"])?.string ?? record.text
+        }
+        var page: [String]? = []
+        var api: [String]? = []
+        for kind in ["contact", "dialog"] {
+            let shown = try await get("/v1/\(kind)s?limit=1000")?.first
+            let own = shown?["\(kind)s"]?.array?.filter { $0["nodes"]?.array?.contains(.of(node)) == true }
+            if let own, shown?["stale"] == .null { page? += own.map(callID) } else { page = nil }
+            if let lines = try await get("/v1/records?kind=\(kind)") { api? += lines.map(callID) } else { api = nil }
+        }
+        var mirror: [String] = []
+        func add(_ record: ListedRecord) -> Bool {
+            mirror.append(record.cell("callid"))
+            return true
+        }
+        try store.forEachContact(add)
+        try store.forEachDialog(add)
+        return ["page": page?.sorted(), "API": api?.sorted(), "mirror": mirror.sorted()]
+    }
+}
