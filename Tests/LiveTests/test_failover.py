@@ -32,7 +32,6 @@ class Failover:
 
     def begin(self):
         """Starts the servers."""
-        self.cluster.end_commands()
         self.cluster.start()
         self.folder, self.nodes = Path(tempfile.mkdtemp(dir=self.cluster.directory)), {}
         os.environ["XDG_STATE_HOME"] = str(self.folder)
@@ -207,6 +206,7 @@ def test_a_server_that_disobeys_is_reported_or_stopped(cluster, failover):
     failover.say("move", "vip", 2, "--http", 8083)
     wait("status reports it", lambda: "server 1 does not give up" in failover.say("status", "--http", 8083)[1], 10)
     assert failover.say("status", "--http", 8082)[0] == 3
+    cluster.end_commands()
     group = cluster.directory / "group"
     failover.settle(**{"last-resort": f"kill -KILL -$(cat {group})"})
     group.write_text(str(cluster.servers[0].process.pid))
