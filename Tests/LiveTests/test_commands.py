@@ -183,7 +183,6 @@ def test_a_mirror_follows_the_servers(cluster):
     wait("the mirror has a new contact", lambda: stored_contacts(file) == second.contacts(), 5)
 
 
-@pytest.mark.quick
 def test_a_mirror_restores_the_servers(cluster):
     cluster.start()
     cluster.add_contacts()

@@ -328,7 +328,6 @@ def test_counts_hold_inside_a_cut(cluster):
         time.sleep(0.1)
 
 
-@pytest.mark.quick
 def test_a_missed_takeover_is_told_again(cluster):
     begin(cluster)
     first, second, _ = cluster.servers

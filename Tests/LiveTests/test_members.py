@@ -88,7 +88,6 @@ def test_members_find_a_difference_and_are_no_route(cluster):
     wait_for_health(cluster)
 
 
-@pytest.mark.quick
 def test_a_restarted_server_syncs_beside_a_member(cluster):
     cluster.start_with_agents()
     for pause in (0, 8):
