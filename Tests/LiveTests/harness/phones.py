@@ -79,7 +79,7 @@ class Phones:
     def request(self, node, method, name, *extra, number=None, call_id=None):
         """Returns the header fields of the answer 200. The name is the user, and by default the Call-ID."""
         sequence, uri = f"{number or next(self.numbers)} {method}", f"sip:{name}@{HOST}"
-        tag = ";tag=b" if any(line.startswith("Route:") for line in extra) else ""
+        tag = ";tag=b" if method in ("ACK", "BYE") or any(line.startswith("Route:") for line in extra) else ""
         lines = [f"{method} {uri} SIP/2.0", f"Via: SIP/2.0/UDP {HOST};branch=z9hG4bK{next(self.numbers)}"]
         lines += [f"From: <{uri}>;tag=a", f"To: <{uri}>{tag}", f"Contact: <{uri}>", f"Call-ID: {call_id or name}"]
         self.send([*lines, f"CSeq: {sequence}", *extra], (address(node), 5060))
