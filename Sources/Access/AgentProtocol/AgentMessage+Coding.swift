@@ -36,7 +36,9 @@ extension AgentMessage {
 
     private var fields: (type: String, Members) {
         switch content {
-        case .askReport: ("ask-report", [])
+        case .askReport(let known, let wait):
+            ("ask-report", (known.map { [("known", .of($0))] } ?? []) + JSONValue.member("wait", milliseconds: wait))
+        case .sameReport: ("same-report", [])
         case .askReading: ("ask-reading", [])
         case .report(let report): ("report", report.members)
         case .compare(let kind, let questions, let routes):
@@ -65,8 +67,12 @@ extension AgentMessage {
                     ("bits", .bool(found.hasFlagBits)),
                 ]
             )
-        case .askChanges(let reader, let next):
-            ("ask-changes", [("reader", .of(reader)), ("next", next.map { .of($0) } ?? .null)])
+        case .askChanges(let reader, let next, let wait):
+            (
+                "ask-changes",
+                [("reader", .of(reader)), ("next", next.map { .of($0) } ?? .null)]
+                    + JSONValue.member("wait", milliseconds: wait)
+            )
         case .changes(let page): ("changes", page.members)
         case .askLedger(let request): ("ask-ledger", request.members)
         case .ledger(let page): ("ledger", page.members)
@@ -97,7 +103,8 @@ extension AgentMessage {
         let ranges = object["ranges"]?.array ?? []
         guard ranges.count <= DigestWalk.questionLimit else { throw .malformed }
         switch object.text(of: "type") {
-        case "ask-report": return .askReport
+        case "ask-report": return .askReport(known: object["known"]?.int32, wait: object.milliseconds(of: "wait"))
+        case "same-report": return .sameReport
         case "ask-reading": return .askReading
         case "report": return .report(HostReport(object))
         case "compare":
@@ -116,13 +123,14 @@ extension AgentMessage {
             return .search(search)
         case "found":
             var found = FoundRecords()
-            (found.packets, found.next) = (Array(rest), object["next"]?.hash)
+            found.packets = Array(rest)
+            found.next = object["next"]?.hash
             found.isComplete = object["complete"] == .bool(true)
             found.hasFlagBits = object["bits"] == .bool(true)
             return .found(found)
         case "ask-changes":
             guard let reader = object["reader"]?.int32 else { throw .malformed }
-            return .askChanges(reader: reader, next: object["next"]?.integer)
+            return .askChanges(reader: reader, next: object["next"]?.integer, wait: object.milliseconds(of: "wait"))
         case "changes": return .changes(try ChangePage(object, packets: rest))
         case "ask-ledger": return .askLedger(try LedgerRequest(object))
         case "ledger": return .ledger(try LedgerPage(object, bytes: rest))
@@ -146,7 +154,7 @@ extension ChangePage {
         [
             ("run", .of(run)), ("first", .of(first)), ("now", .of(now)), ("more", .bool(hasMore)),
             ("changes", .array(changes.map { [.of($0.time), .of($0.packet.count)] })),
-        ]
+        ] + JSONValue.member("waited", milliseconds: waited)
     }
 
     fileprivate init(_ object: JSONValue, packets: ArraySlice<UInt8>) throws(AgentFault) {
@@ -157,8 +165,11 @@ extension ChangePage {
         guard let run = object["run"]?.int32, let items = object["changes"]?.array, items.count <= Self.changeLimit
         else { throw .malformed }
         self.init()
-        (self.run, hasMore) = (run, object["more"] == .bool(true))
-        (first, now) = (try number(object["first"]), try number(object["now"]))
+        self.run = run
+        hasMore = object["more"] == .bool(true)
+        first = try number(object["first"])
+        now = try number(object["now"])
+        waited = object.milliseconds(of: "waited")
         var rest = packets
         for item in items {
             guard let parts = item.array, parts.count == 2, case let length = Int(try number(parts[1])),
@@ -221,6 +232,13 @@ extension RecordDigest.Answer {
 extension JSONValue {
     /// Returns a hash as hexadecimal digits, because many readers of JSON round large numbers.
     fileprivate static func of(hash: UInt64?) -> JSONValue { hash.map { .string(String($0, radix: 16)) } ?? .null }
+
+    /// Returns the member for the time of a wait; none for no wait.
+    static func member(_ name: String, milliseconds: Int32) -> [(name: String, value: JSONValue)] {
+        milliseconds == 0 ? [] : [(name, .of(milliseconds))]
+    }
+
+    func milliseconds(of name: String) -> Int32 { min(max(self[name]?.int32 ?? 0, 0), AgentMessage.longestWait) }
 
     fileprivate var hash: UInt64? { string.flatMap { UInt64($0, radix: 16) } }
 }

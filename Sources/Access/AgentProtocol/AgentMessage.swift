@@ -6,16 +6,19 @@ import BINWire
 /// A request of one agent to another, or its answer (Spec/extensions/agent.md).
 package struct AgentMessage: Equatable, Sendable {
     package enum Content: Equatable, Sendable {
-        case askReport
+        /// A request for a report. If the caller has the latest one, whose serial number is `known`, the answer may `wait`.
+        case askReport(known: Int32? = nil, wait: Int32 = 0)
         /// A request to read the server again soon. The answer is a report.
         case askReading
         case report(HostReport)
+        /// The answer to a caller who has the latest report.
+        case sameReport
         case compare(ClusterRecord.Kind, [RecordDigest.Question], routes: Bool = false)
         case compared([RecordDigest.Answer])
         case search(RecordSearch)
         case found(FoundRecords)
         /// A request of the agent of `reader` for the changes from a position on.
-        case askChanges(reader: Int32, next: Int64?)
+        case askChanges(reader: Int32, next: Int64?, wait: Int32 = 0)
         case changes(ChangePage)
         case askLedger(LedgerRequest)
         case ledger(LedgerPage)
@@ -32,14 +35,26 @@ package struct AgentMessage: Equatable, Sendable {
         package var isAnswer: Bool {
             switch self {
             case .askReport, .askReading, .compare, .search, .askChanges, .askLedger, .askSnapshot, .askSite: false
-            case .report, .compared, .found, .changes, .ledger, .snapshot, .site, .refusal: true
+            case .report, .sameReport, .compared, .found, .changes, .ledger, .snapshot, .site, .refusal: true
             case .unknown(let isAnswer): isAnswer
+            }
+        }
+
+        /// The time for which the answer to a request may wait for news (AG-23).
+        package var wait: Duration {
+            switch self {
+            case .askReport(_, let wait), .askChanges(_, _, let wait): .milliseconds(wait)
+            case .askLedger(let request): .milliseconds(request.wait)
+            default: .zero
             }
         }
     }
 
     /// The largest message, in bytes. It leaves room for the encryption within one packet.
     package static let sizeLimit = 60_000
+
+    /// The longest time for which an answer waits for news, in milliseconds.
+    package static let longestWait: Int32 = 3000
 
     /// The path at which an agent takes the requests of commands (AG-15).
     package static let path = "/v1/agents"
@@ -51,7 +66,9 @@ package struct AgentMessage: Equatable, Sendable {
     package var content: Content
 
     package init(_ content: Content, number: Int32, node: Int32) {
-        (self.content, self.number, self.node) = (content, number, node)
+        self.content = content
+        self.number = number
+        self.node = node
     }
 }
 
@@ -72,7 +89,11 @@ package struct RecordSearch: Hashable, Sendable {
     package static let limits = 1...1000
 
     package init(_ kind: ClusterRecord.Kind, text: String, isUser: Bool = false, after: UInt64? = nil, limit: Int) {
-        (self.kind, self.text, self.isUser, self.after, self.limit) = (kind, text, isUser, after, limit)
+        self.kind = kind
+        self.text = text
+        self.isUser = isUser
+        self.after = after
+        self.limit = limit
     }
 }
 
@@ -94,7 +115,9 @@ package struct FoundRecords: Hashable, Sendable {
 
     /// Decodes the packets as a sync from `node`. Returns nil if they are damaged.
     package func replica(of node: Int32) -> Replica? {
-        var (copy, splitter, position) = (ExactCopy(release: release), StreamSplitter(), 0)
+        var copy = ExactCopy(release: release)
+        var splitter = StreamSplitter()
+        var position = 0
         let bytes = packets.span.bytes
         while position < bytes.byteCount {
             guard let frame = try? splitter.next(in: bytes, at: &position), let start = frame.chunkOffset else {

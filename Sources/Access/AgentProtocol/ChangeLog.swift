@@ -17,6 +17,8 @@ package struct ChangePage: Equatable, Sendable {
     package var now: Int64 = 0
     package var changes: [Change] = []
     package var hasMore = false
+    /// The milliseconds between the arrival of the request and this answer.
+    package var waited: Int32 = 0
 
     static let changeLimit = 400
     /// The values of times and positions. Their sums cannot overflow.
@@ -63,8 +65,10 @@ package struct ChangeLog: Sendable {
     /// Returns the changes from a position on. For nil, or a position that the log lacks, the page begins at its end.
     package func page(from next: Int64?, at now: Duration) -> ChangePage {
         let end = first + Int64(changes.count)
-        var (page, size) = (ChangePage(), 0)
-        (page.run, page.now) = (run, now.milliseconds)
+        var page = ChangePage()
+        var size = 0
+        page.run = run
+        page.now = now.milliseconds
         page.first = next.flatMap { (first...end).contains($0) ? $0 : nil } ?? end
         for change in changes[Int(page.first - first)...].prefix(ChangePage.changeLimit) {
             size += change.packet.count

@@ -9,7 +9,7 @@ package struct ChangeMerge: Sendable {
         var offset: (value: Int64, roundTrip: Int64)?
         /// The time up to which all changes have been read.
         var readUntil: Int64?
-        var failure = "its agent has not answered yet"
+        var failure = PeerFailure.notAskedYet
         var waiting: [ChangePage.Change] = []
     }
 
@@ -28,6 +28,9 @@ package struct ChangeMerge: Sendable {
 
     package var nodes: [Int32] { logs.keys.sorted() }
 
+    /// Whether a change waits for the other logs, which should then answer at once.
+    package var hasWaitingChanges: Bool { logs.values.contains { !$0.waiting.isEmpty } }
+
     /// Returns the position from which to ask for the changes of a node.
     package func next(of node: Int32) -> Int64? { logs[node]?.position?.next }
 
@@ -35,7 +38,9 @@ package struct ChangeMerge: Sendable {
     package mutating func take(_ page: ChangePage, of node: Int32, askedAt: Duration, at now: Duration) -> Bool {
         guard var log = logs.removeValue(forKey: node) else { return true }
         defer { logs[node] = log }
-        let (asked, now) = (askedAt.milliseconds, now.milliseconds)
+        let now = now.milliseconds
+        // A page that has waited is as recent as the answer to a later request.
+        let asked = askedAt.milliseconds + min(Int64(page.waited), max(now - askedAt.milliseconds, 0))
         let isWhole = log.position.map { $0 == (page.run, page.first) } == true && log.waiting.count < Self.waitingLimit
         if !isWhole { (log.offset, log.waiting) = (nil, []) }
         // An old measurement loses weight, because clocks drift.
@@ -50,18 +55,18 @@ package struct ChangeMerge: Sendable {
             log.waiting.append(.init(time: time, packet: change.packet))
         }
         log.readUntil = page.hasMore ? max(time, 0) : max(time, asked)
-        (log.position, log.offset) = ((page.run, page.first + Int64(page.changes.count)), offset)
-        log.failure = "its agent answers late"
+        log.position = (page.run, page.first + Int64(page.changes.count))
+        log.offset = offset
+        log.failure = .late
         return isWhole
     }
 
-    /// - Parameter reason: why an agent gives no changes, as a phrase after "because".
-    package mutating func noteFailure(_ reason: String, of node: Int32) {
+    package mutating func noteFailure(_ reason: PeerFailure, of node: Int32) {
         logs[node] = logs[node].map { _ in Log(failure: reason) }
     }
 
     /// Returns a node whose changes do not arrive at present, with the reason.
-    package func obstacle(at now: Duration) -> (node: Int32, reason: String)? {
+    package func obstacle(at now: Duration) -> (node: Int32, reason: PeerFailure)? {
         logs.filter { !Self.counts($1, at: now) }.min { $0.key < $1.key }.map { ($0, $1.failure) }
     }
 

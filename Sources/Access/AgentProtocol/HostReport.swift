@@ -6,6 +6,8 @@ package import ManagementProtocol
 
 /// What an agent knows at first hand (AG-7).
 package struct HostReport: Equatable, Sendable {
+    /// A number that changes with the other members, apart from the passing of time; nil for an earlier version.
+    package var serial: Int32?
     /// The name of the machine.
     package var host = ""
     /// The site of the server. Only servers of one site have the same contacts.
@@ -60,12 +62,15 @@ package struct HostReport: Equatable, Sendable {
             ("otherClusters", .object(otherListings.sorted { $0.key < $1.key }.map { ("\($0)", Self.json($1)) })),
             ("findings", .array(findings)), ("examination", examination?.json ?? .null),
             ("reached", .array(reached.sorted().map { .of($0) })), ("stopped", .bool(isStopped)),
-            ("routes", .bool(comparesRoutes)),
+            ("routes", .bool(comparesRoutes)), ("serial", serial.map { .of($0) } ?? .null),
         ]
     }
 
     init(_ object: JSONValue) {
-        (host, site, failure) = (object.text(of: "host"), object.text(of: "site"), object.text(of: "failure"))
+        host = object.text(of: "host")
+        site = object.text(of: "site")
+        failure = object.text(of: "failure")
+        serial = object["serial"]?.int32
         isStopped = object["stopped"] == .bool(true)
         comparesRoutes = object["routes"] == .bool(true)
         release = Release(object.text(of: "release"))
@@ -75,7 +80,8 @@ package struct HostReport: Equatable, Sendable {
                 if let id = Int32(name) { otherListings[id] = Self.listing(value) }
             }
         }
-        (contacts, dialogs) = (object["contacts"]?.int32.map(Int.init), object["dialogs"]?.int32.map(Int.init))
+        contacts = object["contacts"]?.int32.map(Int.init)
+        dialogs = object["dialogs"]?.int32.map(Int.init)
         readingAge = object["readingAge"]?.int32.map { .milliseconds($0) }
         findings = Self.list("findings", in: object)
         if let item = object["examination"], case .object = item { examination = ServerExamination(item) }
@@ -92,13 +98,14 @@ package struct HostReport: Equatable, Sendable {
         }
         let peers = listing.peers.sorted { $0.key < $1.key }.map { id, peer -> JSONValue in
             [
-                "node": .of(id), "url": peer.url.map { .string("\($0)") } ?? .null, "link": .string(peer.link),
+                "node": .of(id), "url": peer.url.map { .string("\($0)") } ?? .null, "link": .string("\(peer.link)"),
                 "enabled": .bool(peer.isEnabled), "reachable": .bool(peer.isReachable),
             ]
         }
         // The neighbours of more than a hundred nodes would not fit into a message.
         let all = Set(listing.peers.keys).union(listing.neighbours.keys)
-        var (links, meshes) = ([JSONValue](), [JSONValue]())
+        var links = [JSONValue]()
+        var meshes = [JSONValue]()
         for (id, others) in listing.neighbours.sorted(by: { $0.key < $1.key }) {
             let isMeshed = others.count > max(32, all.count / 2) && others.isSubset(of: all) && !others.contains(id)
             let named = JSONValue.array((isMeshed ? all.subtracting(others + [id]) : others).sorted().map { .of($0) })
@@ -124,7 +131,7 @@ package struct HostReport: Equatable, Sendable {
         for item in list("peers", in: object) {
             guard let id = item["node"]?.int32 else { continue }
             listing.peers[id] = ClusterListing.Peer(
-                url: try? BINEndpoint(parsing: item.text(of: "url")), link: item.text(of: "link"),
+                url: try? BINEndpoint(parsing: item.text(of: "url")), link: ListedLink(item.text(of: "link")),
                 isEnabled: item["enabled"] == .bool(true), isReachable: item["reachable"] == .bool(true))
         }
         for item in list("links", in: object) {
@@ -136,7 +143,8 @@ package struct HostReport: Equatable, Sendable {
         for (id, item) in meshes {
             listing.neighbours[id] = all.subtracting(list("except", in: item).compactMap(\.int32) + [id])
         }
-        (listing.capabilities, listing.tags) = (flags("capabilities"), flags("tags"))
+        listing.capabilities = flags("capabilities")
+        listing.tags = flags("tags")
         listing.disabledCapabilities = Set(list("disabled", in: object).compactMap(\.string))
         return listing
     }

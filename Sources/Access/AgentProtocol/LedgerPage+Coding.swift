@@ -11,6 +11,7 @@ extension LedgerRequest {
             ("reader", .of(reader)), ("now", .of(now)), ("run", .of(run)), ("next", .of(next)),
             ("announcement", .of(announcement)), ("nextCount", .of(nextCount)),
         ] + (heard.isEmpty ? [] : [("heard", .array(heard.sorted().map { .of($0) }))])
+            + JSONValue.member("wait", milliseconds: wait)
     }
 
     init(_ object: JSONValue) throws(AgentFault) {
@@ -18,14 +19,29 @@ extension LedgerRequest {
             let now = object["now"]?.integer, LedgerPage.numbers.contains(now)
         else { throw .malformed }
         self.init(reader: reader)
-        (self.now, nextCount) = (now, object["nextCount"]?.integer ?? 0)
-        (self.run, self.next, announcement) = (run, next, object["announcement"]?.int32 ?? 0)
+        self.now = now
+        nextCount = object["nextCount"]?.integer ?? 0
+        self.run = run
+        self.next = next
+        announcement = object["announcement"]?.int32 ?? 0
         heard = Set((object["heard"]?.array ?? []).prefix(Int(ClustererLimits.nodes)).compactMap(\.int32))
+        wait = object.milliseconds(of: "wait")
     }
 }
 
 extension LedgerPage {
+    /// The members that all readers take for false, 0 or empty if they are absent.
+    private static let optional: Set = [
+        "more", "learned", "announcement", "restarted", "holds", "drains", "nextCount", "tags", "stopped", "taken",
+        "waited",
+    ]
+
     var members: [(name: String, value: JSONValue)] {
+        let empty: [JSONValue] = [.bool(false), .of(0), .array([])]
+        return allMembers.filter { !Self.optional.contains($0.name) || !empty.contains($0.value) }
+    }
+
+    private var allMembers: [(name: String, value: JSONValue)] {
         [
             ("release", .string("\(release)")), ("run", .of(run)), ("next", .of(next)), ("more", .bool(hasMore)),
             ("now", .of(now)), ("listening", .bool(isListening)), ("gaps", .of(gaps)), ("learned", .bool(hasLearned)),
@@ -35,7 +51,7 @@ extension LedgerPage {
             ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
             ("stopped", .bool(isStopped)), ("listenedFor", .of(listenedFor)),
             ("taken", .array(takenTags.sorted { $0.key < $1.key }.map { .array([.string($0), .of($1)]) })),
-            ("testimony", testimony?.json ?? .null),
+            ("testimony", testimony?.json ?? .null), ("waited", .of(waited)),
         ]
     }
 
@@ -48,12 +64,20 @@ extension LedgerPage {
             let path = ServerLink.Path(rawValue: object.text(of: "path")), let breaks = object["breaks"]?.int32
         else { throw .malformed }
         self.init(release: release)
-        (self.run, self.next, self.now, self.gaps) = (run, next, now, gaps)
-        (hasMore, isListening) = (object["more"] == .bool(true), object["listening"] == .bool(true))
-        (hasLearned, link) = (object["learned"] == .bool(true), ServerLink(path, breaks: breaks))
+        self.run = run
+        self.next = next
+        self.now = now
+        self.gaps = gaps
+        hasMore = object["more"] == .bool(true)
+        isListening = object["listening"] == .bool(true)
+        hasLearned = object["learned"] == .bool(true)
+        link = ServerLink(path, breaks: breaks)
         announcement = object["announcement"]?.int32 ?? 0
-        (hasRestarted, isStopped) = (object["restarted"] == .bool(true), object["stopped"] == .bool(true))
-        (link.holdsPackets, link.drains) = (object["holds"] == .bool(true), object["drains"]?.int32 ?? 0)
+        hasRestarted = object["restarted"] == .bool(true)
+        isStopped = object["stopped"] == .bool(true)
+        link.holdsPackets = object["holds"] == .bool(true)
+        link.drains = object["drains"]?.int32 ?? 0
+        waited = object.milliseconds(of: "waited")
         nextCount = object["nextCount"]?.integer ?? 0
         listenedFor = object["listenedFor"]?.integer.flatMap { Self.numbers.contains($0) ? $0 : nil } ?? 0
         tags = (object["tags"]?.array ?? []).prefix(Self.tagLimit).compactMap(\.string)

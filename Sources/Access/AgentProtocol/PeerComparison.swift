@@ -24,6 +24,9 @@ package struct PeerComparison: Sendable {
 
     package init() {}
 
+    /// Whether the latest comparison has succeeded, and has found no difference.
+    package var isEqual: Bool { obstacle == nil && firstSeen.isEmpty }
+
     /// The differences that count.
     package var lasting: [DigestWalk.Difference] {
         firstSeen.filter { (latest ?? $1) - $1 >= Self.settling && $1 <= confirmedUntil ?? $1 }.map(\.key)
@@ -45,7 +48,8 @@ package struct PeerComparison: Sendable {
         let counted = lasting.compactMap { firstSeen[$0] }.max()
         confirmedUntil = readAt.map { max($0, counted ?? $0) }
         firstSeen = Dictionary(differences.map { ($0, firstSeen[$0] ?? now) }) { first, _ in first }
-        (latest, start) = (now, start ?? now)
+        latest = now
+        start = start ?? now
         if let since = unconfirmedSince, now - since >= Self.settling {
             obstacle = "a sync has yet to confirm a difference"
         } else if differences.isEmpty || now - (start ?? now) >= Self.settling {
@@ -56,7 +60,8 @@ package struct PeerComparison: Sendable {
     }
 
     package mutating func noteFailure(_ reason: String, at now: Duration) {
-        (obstacle, start) = (reason, nil)
+        obstacle = reason
+        start = nil
         let kept = now - (latest ?? now) < Self.memory ? Set(lasting) : []
         firstSeen = firstSeen.filter { kept.contains($0.key) }
         if kept.isEmpty { latest = nil }

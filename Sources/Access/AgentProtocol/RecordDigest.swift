@@ -64,14 +64,18 @@ package struct RecordDigest: Sendable {
     package init(_ records: [Entry]) {
         var hashes = RecordHashes()
         for (index, entry) in records.enumerated() { hashes.insert(.init(hash: entry.hash, place: UInt32(index))) }
-        (self.hashes, seconds, name) = (hashes, 0, { records[Int($0.place)].name })
+        self.hashes = hashes
+        seconds = 0
+        name = { records[Int($0.place)].name }
     }
 
     /// Creates the digest of the contacts that are valid at a Unix time.
     ///
     /// It has a snapshot of the store. So do not keep it: the store would copy each part that changes meanwhile.
     package init(_ contacts: ContactStore, at seconds: UInt64) {
-        (hashes, self.seconds, name) = (contacts.hashes, seconds, { contacts.name(of: $0) })
+        hashes = contacts.hashes
+        self.seconds = seconds
+        name = { contacts.name(of: $0) }
     }
 
     /// Returns a digest whose sums and entries cover the routes of contacts, or leave them out (AG-22).
@@ -83,7 +87,8 @@ package struct RecordDigest: Sendable {
 
     /// Answers as many questions as fit into one message, and at least one.
     package func answers(to questions: [Question]) -> [Answer] {
-        var (answers, bytes) = ([Answer](), 0)
+        var answers = [Answer]()
+        var bytes = 0
         for question in questions {
             let total = hashes.total(in: question.range.hashes, at: seconds)
             if comparedSum(total) == question.sum {

@@ -33,7 +33,8 @@ extension ServerExamination {
     init(_ object: JSONValue) {
         self.init()
         let sizes = object["memory"]?.array ?? []
-        (number, age) = (object["number"]?.int32 ?? 0, object["age"]?.int32)
+        number = object["number"]?.int32 ?? 0
+        age = object["age"]?.int32
         memory = Memory(total: sizes.first?.integer, free: sizes.last?.integer)
         syncReports = Self.members(object["syncs"]).compactMapValues(\.string)
         unregisteredTrunks = Self.members(object["trunks"]).compactMapValues(\.string)
@@ -41,7 +42,8 @@ extension ServerExamination {
         lists = Self.members(object["lists"]).mapValues { item in
             var reading = ListReading(obstacle: item["obstacle"]?.string)
             reading.rows = Self.members(item["rows"]).compactMapValues(\.string)
-            (reading.isFolded, reading.mayBeLocal) = (item["folded"] == .bool(true), item["local"] == .bool(true))
+            reading.isFolded = item["folded"] == .bool(true)
+            reading.mayBeLocal = item["local"] == .bool(true)
             return reading
         }
         if let item = object["settings"], case .object = item { settings = Self.settings(item) }
@@ -64,7 +66,8 @@ extension ServerExamination {
         }
         for key in texts(object["unknown"]) { settings.add(nil, to: key) }
         for gap in texts(object["gaps"]) { settings.addGap(gap) }
-        (settings.isNewer, settings.release) = (object["newer"] == .bool(true), Release(object.text(of: "release")))
+        settings.isNewer = object["newer"] == .bool(true)
+        settings.release = Release(object.text(of: "release"))
         return settings.withoutSecrets
     }
 

@@ -45,6 +45,9 @@ final class AnswerSpool: Sendable {
         }
     }
 
+    /// The whole answer if it is short, so that reading it cannot block.
+    var shortAnswer: [UInt8]? { state.withLock { $0.written == 0 ? $0.tail : nil } }
+
     /// Returns the next part of the answer, and whether it is the last one.
     func next() throws(ManagementError) -> (bytes: [UInt8], isLast: Bool) {
         try state.withLock { (state) throws(ManagementError) in

@@ -161,7 +161,12 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
     ) async throws(ManagementError) -> JSONValue? {
         var reader = AnswerReader(list: command.list)
         while true {
-            let part = try await BlockingWork.run { (_) throws(ManagementError) in try spool.next() }
+            let part: (bytes: [UInt8], isLast: Bool)
+            if let short = spool.shortAnswer {
+                part = (short, true)
+            } else {
+                part = try await BlockingWork.run { (_) throws(ManagementError) in try spool.next() }
+            }
             do throws(AnswerReader.Failure) {
                 guard try reader.read(part.bytes).allSatisfy(each) else { return nil }
                 if part.isLast { return try reader.finish() }

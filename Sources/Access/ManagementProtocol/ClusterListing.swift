@@ -6,14 +6,16 @@ package import BINWire
 package struct ClusterListing: Hashable, Sendable {
     package struct Peer: Hashable, Sendable {
         package var url: BINEndpoint?
-        /// `Up`, `Probe` or `Down`.
-        package var link: String
+        package var link: ListedLink
         package var isEnabled: Bool
         /// Whether the server has a route to the node, directly or through others.
         package var isReachable: Bool
 
-        package init(url: BINEndpoint?, link: String, isEnabled: Bool, isReachable: Bool) {
-            (self.url, self.link, self.isEnabled, self.isReachable) = (url, link, isEnabled, isReachable)
+        package init(url: BINEndpoint?, link: ListedLink, isEnabled: Bool, isReachable: Bool) {
+            self.url = url
+            self.link = link
+            self.isEnabled = isEnabled
+            self.isReachable = isReachable
         }
     }
 
@@ -28,6 +30,8 @@ package struct ClusterListing: Hashable, Sendable {
     /// The sharing tags. The value is true if the tag is active on the server.
     package var tags: [String: Bool] = [:]
     package var activeTags: Set<String> { Set(tags.filter(\.value).keys) }
+    /// Whether the server has a direct link to any node.
+    package var hasLink: Bool { peers.values.contains { $0.link == .up } }
     /// Whether the server has its nodes from parameters and from other nodes, and not from a database.
     package var isDynamic = false
 
@@ -67,11 +71,12 @@ package struct ClusterListing: Hashable, Sendable {
     private static let limit = 256
 
     private mutating func addPeer(_ item: JSONValue) {
-        guard let id = item["node_id"]?.int32, let link = item["link_state"]?.string?.filter(\.isLetter) else { return }
+        guard let id = item["node_id"]?.int32, let word = item["link_state"]?.string?.filter(\.isLetter) else { return }
+        let link = ListedLink(word)
         isDynamic = item["db_id"]?.int32 == -1
         peers[id] = Peer(
             url: item["url"]?.string.flatMap { try? BINEndpoint(parsing: $0) }, link: link,
-            isEnabled: item["state"]?.string != "disabled", isReachable: link == "Up" || item["next_hop"]?.int32 != nil)
+            isEnabled: item["state"]?.string != "disabled", isReachable: link == .up || item["next_hop"]?.int32 != nil)
     }
 
     private mutating func addLinks(_ item: JSONValue) {

@@ -2,6 +2,8 @@
 package struct PeerSockets: Hashable, Sendable {
     /// The port of the side that has opened it, for each connection.
     package var ports: Set<UInt16> = []
+    /// Those of connections that the servers do not use. A new link often has some, which end after two minutes.
+    package var sparePorts: Set<UInt16> = []
     /// The number of bytes that TCP cannot deliver to the peer.
     package var blockedBytes = 0
     /// The ports of the connections that may still deliver old packets, including closed ones.
@@ -10,6 +12,9 @@ package struct PeerSockets: Hashable, Sendable {
     package var lateBytes = 0
     /// Whether one of these connections is about to try again.
     package var isDue = false
+
+    /// The time without a packet after which a connection counts as spare. Servers send a PING every few seconds.
+    package static let spareTime = Duration.seconds(30)
 
     package init() {}
 
@@ -28,6 +33,14 @@ package struct PeerLinks: Sendable {
     private struct Link: Hashable {
         var isDirect: Bool
         var sockets: PeerSockets
+
+        /// Returns whether the link is as it was. The end of a spare connection loses no packet.
+        func continues(_ former: Link) -> Bool {
+            var expected = former
+            expected.sockets.ports.subtract(former.sockets.sparePorts.subtracting(sockets.ports))
+            expected.sockets.sparePorts = sockets.sparePorts
+            return self == expected
+        }
     }
 
     private var links: [Int32: Link] = [:]
@@ -58,12 +71,15 @@ package struct PeerLinks: Sendable {
         var current: [Int32: Link] = [:]
         for (id, peer) in peers where peer.isEnabled && peer.isReachable {
             var link = Link(
-                isDirect: peer.link == "Up" && current[id]?.isDirect != false, sockets: sockets[id] ?? .init())
+                isDirect: peer.link == .up && current[id]?.isDirect != false, sockets: sockets[id] ?? .init())
             link.sockets.blockedBytes = min(link.sockets.blockedBytes, 1)
-            (link.sockets.lateBytes, link.sockets.isDue) = (0, false)
+            link.sockets.lateBytes = 0
+            link.sockets.isDue = false
             current[id] = link
         }
-        let changed = Set(links.keys).union(current.keys).filter { links[$0] != current[$0] }.sorted()
+        let changed = Set(links.keys).union(current.keys).sorted().filter { id in
+            links[id].flatMap { current[id]?.continues($0) } != true
+        }
         breaks = breaks.filter { id, _ in peers.contains { $0.0 == id } }
         for id in changed { breaks[id, default: 0] &+= 1 }
         links = current
@@ -77,11 +93,26 @@ package struct PeerLinks: Sendable {
         links[peer].map { ($0.isDirect, $0.sockets) }
     }
 
-    /// Returns why packets between the server and a peer may be lost at present, as a phrase after "because".
-    package func obstacle(between own: Int32, and peer: Int32) -> String? {
-        guard let link = links[peer], link.isDirect else { return "node \(own) has no direct link to node \(peer)" }
+    /// Returns why packets between the server and a peer may be lost at present.
+    package func obstacle(between own: Int32, and peer: Int32) -> LinkObstacle? {
+        guard let link = links[peer], link.isDirect else { return .indirect(own, peer: peer) }
         // A busy server keeps calling a link up while each of its connections fails (CL-85).
-        guard !link.sockets.ports.isEmpty else { return "node \(own) has no connection with node \(peer)" }
-        return link.sockets.blockedBytes > 0 ? "node \(peer) does not acknowledge the packets of node \(own)" : nil
+        guard !link.sockets.ports.isEmpty else { return .unconnected(own, peer: peer) }
+        return link.sockets.blockedBytes > 0 ? .stalled(own, peer: peer) : nil
+    }
+}
+
+/// The reason why packets between a server and its peer may be lost. Its description is a phrase after "because".
+package enum LinkObstacle: Hashable, Sendable, CustomStringConvertible {
+    case indirect(Int32, peer: Int32)
+    case unconnected(Int32, peer: Int32)
+    case stalled(Int32, peer: Int32)
+
+    package var description: String {
+        switch self {
+        case .indirect(let own, let peer): "node \(own) has no direct link to node \(peer)"
+        case .unconnected(let own, let peer): "node \(own) has no connection with node \(peer)"
+        case .stalled(let own, let peer): "node \(peer) does not acknowledge the packets of node \(own)"
+        }
     }
 }

@@ -70,6 +70,28 @@ package struct Healer: Sendable {
     /// Whether all snapshots are compared, and no repair is queued.
     package var isSettled: Bool { obstacle == nil && agenda.snapshots.isSettled(kinds) && agenda.queue.count == 0 }
 
+    /// Whether a link to a peer is not direct, at either end.
+    package var hasBrokenLink: Bool { evidence.peers.all.values.contains { $0.hasBrokenLink(at: uptime) } }
+
+    /// Whether a write or a snapshot may become due. Each needs recent pages, so the peers must then answer at once (HE-9).
+    package var needsRecentPages: Bool {
+        guard isSettled, reconciler == nil, !agenda.queue.hasTransientHold, evidence.syncs.unfinished.isEmpty else {
+            return true
+        }
+        // The pages of a peer with a broken link have the counts of its server (HE-20).
+        return evidence.firstPage { [evidence] node, page in
+            evidence.peers[node]?.hasBrokenLink(at: evidence.clock.uptime) == true || page.link.holdsPackets
+                || evidence.tags.active.keys.contains(where: page.owns)
+        } != nil
+    }
+
+    /// The longest time until the next calls of ``tick(links:serverStart:at:)`` and ``repairs(limit:at:)``.
+    package var longestPause: Duration {
+        if awaitsDialogs || expectsLatePackets { return .milliseconds(25) }
+        let hasWork = needsRecentPages || triggers.hasTimers || removals.isWaiting || upkeep.isSweeping
+        return hasWork || !agenda.queue.urgent.isEmpty ? .milliseconds(100) : .seconds(1)
+    }
+
     package var status: HealingStatus {
         HealingStatus(ledger, evidence, agenda, isFull: upkeep.isFull, stopped: writer.stopped.first)
     }
@@ -84,7 +106,7 @@ package struct Healer: Sendable {
         guard evidence.clock.advance(to: now) else { return }
         reconciler = nil
         gateways.forgetStates()
-        agenda.snapshots.request([.gateway], at: evidence.now)
+        agenda.snapshots.request([.gateway], for: .logGap, at: evidence.now)
     }
 
     // MARK: The own server
@@ -98,7 +120,7 @@ package struct Healer: Sendable {
             pages.counts.append(packet, at: uptime.milliseconds)
         } else if let update = packets.update(in: packet, by: evidence.node) {
             // The server sends one at the end of each sync, which adds and drops records.
-            noteDifference()
+            noteDifference(for: .serverSync)
             if evidence.disturbance != nil, knowsAllPeers { triggers.noteEndOfSync() }
             // Among many servers, the flood of a number 0 can take minutes (CL-93).
             pages.announcement.note(update, in: packet, evidence.packets, floods: !evidence.peers.areMany)
@@ -133,7 +155,7 @@ package struct Healer: Sendable {
         case .gateway: gateways.judge(&entry, as: id, at: uptime)
         case .dialog: if known == nil, awaitsDialogs { agenda.queue.urgent.append(id) }
         }
-        if entry.isOnTrial { agenda.snapshots.request([.contact], at: evidence.now) }
+        if entry.isOnTrial { agenda.snapshots.request([.contact], for: .conflict, at: evidence.now) }
         RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)
     }
 
@@ -178,14 +200,16 @@ package struct Healer: Sendable {
     package mutating func note(tags: Set<String>) {
         guard evidence.own.isListening else { return }
         let (hasGained, hasLost) = evidence.tags.note(tags, at: uptime)
-        if hasGained || hasLost { agenda.snapshots.requestSettled([.dialog, .gateway], after: evidence.now) }
+        if hasGained || hasLost {
+            agenda.snapshots.requestSettled([.dialog, .gateway], for: .takeover, after: evidence.now)
+        }
         if hasLost { gateways.noteLostTag(&ledger, evidence) }
     }
 
     /// Takes the state of the server's own sync of a kind (HE-23, HE-24).
     package mutating func note(_ sync: ServerSync, of kind: Kind) {
         guard evidence.syncs.note(sync, of: kind, at: uptime) else { return }
-        agenda.snapshots.request([kind], at: evidence.now)
+        agenda.snapshots.request([kind], for: .serverSync, at: evidence.now)
         if sync == .waiting, kind == .dialog {
             agenda.queue.urgent += ledger.records { [evidence] in
                 $0.version.kind == .dialog && $0.origin == evidence.node && evidence.isFresh($0)
@@ -206,9 +230,11 @@ package struct Healer: Sendable {
     }
 
     /// Notes that something else has shown a difference between the servers.
-    package mutating func noteDifference() { agenda.snapshots.request(at: evidence.now) }
+    package mutating func noteDifference(for reason: SyncReason = .difference) {
+        agenda.snapshots.request(for: reason, at: evidence.now)
+    }
 
-    /// Takes the present state, several times a second.
+    /// Takes the present state. Call this after each change, and within ``longestPause``.
     /// - Parameters:
     ///   - links: the links to all other nodes that can change records.
     ///   - serverStart: a text that changes with each start of the server; nil while the member may miss packets.
@@ -242,8 +268,8 @@ package struct Healer: Sendable {
     private mutating func noteDisturbance() {
         let now = evidence.now
         evidence.disturbance = min(evidence.disturbance?.lowerBound ?? now, max(now - Periods.transit, 0))...now
-        agenda.snapshots.request(at: now)
-        agenda.snapshots.requestSettled(after: now)
+        agenda.snapshots.request(for: .link, at: now)
+        agenda.snapshots.requestSettled(for: .link, after: now)
     }
 
     private mutating func forgetAll() {
@@ -256,13 +282,25 @@ package struct Healer: Sendable {
 
     // MARK: Snapshots
 
-    /// Returns the kinds to read from the server now. If there are some, call ``endReading(_:at:)`` afterwards.
-    package mutating func beginReading(at now: Instant) -> [Kind] {
-        advance(to: now)
+    /// The snapshots that the healer needs.
+    package var snapshotRequests: [SyncScheduler.Request] {
+        agenda.snapshots.requests(among: kinds, readable: readableKinds, at: evidence.now)
+    }
+
+    private var readableKinds: [Kind] {
         guard reconciler == nil, evidence.own.isListening, !evidence.clock.isPaused, evidence.unheardPeer == nil,
             !agenda.queue.hasBulk || obstacle != nil
         else { return [] }
-        let due = agenda.snapshots.dueKinds(among: kinds.filter { evidence.syncs[$0] == .complete }, evidence.clock)
+        return kinds.filter { evidence.syncs[$0] == .complete }
+    }
+
+    /// Returns the kinds of which the healer takes a snapshot now. If there are some, call ``endReading(_:at:)`` afterwards.
+    /// - Parameter offered: the kinds that the agent reads anyway; nil for those that are due.
+    package mutating func beginReading(of offered: [Kind]? = nil, at now: Instant) -> [Kind] {
+        advance(to: now)
+        let due =
+            offered.map { readableKinds.filter($0.contains) }
+            ?? agenda.snapshots.dueKinds(among: readableKinds, evidence.clock)
         if !due.isEmpty { reconciler = Reconciler(reading: due, evidence.clock) }
         return due
     }
@@ -285,7 +323,8 @@ package struct Healer: Sendable {
         }
         for kind in kinds {
             let needed = evidence.uncertainUntil(kind)
-            if evidence.checkedAt(kind) < needed { agenda.snapshots.requestSettled([kind], after: needed) }
+            let reason: SyncReason = evidence.checkedAt(kind) < evidence.gaps.latest ? .logGap : .link
+            if evidence.checkedAt(kind) < needed { agenda.snapshots.requestSettled([kind], for: reason, after: needed) }
         }
         if evidence.disturbance != nil, isSettled, !evidence.peers.all.values.contains(where: \.mayGetLatePackets) {
             evidence.disturbance = nil
@@ -297,6 +336,7 @@ package struct Healer: Sendable {
     package func request(to node: Int32) -> LedgerRequest {
         var request = evidence.peers.request(to: node, from: evidence.node, isLarge: isLarge)
         request.now = evidence.now
+        request.wait = needsRecentPages ? 0 : LedgerRequest.longestWait
         return request
     }
 
@@ -314,6 +354,8 @@ package struct Healer: Sendable {
     /// - Returns: the packets to pass to the own server as they are.
     package mutating func take(_ page: LedgerPage, of node: Int32, askedAt: Instant, at now: Instant) -> [[UInt8]] {
         advance(to: now)
+        // A page that has waited is as recent as the answer to a later request.
+        let askedAt = min(Uptime(askedAt) + Int64(page.waited), max(uptime, Uptime(askedAt)))
         guard let former = evidence.peers[node].map(\.page), !upkeep.isFull else { return [] }
         guard packets.accepts(page.release) else {
             noteFailure("it runs \(page.release), whose packets differ from those of \(packets.release)", of: node)
@@ -324,9 +366,11 @@ package struct Healer: Sendable {
             return []
         }
         followClock(page.now)
-        evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: Uptime(askedAt), evidence.clock))
+        evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: askedAt, evidence.clock))
         if let former, former.link != page.link { noteDisturbance() }
-        if !Set(page.tags).isSubset(of: former?.tags ?? []) { agenda.snapshots.request([.dialog], at: evidence.now) }
+        if !Set(page.tags).isSubset(of: former?.tags ?? []) {
+            agenda.snapshots.request([.dialog], for: .takeover, at: evidence.now)
+        }
         for entry in entries where accepts(entry.version) {
             // An agent without testimony logs timeouts like other removals.
             let isUnjudged =
@@ -340,7 +384,7 @@ package struct Healer: Sendable {
         }
         guard evidence.settings.writes else { return [] }
         // Counts that have waited would replace newer ones.
-        let isFresh = uptime - Uptime(askedAt) < LedgerEntry.tolerance
+        let isFresh = uptime - askedAt < LedgerEntry.tolerance
         return page.announcements.filter { packets.update(in: $0, by: node) != nil }
             + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
     }
@@ -415,7 +459,7 @@ package struct Healer: Sendable {
     /// Lets the removals go on after they have stopped, without a limit for ten minutes.
     package mutating func resume(at now: Instant) {
         advance(to: now)
-        agenda.snapshots.request(writer.stopped, at: evidence.now)
+        agenda.snapshots.request(writer.stopped, for: .operator, at: evidence.now)
         writer.resume(at: uptime)
     }
 

@@ -70,6 +70,7 @@ extension ClusterNode {
             // Further PINGs would keep a link up although its node hangs.
             for (node, url) in member.silentNodes(at: clock.now) where !member.hasLink(to: node) { urls[node] = url }
             cutOff.formIntersection(urls.keys)
+            if urls.isEmpty, renewed.isEmpty { try? await renewal.wait() }
             for (node, url) in urls {
                 let path = await connections.client(to: url)?.renewIfStalled()
                 if path != .working || !member.configuration.sharesID { cutOff.insert(node) }

@@ -232,6 +232,7 @@ extension ClusterNode {
                         returning: Result<[UInt8], NodeError>.failure(isStopped ? .stopped : .cancelled))
                 } else {
                     waits.add(id, awaited, deadline: deadline, timeout: error, continuation)
+                    reviewTimer(at: clock.now)
                 }
             }
         } onCancel: {

@@ -64,6 +64,9 @@ public actor ClusterNode: Service, MemberNode {
     /// The handler of the previous packet, cached because the next packet often has the same capability.
     var lastReceiver: PacketReceiver?
     package let clock = NodeClock()
+    package var timer = NodeTimer()
+    /// Wakes the task that replaces stalled connections.
+    let renewal = Alarm()
     let tasks = NodeTasks()
     let hub = NodeEvents<NodeEvent>()
     let metrics: NodeMetrics
@@ -169,6 +172,8 @@ public actor ClusterNode: Service, MemberNode {
 
     private func stop() {
         isStopped = true
+        stopTimer()
+        renewal.ring()
         tasks.stop()
         waits.stop()
         hub.finish()
@@ -178,7 +183,12 @@ public actor ClusterNode: Service, MemberNode {
 
     package func batchEnded() { configuration.observer?.batchEnded() }
 
+    package var hasChores: Bool {
+        !waits.isEmpty || pacing.values.contains { !$0.isConfirmed } || configuration.observer?.needsTicks == true
+    }
+
     package func timePassed() {
+        if configuration.member.followsRecords, !member.silentNodes(at: clock.now).isEmpty { renewal.ring() }
         waits.expire(at: clock.now.nanoseconds)
         repeatQuestions(after: .milliseconds(50))
         reportObstacles()

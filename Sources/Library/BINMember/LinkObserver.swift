@@ -6,7 +6,9 @@ package import ClusterProtocol
 ///
 /// Packets have no sequence numbers. They are complete only while a sender keeps both its link and its connection.
 package protocol LinkObserver: Sendable {
-    /// Called about ten times a second.
+    /// Whether it needs ten ticks a second. Otherwise it gets one.
+    var needsTicks: Bool { get }
+
     func tick(_ member: inout ClusterMember, at now: Instant)
 
     /// Called when packets of a node may be lost. The node may also have restarted.
@@ -28,6 +30,7 @@ package enum LinkBreak: Sendable {
 }
 
 extension LinkObserver {
+    package var needsTicks: Bool { true }
     package func note(_ event: ClusterEvent) {}
     package func batchEnded() {}
 }

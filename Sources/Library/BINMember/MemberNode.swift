@@ -14,6 +14,9 @@ package protocol MemberNode: Actor {
     var clock: NodeClock { get }
     var inbox: PacketInbox { get }
     var isStopped: Bool { get }
+    var timer: NodeTimer { get set }
+    /// Whether ``timePassed()`` has something to do soon.
+    var hasChores: Bool { get }
 
     func receive(
         _ bytes: RawSpan, _ header: PacketHeader, from source: PacketSource, at now: Instant,
@@ -26,18 +29,48 @@ package protocol MemberNode: Actor {
     /// Called after the packets that were read together.
     func batchEnded()
 
-    /// Called repeatedly while the node runs, with pauses of about 100 ms or less.
+    /// Called repeatedly while the node runs, ten times a second while it ``hasChores``, and otherwise at least once.
     func timePassed()
+}
+
+/// The sleep of a node between two ticks.
+package struct NodeTimer: Sendable {
+    fileprivate let alarm = Alarm()
+    /// The end of the sleep, in the nanoseconds of the node's clock.
+    fileprivate var due: Int64 = 0
+
+    fileprivate static let chorePause: Int64 = 100_000_000
+    fileprivate static let longestPause: Int64 = 1_000_000_000
+
+    package init() {}
 }
 
 extension MemberNode {
     package func batchEnded() {}
 
+    private func nextDeadline(after now: Instant) -> Int64 {
+        min(member.nextTick ?? .max, now.nanoseconds + (hasChores ? NodeTimer.chorePause : NodeTimer.longestPause))
+    }
+
+    /// Ends a long sleep earlier if the member or a chore needs that. A short one is left alone, which spares busy nodes the work.
+    package func reviewTimer(at now: Instant) {
+        guard timer.due - now.nanoseconds > NodeTimer.chorePause, case let due = nextDeadline(after: now),
+            due < timer.due
+        else { return }
+        timer.due = due
+        timer.alarm.ring(at: clock.moment(max(due, 0)))
+    }
+
+    package func stopTimer() { timer.alarm.ring() }
+
     package func act<Result, Failure: Error>(
         _ body: (inout Member, Instant) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         let now = clock.now
-        defer { perform(at: now, answering: nil) }
+        defer {
+            perform(at: now, answering: nil)
+            reviewTimer(at: now)
+        }
         return try body(&member, now)
     }
 
@@ -45,10 +78,8 @@ extension MemberNode {
     package func keepTime() async {
         act { $0.start(at: $1) }
         while !isStopped {
-            // Sleeps at most 100 ms, because a packet that arrives meanwhile may make the next tick due earlier.
-            let longest = clock.now.nanoseconds + 100_000_000
-            let due = min(member.nextTick ?? longest, longest)
-            try? await Task.wait(until: clock.moment(due))
+            timer.due = nextDeadline(after: clock.now)
+            try? await timer.alarm.wait(until: clock.moment(max(timer.due, 0)))
             guard !isStopped else { return }
             // Lets the node read received packets first. Otherwise the tick could report answered PINGs as unanswered.
             for _ in 0..<8 where inbox.unreadBytes > 0 { await Task.yield() }
@@ -65,6 +96,7 @@ extension MemberNode {
             let now = clock.now
             batch.forEach { receive($0, $1, from: source, at: now, on: connection) }
             batchEnded()
+            reviewTimer(at: now)
             // Lets other tasks use the actor. Without this, a steady stream of packets would block them.
             await Task.yield()
         }

@@ -24,6 +24,8 @@ struct Waits {
     private var waits: [UInt64: Wait] = [:]
     private var lastID: UInt64 = 0
 
+    var isEmpty: Bool { waits.isEmpty }
+
     mutating func nextID() -> UInt64 {
         lastID += 1
         return lastID

@@ -88,7 +88,7 @@ extension ClusterSource {
             // Failures are left to the look-up, which also waits for a busy server.
             for node in nodes {
                 guard let count = try? await longList(of: question.kind, on: [node]) else { continue }
-                if (try? await (self as? ServerSource)?.needsList(for: user, on: node)) == true { return count }
+                if (try? await needsList(for: user, on: node)) == true { return count }
             }
             return nil
         case .user, .addresses, .names: return nil

@@ -1,6 +1,6 @@
 package import BINAnalysis
 import BINCapture
-import BINManagement
+package import BINManagement
 import BINMember
 package import BINMessages
 package import BINSources
@@ -34,7 +34,7 @@ package struct TopologyReport: Sendable {
     /// The enabled nodes that servers list, but that were not named. The row of the agents does not count.
     package var unasked: [Int32] = []
     /// Why the releases of those nodes are unknown, as a phrase after "because".
-    package var trafficObstacle: String?
+    package var trafficObstacle: TrafficObstacle?
 
     /// The tags, ordered by cluster and name.
     package var tags: [Tag] {
@@ -80,7 +80,7 @@ private final class TopologyWatch: SourceObserver {
         var servers: [Answer] = []
         var failed: Set<Int32> = []
         var ownURLs: [Int32: String] = [:]
-        var obstacle: String?
+        var obstacle: TrafficObstacle?
     }
 
     let state: SharedValue<State>
@@ -156,7 +156,7 @@ extension [Answer] {
         }
         for server in self {
             guard let id = server.id, let listing = server.clusters[cluster] else { continue }
-            let linked = listing.peers.filter { $0.value.link == "Up" }.keys
+            let linked = listing.peers.filter { $0.value.link == .up }.keys
             var node = ClusterTopology.Node(url: topology.nodes[id]?.url, neighbours: Set(linked))
             node.releases = server.release.flatMap { $0.isKnown ? ReleaseSet($0) : nil }
             node.capabilities = listing.capabilities

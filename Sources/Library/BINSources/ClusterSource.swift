@@ -1,4 +1,4 @@
-import BINManagement
+package import BINManagement
 import BINMember
 package import BINMessages
 package import BINReplica
@@ -11,7 +11,7 @@ import Scheduling
 /// A source has two sides. It tells its observers what happens: packets, changes, gaps and the state of nodes. And it
 /// gives the records of one node on request. Add all observers first, and then use the source inside ``run(while:)``.
 ///
-/// A live source sends ``SourceEvent/tick`` ten times a second, and ``SourceEvent/pause`` after changes. Without ticks, no
+/// A live source sends ``SourceEvent/tick`` several times a second, and ``SourceEvent/pause`` after changes. Without ticks, no
 /// copy becomes current. A follower reads only from ``donors(of:)`` that are among ``servers``.
 ///
 /// The scenarios in `Tests/Library/BINSourcesTests` say what each source must report.
@@ -23,6 +23,12 @@ package protocol ClusterSource: Sendable {
     var clusters: [Int32] { get }
     /// The node as which the source has joined the cluster; nil if it has not.
     var member: MemberConfiguration? { get }
+    /// The running member, for callers that send through it or show its view.
+    var memberSource: MemberSource? { get }
+    /// The named servers whose management interfaces answer; nil if the source asks none itself.
+    var answeringServers: [Server]? { get }
+    /// Whether its records are the copies of agents. They lack some key/values, and single nodes may be missing.
+    var isSecondHand: Bool { get }
     /// The ids of the servers whose changes it passes on.
     var servers: [Int32] { get }
     /// Why some of the named nodes could not be asked at the start, as sentences.
@@ -50,11 +56,20 @@ package protocol ClusterSource: Sendable {
     /// Returns the number of records that a node would have to list; nil if reading them does not hold it up.
     func listLength(of kind: ClusterRecord.Kind, on node: SourceNode) async throws -> Int?
 
+    /// Returns whether a node must list the names of all users to find one.
+    func needsList(for user: EnteredUser, on node: SourceNode) async throws -> Bool
+
     /// Returns the URIs of a node's destinations in `load_balancer`, by row id; none if the source cannot tell them.
     func balancerDestinations(of node: SourceNode) async -> [Int: String]
 
     /// Passes the contacts or dialogs of a donor as the packets of a sync. Throws an error unless they are complete.
     func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) async throws
+
+    /// Does the same, and lets `complete` add to each record of a list what the list does not show.
+    func sync(
+        _ kind: ClusterRecord.Kind, from node: SourceNode, completing complete: (ClusterRecord) -> ClusterRecord,
+        _ receive: @escaping SyncReceiver
+    ) async throws
 
     /// Passes at least the records of a node that `question` asks for, until `body` returns false.
     func read(_ question: RecordQuestion, on node: SourceNode, _ body: (Snapshot) -> Bool) async throws
@@ -66,11 +81,22 @@ extension ClusterSource {
     package var isLive: Bool { true }
     package var order: ChangeOrder { .unknown }
     package var member: MemberConfiguration? { nil }
+    package var memberSource: MemberSource? { nil }
+    package var answeringServers: [Server]? { nil }
+    package var isSecondHand: Bool { false }
     package var failures: [String] { [] }
 
     package func advance(until isEnough: @escaping @Sendable () -> Bool) -> Bool { false }
     package func listLength(of kind: ClusterRecord.Kind, on node: SourceNode) -> Int? { nil }
     package func balancerDestinations(of node: SourceNode) async -> [Int: String] { [:] }
+    package func needsList(for user: EnteredUser, on node: SourceNode) -> Bool { false }
+
+    package func sync(
+        _ kind: ClusterRecord.Kind, from node: SourceNode, completing complete: (ClusterRecord) -> ClusterRecord,
+        _ receive: @escaping SyncReceiver
+    ) async throws {
+        try await sync(kind, from: node, receive)
+    }
 
     package func run<Result: Sendable>(
         while body: @escaping @Sendable () async throws -> Result

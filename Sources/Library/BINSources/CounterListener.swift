@@ -1,3 +1,4 @@
+package import BINManagement
 package import BINMember
 package import BINMessages
 package import BINReplica
@@ -9,7 +10,7 @@ package final class CounterListener: SourceObserver {
         var heard: HeardCounters
         var releases = SenderReleases()
         var changes = ReplicaChanges()
-        var obstacle: String?
+        var obstacle: TrafficObstacle?
     }
 
     private let kind: ClusterRecord.Kind
@@ -31,8 +32,8 @@ package final class CounterListener: SourceObserver {
 
     package var interests: Interests { .changes }
 
-    /// Why no broadcast can be heard, as a phrase after "because"; nil if they can.
-    package var obstacle: String? { state.act { $0.obstacle } }
+    /// Why no broadcast can be heard; nil if they can.
+    package var obstacle: TrafficObstacle? { state.act { $0.obstacle } }
 
     /// The counters at present. Those that are 0 on all nodes are removed, as in OpenSIPS, unless they are kept.
     package var heard: HeardCounters {

@@ -58,7 +58,7 @@ package enum SourceEvent: Sendable {
     case late(Int32)
     /// The traffic arrives faster than the source reads it. This is also repeated before each ``tick``.
     case behind
-    /// A tenth of a second has passed in a live cluster.
+    /// Time has passed in a live cluster.
     case tick
     /// A source that is not live has reached this time.
     case time(ReplicaTime)
@@ -91,8 +91,8 @@ package enum SourceEvent: Sendable {
 
     // MARK: Connections
 
-    /// The traffic of a cluster, or of all, cannot be read. The reason is a phrase after "because".
-    case noTraffic(String, cluster: Int32?)
+    /// The traffic of a cluster, or of all, cannot be read.
+    case noTraffic(TrafficObstacle, cluster: Int32?)
     case framesLost
     /// The logs of the agents stand in for the traffic of a cluster. This is repeated before each ``tick``.
     case logged(Int32)

@@ -70,13 +70,13 @@ extension Cluster {
             configuration.tls = options.tls
         #endif
         let follower = LiveFollower(options.follower)
-        let outlet = try Outlet(configuration, follower, options)
+        let publisher = try Publisher(configuration, follower, options)
         let board = SignalBoard()
-        return try await follow(outlet.source, follower, options, member: (outlet, board)) { cluster in
-            async let _: Void = outlet.repeatCounts()
-            async let _: Void = outlet.renewContacts()
-            async let _: Void = outlet.outlastRemovals()
-            async let _: Void = board.run(members: { [outlet.source] })
+        return try await follow(publisher.source, follower, options, member: (publisher, board)) { cluster in
+            async let _: Void = publisher.repeatCounts()
+            async let _: Void = publisher.renewContacts()
+            async let _: Void = publisher.outlastRemovals()
+            async let _: Void = board.run(members: { [publisher.source] })
             return try await cluster.releasingContacts(after: body)
         }
     }
@@ -104,7 +104,7 @@ extension Cluster {
     /// Runs a live source and its follower while `body` runs.
     nonisolated(nonsending) static func follow<Result>(
         _ source: any ClusterSource, _ follower: LiveFollower, _ options: Options,
-        member: (outlet: Outlet, board: SignalBoard)? = nil,
+        member: (publisher: Publisher, board: SignalBoard)? = nil,
         _ body: nonisolated(nonsending) (Cluster) async throws -> Result
     ) async throws -> Result {
         follower.serve(from: source)

@@ -11,7 +11,7 @@ protocol ClusterAccess: Sendable {
     /// - Parameter kinds: none for those in use.
     func status(of kinds: [ClusterRecord.Kind]) async throws(ClusterError) -> ClusterStatus
 
-    func send(_ contacts: [Contact], as intent: Outlet.Intent) async throws(ClusterError)
+    func send(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError)
     func check(_ contacts: [Contact]) async throws(ClusterError)
     func set(_ count: OwnCount) async throws(ClusterError)
     /// Removes the held contacts, before the cluster is left.

@@ -61,12 +61,12 @@ extension Cluster {
 
 extension ClusterStatus.Server {
     static func all(in source: any ClusterSource) async -> [Self] {
-        if let servers = source as? ServerSource {
-            let answers = servers.answering.map { ($0.id ?? 0, (Array($0.clusters.values), $0.release)) }
+        if let servers = source.answeringServers {
+            let answers = servers.map { ($0.id ?? 0, (Array($0.clusters.values), $0.release)) }
             let silent = source.servers.filter { id in !answers.contains { $0.0 == id } }
             return all(Dictionary(answers) { first, _ in first }, silent: silent, without: [])
         }
-        guard let member = source as? MemberSource else { return [] }
+        guard let member = source.memberSource else { return [] }
         let (snapshot, peers) = (await member.node.snapshot, member.roster.peers.filter(\.isServer))
         let tags = snapshot.tags.filter { $0.holder != nil }
         return peers.map { peer in

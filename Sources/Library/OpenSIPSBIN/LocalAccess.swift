@@ -11,7 +11,7 @@ struct LocalAccess: ClusterAccess {
     let source: any ClusterSource
     var timeout: Duration
     /// The way to the servers, and their signals; nil if the cluster is only observed.
-    var member: (outlet: Outlet, board: SignalBoard)?
+    var member: (publisher: Publisher, board: SignalBoard)?
 
     private static let needsMember = ClusterError(
         .invalidSetting, "only a member can do this, or a program with an agent: use Cluster.join or Cluster.connect")
@@ -52,24 +52,24 @@ struct LocalAccess: ClusterAccess {
 
     // MARK: Publishing
 
-    func send(_ contacts: [Contact], as intent: Outlet.Intent) async throws(ClusterError) {
+    func send(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError) {
         try await ready(for: .contact).send(contacts, as: intent)
     }
 
     func check(_ contacts: [Contact]) async throws(ClusterError) {
-        let outlet = try await ready(for: .contact)
-        await outlet.learnReleases(for: contacts)
-        try outlet.check(contacts)
+        let publisher = try await ready(for: .contact)
+        await publisher.learnReleases(for: contacts)
+        try publisher.check(contacts)
     }
 
     func set(_ count: OwnCount) async throws(ClusterError) { try await ready(for: count.kind).set(count) }
 
-    func releaseContacts() async { await member?.outlet.releaseContacts() }
+    func releaseContacts() async { await member?.publisher.releaseContacts() }
 
-    private func ready(for kind: ClusterRecord.Kind) async throws(ClusterError) -> Outlet {
-        guard let outlet = member?.outlet else { throw Self.needsMember }
-        try await outlet.learnState(of: kind)
-        return outlet
+    private func ready(for kind: ClusterRecord.Kind) async throws(ClusterError) -> Publisher {
+        guard let publisher = member?.publisher else { throw Self.needsMember }
+        try await publisher.learnState(of: kind)
+        return publisher
     }
 
     // MARK: Signals
@@ -79,7 +79,7 @@ struct LocalAccess: ClusterAccess {
     }
 
     func send(_ message: ClusterSignal.Message) async throws(ClusterError) {
-        guard let source = member?.outlet.source else { throw Self.needsMember }
+        guard let source = member?.publisher.source else { throw Self.needsMember }
         try await message.send(through: source, within: timeout)
     }
 }

@@ -6,7 +6,7 @@ package import BINSources
 public import BINStore
 import Metrics
 public import OpenSIPSBIN
-import Scheduling
+package import Scheduling
 
 /// Keeps a database equal to the contacts, calls and counters of a cluster, and knows whether it is.
 ///
@@ -36,6 +36,7 @@ public final class ClusterMirror: Sendable {
 
     /// The longest call of a store that still counts as prompt.
     private static let longestCall = Duration.seconds(2)
+    private static let maintenancePause = Duration.seconds(1)
     private static let batchLimit = 25_000
 
     private let follower: LiveFollower
@@ -46,6 +47,8 @@ public final class ClusterMirror: Sendable {
     private let restoration: Restoration?
     private let say: @Sendable (MirrorNotice) -> Void
     private let readers: [(kind: Kind, number: Int)]
+    /// Learn when ``problem`` may have changed, at least once a second while the store answers.
+    package let subscribers = Subscribers()
     private let writer = BatchWriter(batchLimit: batchLimit)
     private let pending = PendingRecords()
     private let state = SharedValue(State())
@@ -75,7 +78,10 @@ public final class ClusterMirror: Sendable {
         }
     }
 
-    deinit { follower.act { for reader in readers { $0.removeReader(reader.number) } } }
+    deinit {
+        for reader in readers { follower.wake(nil, for: reader.number) }
+        follower.act { for reader in readers { $0.removeReader(reader.number) } }
+    }
 
     package var status: Mirror.Status {
         var status = writer.status
@@ -118,15 +124,24 @@ public final class ClusterMirror: Sendable {
             state.act { $0.isRunning = true }
             if await writer.insist(on: store.beginResync) != nil {
                 if source.isLive { await recall() }
-                repeat {
-                    await copy()
-                } while (try? await Task.wait(for: .milliseconds(20))) != nil && !follower.isEnded
-                await copy()
+                await copyUntilEnd()
             }
             state.act { ($0.isRunning, $0.note) = (false, nil) }
             await tellReaders()
             await store.release()
         }
+    }
+
+    private func copyUntilEnd() async {
+        let changes = Alarm()
+        for reader in readers { follower.wake(changes, for: reader.number) }
+        while (try? await changes.wait(until: .now + Self.maintenancePause)) != nil, !follower.isEnded {
+            await copy()
+            subscribers.ring()
+            // A steady stream of changes is written in batches.
+            try? await Task.wait(for: .milliseconds(20))
+        }
+        await copy()
     }
 
     private func recall() async {
@@ -262,7 +277,7 @@ public final class ClusterMirror: Sendable {
         let mayLackRecords = await store.mayLackRecords
         if mayLackRecords { state.act { $0.isRewriting = true } }
         guard isCurrent, restoration?.isPending(.contact) != true, !Task.isCancelled,
-            atOnce || mayLackRecords || state.act({ $0.maintained.map { .now - $0 >= .seconds(1) } ?? true })
+            atOnce || mayLackRecords || state.act({ $0.maintained.map { .now - $0 >= Self.maintenancePause } ?? true })
         else { return }
         await flush(repairs: false)
         // One attempt, because the follower may be stale by the time of another one.

@@ -56,7 +56,9 @@ extension ServicePart {
         let kinds = follower.offeredKinds
         follower.attach(to: source)
         follower.act { $0.follow(kinds) }
-        let reports = CurrencyReports(printer: output) { follower.act { $0.gap(in: kinds)?.reason } }
+        let reports = CurrencyReports(printer: output, changes: [follower.latestGap.subscribers]) {
+            follower.act { $0.gap(in: kinds)?.reason }
+        }
         return ServicePart(services: [Job { await follower.recover(from: source) }, reports])
     }
 }

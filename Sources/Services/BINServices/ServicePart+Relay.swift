@@ -20,8 +20,9 @@ extension ServicePart {
             }
         }
         let reports = Job.reporting(to: output) { for await event in events { output.show(EventReport(event)) } }
+        let currency = CurrencyReports(printer: output, longestPause: .milliseconds(250)) { relay.problem }
         return ServicePart(
-            services: [relay, reports, readiness, CurrencyReports(printer: output) { relay.problem }],
+            services: [relay, reports, readiness, currency],
             site: RelaySite(relay, metrics: metrics).respond)
     }
 }

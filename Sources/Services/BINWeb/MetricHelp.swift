@@ -69,6 +69,7 @@ enum MetricHelp {
         "bin_agent_heal_ready": "Whether the agent can repair its server at present (1) or not (0).",
         "bin_agent_heal_stopped": "Whether repairs have stopped at the limit of removals (1) or not (0).",
         "bin_agent_repairs_total": "Records that the agent has repaired, by kind, action and reason.",
+        "bin_agent_syncs_total": "Syncs that the agent has requested from its server, by capability and reason.",
         "bin_agent_behind": "Whether changes arrive faster than the agent can process them (1) or not (0).",
         "bin_agent_hosts_unknown": "Servers whose agent does not answer this agent.",
         "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",

@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test func `the messages of version 1 are read`() throws {
-        #expect(try decode(#""type":"ask-report","later":1"#) == .askReport)
+        #expect(try decode(#""type":"ask-report","later":1"#) == .askReport())
         #expect(
             try decode(#""type":"compare","kind":"contact","ranges":[["a000000000000000",1,"ff"]]"#)
                 == .compare(.contact, [.init(range: .init(first: 0xA << 60, depth: 1), sum: 255)]))
@@ -33,6 +33,8 @@ import Testing
         (found.packets, found.next, found.isComplete) = ([10, 80], 16, true)
         #expect(try decode(#""type":"found","next":"10","complete":true"#, then: "\nP") == .found(found))
         #expect(try decode(#""type":"ask-changes","reader":3,"next":null"#) == .askChanges(reader: 3, next: nil))
+        #expect(try decode(#""type":"ask-changes","reader":3,"wait":900000"#).wait == .seconds(3))
+        #expect(try decode(#""type":"ask-changes","reader":3,"wait":-1"#).wait == .zero)
         var page = ChangePage()
         (page.run, page.first, page.now) = (-4, 5, 60)
         page.changes = [.init(time: 50, packet: [97]), .init(time: 51, packet: [98, 99])]
@@ -40,7 +42,7 @@ import Testing
         #expect(try decode(changes, then: "abc") == .changes(page))
         var (report, listing) = (HostReport(), ClusterListing())
         listing.peers[1] = .init(
-            url: BINEndpoint(host: "sip1", port: 5555), link: "Up", isEnabled: true, isReachable: true)
+            url: BINEndpoint(host: "sip1", port: 5555), link: .up, isEnabled: true, isReachable: true)
         (listing.neighbours, listing.capabilities, listing.tags) = (
             [2: [1]], ["usrloc-contact-repl": true], ["vip": false]
         )
@@ -60,7 +62,7 @@ import Testing
         let ids = Set(1...Int32(128))
         for id in ids {
             let url = BINEndpoint(host: "192.0.2.\(id)", port: 5555)
-            if id != 1 { listing.peers[id] = .init(url: url, link: "Up", isEnabled: true, isReachable: true) }
+            if id != 1 { listing.peers[id] = .init(url: url, link: .up, isEnabled: true, isReachable: true) }
             listing.neighbours[id] = id == 9 ? [1] : ids.subtracting([id, id == 1 ? 1 : 9])
         }
         report.listing = listing

@@ -44,8 +44,8 @@ import Testing
         change(1, on: 1, at: 3400)
         try read(1, at: 3500)
         #expect(release(at: 3500) == [1] && merge.obstacle(at: .milliseconds(3500))?.node == 2)
-        merge.noteFailure("it was stopped", of: 1)
-        #expect(merge.obstacle(at: .milliseconds(3500))?.reason == "it was stopped")
+        merge.noteFailure(.stopped, of: 1)
+        #expect(merge.obstacle(at: .milliseconds(3500))?.reason == .stopped)
         let isWhole = try read(1, at: 3600)
         #expect(!isWhole)
     }

@@ -79,7 +79,7 @@ import Testing
 
     @Test func `a draft fits the server once it lists the members`() throws {
         func peer(_ host: Int, _ port: Int) -> ClusterListing.Peer {
-            .init(url: BINEndpoint(host: "10.0.0.\(host)", port: port), link: "Up", isEnabled: true, isReachable: true)
+            .init(url: BINEndpoint(host: "10.0.0.\(host)", port: port), link: .up, isEnabled: true, isReachable: true)
         }
         var listing = ClusterListing(node: 2, peers: [1: peer(1, 5555), 11: peer(7, 5555)], tags: ["it's": true])
         var draft = FailoverPlan.Draft(cluster: 1, listing)

@@ -3,7 +3,9 @@ import ManagementProtocol
 import Testing
 
 @Suite struct LoopbackRowTests {
-    private func peer(_ url: String = "bin:h:1", link: String = "Up", isReachable: Bool = true) -> ClusterListing.Peer {
+    private func peer(_ url: String = "bin:h:1", link: ListedLink = .up, isReachable: Bool = true)
+        -> ClusterListing.Peer
+    {
         .init(url: try? BINEndpoint(parsing: url), link: link, isEnabled: true, isReachable: isReachable)
     }
 
@@ -29,11 +31,22 @@ import Testing
         sockets.ports = [40001]
         #expect(changes(peer()) == [2] && links.breaks[2] == 2)
         sockets.blockedBytes = 10
-        #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2)?.contains("acknowledge") == true)
+        #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2) == .stalled(1, peer: 2))
         sockets = PeerSockets()
-        #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2)?.contains("no connection") == true)
-        #expect(changes(peer(link: "Down")) == [2] && links.obstacle(between: 1, and: 2)?.contains("no direct") == true)
-        #expect(changes(peer(link: "Down", isReachable: false)) == [2] && links.reachable.isEmpty)
+        #expect(changes(peer()) == [2] && links.obstacle(between: 1, and: 2) == .unconnected(1, peer: 2))
+        #expect(changes(peer(link: .down)) == [2] && links.obstacle(between: 1, and: 2) == .indirect(1, peer: 2))
+        #expect(changes(peer(link: .down, isReachable: false)) == [2] && links.reachable.isEmpty)
+    }
+
+    @Test(arguments: [([40000], []), ([40001], [2]), ([40000, 40002], [2])] as [(Set<UInt16>, [Int32])])
+    func `only the end of a spare connection is no break`(remaining: Set<UInt16>, breaks: [Int32]) {
+        var (links, sockets) = (PeerLinks(), PeerSockets())
+        sockets.ports = [40000, 40001]
+        _ = links.note([(2, peer())], [2: sockets])
+        sockets.sparePorts = [40001]
+        #expect(links.note([(2, peer())], [2: sockets]).isEmpty)
+        (sockets.ports, sockets.sparePorts) = (remaining, [])
+        #expect(links.note([(2, peer())], [2: sockets]) == breaks)
     }
 
     @Test func `only sockets that were read after a link came up tell that it has no connection`() {
@@ -44,7 +57,7 @@ import Testing
             return links.knowsSockets(of: 2)
         }
         #expect([5, 0, 1, 1, 0].map { isKnown(peer(), afterReadings: $0) } == [false, false, false, true, true])
-        #expect(!isKnown(peer(link: "Probe"), afterReadings: 3) && !isKnown(peer(), afterReadings: 3))
+        #expect(!isKnown(peer(link: .probe), afterReadings: 3) && !isKnown(peer(), afterReadings: 3))
     }
 
     @Test func `late packets count as delivered once a part of them has gone`() {

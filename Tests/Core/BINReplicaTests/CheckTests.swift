@@ -23,7 +23,7 @@ import Testing
     private mutating func check(finding users: String...) {
         follower.check(.contact)
         follower.beginReading(.contact)
-        for user in users { _ = follower.read(whole: .contact(contact(user)), from: 1) }
+        for user in users { _ = follower.read(listed: .contact(contact(user)), from: 1, release: .newest) }
         follower.endReading(.contact)
     }
 

@@ -65,6 +65,5 @@ import Testing
         try await doctor.compareData()
         let spots = doctor.blindSpots(of: doctor.cluster, beside: [])
         #expect(spots.contains { $0.hasPrefix("the contacts one by one: node 1: ") }, "\(spots)")
-        #expect(!doctor.copies.wereAllRead)
     }
 }

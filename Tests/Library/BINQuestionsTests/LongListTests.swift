@@ -11,7 +11,6 @@ import Testing
     private struct Server: ClusterSource {
         /// The numbers of contacts in the next answers. The last one stays.
         let counts: SharedValue<[Int]>
-        let wasListed = SharedValue(false)
         var clusters: [Int32] { [1] }
         var servers: [Int32] { [1] }
 
@@ -31,9 +30,7 @@ import Testing
             counts.act { $0.count > 1 ? $0.removeFirst() : $0[0] }
         }
 
-        func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) {
-            wasListed.act { $0 = true }
-        }
+        func sync(_ kind: ClusterRecord.Kind, from node: SourceNode, _ receive: @escaping SyncReceiver) {}
     }
 
     @Test(arguments: [
@@ -42,7 +39,7 @@ import Testing
     ])
     func `a server is listed only if it stays small enough`(counts: [Int], isListed: Bool) async throws {
         let server = Server(counts: SharedValue(counts))
-        try await ClusterDoctor(of: 1, in: server, release: .newest, readsAll: true, isAgent: true).compareData()
-        #expect(server.wasListed.act { $0 } == isListed)
+        let length = try await server.longList(of: .contact, on: server.donors(of: .contact), settles: true)
+        #expect((length == nil) == isListed)
     }
 }

@@ -1,4 +1,6 @@
 import BINMember
+import Scheduling
+import SimulatedHosts
 import Testing
 
 @testable import BINSources
@@ -8,45 +10,48 @@ import Testing
     /// The number of callers that each sync has served.
     private let served = SharedValue<[Int]>([])
 
-    private func read(from donor: Int32, gathering: Duration, meanwhile: () async -> Void = {}) async throws -> String?
-    {
-        try await queue.read(from: donor, into: SyncBacklog { _, _ in }, gathering: gathering) { backlogs in
+    /// Asks after a delay for a sync, which takes ten seconds.
+    private func read(from donor: Int32, after delay: Int) async throws -> String? {
+        try await Task.wait(for: .seconds(delay))
+        return try await queue.read(from: donor, into: SyncBacklog { _, _ in }) { backlogs in
             served.act { $0.append(backlogs.count) }
-            await meanwhile()
+            try? await Task.wait(for: .seconds(10))
             return "failure of node \(donor)"
         }
     }
 
-    @Test func `two callers share one sync and its outcome, and wait no longer`() async throws {
-        async let first = read(from: 1, gathering: .seconds(3600))
-        async let second = read(from: 1, gathering: .seconds(3600))
-        #expect(try await [first, second] == ["failure of node 1", "failure of node 1"])
-        #expect(served.act { $0 } == [2])
+    @Test func `callers that come during a sync share the next one, and its outcome`() async throws {
+        try await SimulatedSite.run { _ in
+            async let first = read(from: 1, after: 0)
+            async let second = read(from: 1, after: 1)
+            async let third = read(from: 1, after: 2)
+            let outcomes = try await [first, second, third]
+            #expect(outcomes == Array(repeating: "failure of node 1", count: 3))
+        }
+        #expect(served.act { $0 } == [1, 2])
     }
 
     @Test func `each donor gives its own sync`() async throws {
-        async let first = read(from: 1, gathering: .milliseconds(100))
-        async let second = read(from: 2, gathering: .milliseconds(100))
-        #expect(try await [first, second] == ["failure of node 1", "failure of node 2"])
-        #expect(served.act { $0 } == [1, 1])
-    }
-
-    @Test func `a caller never gets a sync that was requested before it came`() async throws {
-        let (requests, signal) = AsyncStream.makeStream(of: Void.self)
-        async let first = read(from: 1, gathering: .zero) {
-            signal.finish()
-            try? await Task.sleep(for: .milliseconds(100))
+        try await SimulatedSite.run { _ in
+            async let first = read(from: 1, after: 0)
+            async let second = read(from: 1, after: 1)
+            async let third = read(from: 2, after: 2)
+            let outcomes = try await [first, second, third]
+            #expect(outcomes == ["failure of node 1", "failure of node 1", "failure of node 2"])
         }
-        for await _ in requests {}
-        _ = try await (read(from: 1, gathering: .zero), first)
-        #expect(served.act { $0 } == [1, 1])
+        #expect(served.act { $0 } == [1, 1, 1])
     }
 
     @Test func `a cancelled caller requests nothing, and takes no part later`() async throws {
-        let task = Task { try await read(from: 1, gathering: .seconds(3600)) }
-        task.cancel()
-        await #expect(throws: CancellationError.self) { try await task.value }
-        _ = try await read(from: 1, gathering: .zero)
-        #expect(served.act { $0 } == [1])
+        try await SimulatedSite.run { _ in
+            async let first = read(from: 1, after: 0)
+            await withTaskGroup { tasks in
+                tasks.addTask { await #expect(throws: CancellationError.self) { try await read(from: 1, after: 1) } }
+                try? await Task.wait(for: .seconds(2))
+                tasks.cancelAll()
+            }
+            _ = try await (first, read(from: 1, after: 0))
+        }
+        #expect(served.act { $0 } == [1, 1])
     }
 }

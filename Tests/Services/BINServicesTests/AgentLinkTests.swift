@@ -46,7 +46,7 @@
                 try? await Task.sleep(for: .seconds(3600))
                 return .refusal("late")
             }
-            #expect(await happens { (try? await asker.ask(peer(2), .askReport, within: .seconds(60))) != nil })
+            #expect(await happens { (try? await asker.ask(peer(2), .askReport(), within: .seconds(60))) != nil })
             async let reason = failure(of: asker)
             await requests.first { _ in true }
             if byAsker { asker.gossip.disconnect(from: peer(2).url) } else { listening.cancel() }

@@ -29,7 +29,7 @@ import Testing
             listing.tags = ["vip": false]
             for (id, host) in [(Int32(1), "sip1"), (2, "sip2"), (9, "127.0.0.1")] where id != request.node {
                 listing.peers[id] = .init(
-                    url: BINEndpoint(host: host, port: 5555), link: "Up", isEnabled: true, isReachable: true)
+                    url: BINEndpoint(host: host, port: 5555), link: .up, isEnabled: true, isReachable: true)
             }
             (report.listing, report.contacts) = (listing, users[request.node]?.count)
             return .report(report)

@@ -36,7 +36,7 @@ import Testing
         let users: [Int32: [String]] = [1: ["all", "only1"], 2: ["all", "not1"], 3: ["all", "not1"]]
         let digests = users.mapValues { data(1, $0).nodes[0].digest(of: .contact) }
         for (own, digest) in digests {
-            var table = HostTable(absence: "")
+            var table = HostTable(absence: .noKey)
             for (id, other) in digests where id != own {
                 var walk = DigestWalk(digest)
                 while !walk.questions.isEmpty { try walk.take(other.answers(to: walk.questions), comparing: digest) }
@@ -51,7 +51,7 @@ import Testing
     }
 
     @Test func `the findings of a host count only while it answers`() {
-        var (table, report) = (HostTable(absence: "it has no agent"), HostReport())
+        var (table, report) = (HostTable(absence: .notAskedYet), HostReport())
         let stall = finding("stalled-link", .init(link: NodePair(2, 3)))
         report.findings = [stall.json, finding("clocks-differ", .init(node: 3), .warning).json]
         table.note(report, of: peer(2), at: .zero)
@@ -60,20 +60,20 @@ import Testing
         var picture = own
         table.complete(&picture, seenFrom: 1) { _ in nil }
         #expect(picture.findings == [stall] + own.findings)
-        table.noteFailure("it is silent", of: peer(2))
+        table.noteFailure(.stopped, of: peer(2))
         #expect(table.expire(at: .seconds(5)) == [] && table.expire(at: .seconds(9)) == [2])
         picture = own
         table.complete(&picture, seenFrom: 1) { _ in nil }
         #expect(picture.findings == own.findings && table.omission == "no agent answers for node 2")
         #expect(
             table.json(of: [2, 3], at: .seconds(30)).map(\.text) == [
-                #"{"node":2,"host":null,"known":false,"age":30,"reason":"it is silent"}"#,
-                #"{"node":3,"host":null,"known":false,"age":null,"reason":"it has no agent"}"#,
+                #"{"node":2,"host":null,"known":false,"age":30,"reason":"its agent was stopped"}"#,
+                #"{"node":3,"host":null,"known":false,"age":null,"reason":"its agent has not answered yet"}"#,
             ])
     }
 
     @Test(arguments: [3, 30]) func `a comparison from before a suspension proves nothing`(pause: Int) {
-        var (table, report) = (HostTable(absence: ""), HostReport())
+        var (table, report) = (HostTable(absence: .noKey), HostReport())
         (report.listing, report.contacts) = (ClusterListing(), 0)
         table.note(report, of: peer(2), at: .zero)
         table.compare(.contact, with: 2) { $0.note([], at: .zero) }
@@ -86,7 +86,7 @@ import Testing
     }
 
     @Test func `a stale copy is a blind spot before the next comparison`() {
-        var (table, report) = (HostTable(absence: ""), HostReport())
+        var (table, report) = (HostTable(absence: .noKey), HostReport())
         func spots(ownDoubt: String? = nil) -> [String] {
             table.note(report, of: peer(2), at: .zero)
             var picture = ClusterPicture(at: .now)
@@ -117,7 +117,7 @@ import Testing
     }
 
     @Test func `a tag that has just moved is no finding`() {
-        var table = HostTable(absence: "")
+        var table = HostTable(absence: .noKey)
         let (twice, down) = (finding("tag-active-twice", .init(tag: "vip")), finding("node-down", .init(node: 3)))
         #expect(table.settle([twice, down], at: .seconds(0)) == [down])
         #expect(table.settle([], at: .seconds(4)) == [])
@@ -143,7 +143,7 @@ import Testing
         var listing = ClusterListing()
         for (id, port) in [(Int32(2), 5566), (9, 5555)] {
             listing.peers[id] = .init(
-                url: BINEndpoint(.bins, host: "sip\(id)", port: port), link: "Up", isEnabled: true, isReachable: true)
+                url: BINEndpoint(.bins, host: "sip\(id)", port: port), link: .up, isEnabled: true, isReachable: true)
         }
         listing.isDynamic = isDynamic
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))

@@ -88,7 +88,7 @@ import Testing
 
     @Test(arguments: [1, 2, 3] as [Int32]) func `each agent names the node with the other route`(own: Int32) throws {
         func contacts(on node: Int32) -> [Contact] { [phone(port: node == 3 ? 1 : 2)] }
-        var table = HostTable(absence: "")
+        var table = HostTable(absence: .noKey)
         for id in Int32(1)...3 where id != own {
             let found = try compare(contacts(on: own), contacts(on: id))
             table.note(HostReport(), of: .init(node: id, url: BINEndpoint(host: "sip", port: 1)), at: .zero)

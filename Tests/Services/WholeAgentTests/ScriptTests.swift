@@ -26,7 +26,7 @@ import Testing
     private static let folder = Repository.path("Tests/Services/WholeAgentTests/Scripts")
     private static let scripts = ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).sorted()
 
-    @Test func `the scripts are found`() { #expect(Self.scripts.count >= 5) }
+    @Test func `the scripts are found`() { #expect(Self.scripts.count >= 10) }
 
     @Test(arguments: scripts) func `agents do what the script expects`(script: String) async throws {
         let lines = try String(contentsOfFile: "\(Self.folder)/\(script)", encoding: .utf8).split(separator: "\n")

@@ -58,7 +58,8 @@ extension FuzzProperty {
         .messages, .roundTrip, .differential, .interpreter, .replication, .replica, .follower, .localChanges, .inflate,
         .envelope,
         .sync, .dialogText, .keyValues, .captureFile, .reassembly, .cluster, .gossip, .failover, .relay, .address,
-        .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .serverScript, .pastedText, .text,
+        .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .syncScheduler, .serverScript,
+        .pastedText, .text,
         .json, .jsonInput, .keyTables, .duties, .sipSyntax, .frames, .streams, .schema, .customMessage, .filter,
         .httpRequest, .httpBody, .cInterface, .doctor,
     ]

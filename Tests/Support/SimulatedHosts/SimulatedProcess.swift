@@ -119,6 +119,10 @@ extension SimulatedProcess: LocalMachine {
         return SocketTable(sockets: listening + host.sockets.map(\.listing))
     }
 
+    package func idleTime(of socket: SocketTable.Socket) -> Duration? {
+        host.sockets.first { $0.local == socket.local && $0.remote == socket.remote }?.idleTime
+    }
+
     package func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
         guard host.allowsCapture else { throw .liveCapture(interface: "any", reason: "no permission") }
         if let receive = receiver?() { await host.tap.read(filter, receive) }

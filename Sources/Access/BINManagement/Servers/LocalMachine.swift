@@ -16,6 +16,9 @@ package protocol LocalMachine: Sendable {
     /// Returns the TCP sockets; nil if the system does not tell. This blocks.
     func sockets(withIPv6: Bool) -> SocketTable?
 
+    /// Returns the time since a connection has sent or received bytes; nil if the system does not tell.
+    func idleTime(of socket: SocketTable.Socket) -> Duration?
+
     /// Passes on the frames that match a filter, until the task is cancelled or frames are lost.
     /// - Parameter receiver: nil to find out only whether capturing is possible.
     func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError)
@@ -48,6 +51,8 @@ private struct ThisMachine: LocalMachine {
     var addresses: [IPAddress] { ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) } }
 
     func sockets(withIPv6: Bool) -> SocketTable? { SocketTable.read(withIPv6: withIPv6) }
+
+    func idleTime(of socket: SocketTable.Socket) -> Duration? { SocketDiagnosis.idleTime(of: socket) }
 
     func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
         try await BlockingWork.run { (work) throws(CaptureError) in

@@ -165,15 +165,23 @@ package struct LocalTraffic: Sendable {
         let own = listening.compactMap { IPAddress($0.host) }.filter(bound.contains)
         let all = table.sockets.filter { own.isEmpty || own.contains($0.local.address) }
         let sockets = all.filter(\.isEstablished)
+        var connections: [Int32: [(port: UInt16, socket: SocketTable.Socket)]] = [:]
         for socket in sockets {
             if let peer = peers.first(where: { $0.endpoint == socket.remote }) {
+                connections[peer.id, default: []].append((socket.local.port, socket))
                 found[peer.id, default: PeerSockets()].ports.insert(socket.local.port)
                 found[peer.id]?.blockedBytes += socket.blockedBytes
             } else if ports.contains(Int(socket.local.port)) {
                 for peer in peers where peer.endpoint.address == socket.remote.address {
+                    connections[peer.id, default: []].append((socket.remote.port, socket))
                     found[peer.id, default: PeerSockets()].ports.insert(socket.remote.port)
                 }
             }
+        }
+        // A link needs one connection in each direction.
+        for (id, all) in connections where all.count > 2 {
+            let used = all.filter { Current.machine.idleTime(of: $0.socket) ?? .zero < PeerSockets.spareTime }
+            found[id]?.sparePorts = Set(all.map(\.port)).subtracting(used.map(\.port))
         }
         // A server sends only on connections that it has opened (TR-1). An accepted one can outlast a cut unnoticed.
         let remotes = Set(sockets.map(\.remote))
@@ -188,7 +196,7 @@ package struct LocalTraffic: Sendable {
     }
 
     /// Throws the reason why the traffic cannot be read, if there is one.
-    package func check() async throws(ServerFailure) { try await capture(in: nil, to: nil) }
+    package func check() async throws(TrafficObstacle) { try await capture(in: nil, to: nil) }
 
     /// Passes the packets of the server's clusters to `receive`, until the task is cancelled.
     /// - Parameters:
@@ -201,7 +209,7 @@ package struct LocalTraffic: Sendable {
         cluster: Int32?, gap: @escaping @Sendable () -> Void, broke: @escaping @Sendable (Int32, Fault) -> Void,
         other: @escaping @Sendable (Event, PacketOrigin) -> Void,
         receive: @escaping @Sendable (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
-    ) async throws(ServerFailure) {
+    ) async throws(TrafficObstacle) {
         let clusters = Set(cluster.map { [$0] } ?? Array(server.clusters.keys))
         while true {
             try await capture(in: cluster) {
@@ -223,13 +231,13 @@ package struct LocalTraffic: Sendable {
         }
     }
 
-    private func capture(in cluster: Int32?, to receiver: LocalMachine.FrameReceiver?) async throws(ServerFailure) {
-        guard !isEncrypted(in: cluster) else { throw ServerFailure(Self.encrypted) }
-        guard !ports.isEmpty else { throw ServerFailure("the server lists no other node") }
+    private func capture(in cluster: Int32?, to receiver: LocalMachine.FrameReceiver?) async throws(TrafficObstacle) {
+        guard !isEncrypted(in: cluster) else { throw .encrypted }
+        guard !ports.isEmpty else { throw .noPeers }
         do {
             try await Current.machine.capture(CaptureFilter(ports: ports, excluded: agent), to: receiver)
         } catch {
-            throw ServerFailure("\(error)".contains("permi") ? "capturing needs root, or CAP_NET_RAW" : "\(error)")
+            throw "\(error)".contains("permi") ? .notPermitted : .failed(error)
         }
     }
 
@@ -241,9 +249,10 @@ package struct LocalTraffic: Sendable {
         let broke: (Int32, Fault) -> Void
         let other: (Event, PacketOrigin) -> Void
         let body: (RawSpan, PacketHeader, PacketOrigin, Int32?) -> Void
+        var uses = ConnectionUses()
 
-        func ended(from origin: PacketOrigin) {
-            note(.ended, origin)
+        mutating func ended(from origin: PacketOrigin) {
+            if uses.end(origin) { note(.ended, origin) }
             other(.ended, origin)
         }
 
@@ -273,7 +282,8 @@ package struct LocalTraffic: Sendable {
             }
         }
 
-        func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+        mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+            uses.note(origin)
             guard let packet = try? OpenedPacket(bytes, header), let cluster = packet.cluster else { return }
             if clusters.contains(cluster) { return body(bytes, header, origin, addressee(origin)) }
             // Type 0 of the cluster's own packets is PING.
@@ -282,8 +292,4 @@ package struct LocalTraffic: Sendable {
             }
         }
     }
-
-    /// The reason why a group has no local traffic.
-    package static let elsewhere = "none of the servers runs on this machine"
-    package static let encrypted = "bins: encrypts it"
 }

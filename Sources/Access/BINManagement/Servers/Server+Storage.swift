@@ -29,6 +29,9 @@ extension Server {
         return nil
     }
 
+    /// Whether ``obstacleToListingContacts(within:)`` has found that the server keeps its contacts in memory.
+    package var hasShownContacts: Bool { client.traits.value.hasShownContacts }
+
     private func storageSigns(within timeout: Duration) async throws(ManagementError) -> StorageSigns {
         StorageSigns(try await client.resultIfAny(of: .storageStatistics, within: timeout))
     }

@@ -12,6 +12,11 @@ package struct LedgerRequest: Hashable, Sendable {
     package var nextCount: Int64 = 0
     /// The nodes whose logs the reader follows, so that it needs no copies of their entries (HE-32).
     package var heard: Set<Int32> = []
+    /// The milliseconds for which the answer may wait for news.
+    package var wait: Int32 = 0
+
+    /// Readers take a log for cut off after one and a half seconds without a page.
+    package static let longestWait: Int32 = 1000
 
     package init(reader: Int32) { self.reader = reader }
 }
@@ -53,6 +58,8 @@ package struct LedgerPage: Hashable, Sendable {
     /// Nil for an agent of an earlier version.
     package var testimony: Testimony?
     package var entries: [UInt8] = []
+    /// The milliseconds between the arrival of the request and this answer.
+    package var waited: Int32 = 0
 
     /// The values of times and positions.
     package static let numbers = LedgerEntry.numbers
@@ -60,6 +67,29 @@ package struct LedgerPage: Hashable, Sendable {
     package static let countLimit = CountLog.pageLimit
 
     package init(release: Release) { self.release = release }
+
+    /// Returns whether the page tells a reader more than that time has passed since an earlier page.
+    package func hasNews(since earlier: LedgerPage) -> Bool {
+        guard entries.isEmpty, announcements.isEmpty, counts.isEmpty, !hasMore else { return true }
+        return timeless != earlier.timeless
+    }
+
+    /// The page without its packets, and without the values that change by themselves.
+    package var timeless: LedgerPage {
+        var page = self
+        page.entries = []
+        page.announcements = []
+        page.counts = []
+        page.now = 0
+        page.listenedFor = 0
+        page.nextCount = 0
+        page.waited = 0
+        page.testimony?.serverAge = 0
+        for (tag, tenure) in testimony?.tenures ?? [:] where tenure.upperBound == now && now > 0 {
+            page.testimony?.tenures[tag] = 0...0
+        }
+        return page
+    }
 }
 
 /// The way on which a server exchanges packets with another one.

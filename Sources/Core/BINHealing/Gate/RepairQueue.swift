@@ -34,6 +34,9 @@ struct RepairQueue: Sendable {
     /// Whether writing all would take long enough to outdate a snapshot.
     var hasBulk: Bool { !bulk.isEmpty || count > 5 * Repair.batch }
 
+    /// Whether the gate must judge a held record again.
+    var hasTransientHold: Bool { held.values.contains(where: \.restraint.isTransient) }
+
     /// Returns whether no record of a kind still waits to be restored.
     func hasRestored(_ kind: RecordVersion.Kind) -> Bool {
         !hasBulk

@@ -11,6 +11,9 @@ struct RepairTriggers: Sendable {
     /// Whether the server may have ended a sync since the latest tick.
     private var hasSynced = false
 
+    /// Whether a tick has something to do soon.
+    var hasTimers: Bool { !repeatTimes.isEmpty || !unrestored.isEmpty }
+
     /// Merges a change into the ledger, and queues the records that it puts in doubt.
     /// - Parameter carries: whether the server probably gets the change in no other way.
     static func merge(
@@ -23,14 +26,16 @@ struct RepairTriggers: Sendable {
         let changed = ledger.merge(entry, into: known)
         guard !changed.isEmpty else { return }
         for id in changed where agenda.queue.release(id)?.isShown == true {
-            agenda.snapshots.requestSettled([kind], after: evidence.now)
+            agenda.snapshots.requestSettled([kind], for: .conflict, after: evidence.now)
         }
         if evidence.isOrder(entry), entry.origin != evidence.node {
             agenda.queue.add(changed[0], .init(kind, .ordered, removesFirst: true), at: uptime)
-            return agenda.snapshots.requestSettled([kind], after: evidence.now)
+            return agenda.snapshots.requestSettled([kind], for: .operator, after: evidence.now)
         }
         // Only a snapshot shows whether an operator has changed a gateway.
-        guard kind != .gateway else { return agenda.snapshots.requestSettled([kind], after: evidence.now) }
+        guard kind != .gateway else {
+            return agenda.snapshots.requestSettled([kind], for: .takeover, after: evidence.now)
+        }
         // Servers with a higher CSeq ignore this removal.
         let isIgnored =
             kind == .contact && entry.state == .removed && known?.state == .live
@@ -46,7 +51,9 @@ struct RepairTriggers: Sendable {
             agenda.queue.add(ledger.ids.id(of: other.key), .init(kind, .conflict), at: uptime)
         }
         // A server cannot create a dialog again while the ended one lingers.
-        if kind == .dialog, entry.state != .live { agenda.snapshots.requestSettled([kind], after: evidence.now) }
+        if kind == .dialog, entry.state != .live {
+            agenda.snapshots.requestSettled([kind], for: .conflict, after: evidence.now)
+        }
     }
 
     /// Takes an entry from the log of a peer.
@@ -76,8 +83,8 @@ struct RepairTriggers: Sendable {
         }
         guard isLate else { return }
         // The agents were apart, so the servers probably were.
-        agenda.snapshots.request([kind], at: evidence.now)
-        agenda.snapshots.requestSettled([kind], after: entry.latestTime)
+        agenda.snapshots.request([kind], for: .lateChanges, at: evidence.now)
+        agenda.snapshots.requestSettled([kind], for: .lateChanges, after: entry.latestTime)
     }
 
     /// Returns whether the snapshot that would show the lack of a late change is impossible, or takes many seconds.

@@ -76,7 +76,7 @@ struct RepairWriter: Sendable {
             entry.isMissing = entry.isMissing && entry.state == .live
             if item.isShown { entry.attempts = min(entry.attempts + 1, WriteGate.attemptLimit) }
         }
-        if item.isShown { agenda.snapshots.request([item.kind], at: evidence.now) }
+        if item.isShown { agenda.snapshots.request([item.kind], for: .repair, at: evidence.now) }
     }
 
     /// Returns whether the servers have replicated a doubtful removal, and a simultaneous repair has brought the record back.

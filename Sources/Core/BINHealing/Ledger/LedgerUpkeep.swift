@@ -11,6 +11,8 @@ struct LedgerUpkeep: Sendable {
 
     init(at uptime: Uptime) { sweptAt = uptime }
 
+    var isSweeping: Bool { sweepsFrom != 0 }
+
     /// Forgets old removals and expired records. Returns false if the whole ledger must be forgotten.
     mutating func sweep(_ ledger: inout Ledger, _ evidence: Evidence) -> Bool {
         let clock = evidence.clock

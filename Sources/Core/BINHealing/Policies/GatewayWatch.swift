@@ -52,7 +52,7 @@ struct GatewayWatch: Sendable {
         let uptime = evidence.clock.uptime
         if checks.first.map({ $0 <= uptime }) == true {
             checks.removeFirst()
-            snapshots.request([.gateway], at: evidence.now)
+            snapshots.request([.gateway], for: .takeover, at: evidence.now)
         }
         let isInReach = evidence.peers.all.values.contains(where: evidence.isCurrent)
         if !isInReach, inReachSince != nil {
@@ -96,7 +96,7 @@ struct GatewayWatch: Sendable {
             let entry = ledger[id]
             if let entry, case let changedAt = max(entry.latestTime, entry.writtenAt ?? 0), changedAt >= horizon {
                 seen[id] = former
-                snapshots.requestSettled([.gateway], after: changedAt)
+                snapshots.requestSettled([.gateway], for: .takeover, after: changedAt)
                 continue
             }
             let isLogged = entry?.version.gatewayState == state
@@ -110,7 +110,7 @@ struct GatewayWatch: Sendable {
                 let probesNow = evidence.clock.uptime - evidence.tags.tookTagAt < Periods.retention
                 guard probesNow, entry.origin != evidence.node, state != .off else { continue }
                 ledger.put(LedgerEntry(gateway, origin: evidence.node, time: max(evidence.now, entry.time + 1)))
-                snapshots.requestSettled([.gateway], after: evidence.now)
+                snapshots.requestSettled([.gateway], for: .takeover, after: evidence.now)
             } else if isLogged {
                 ledger.mark(id) { $0.noteSeen() }
             } else if entry.state != .live || !isDrained && hasMissed(entry, state, former, evidence)
@@ -119,7 +119,7 @@ struct GatewayWatch: Sendable {
                 differences.append((id, .init(.gateway, .outdated)))
             } else if entry.isMissing, former?.state == state, !isDrained, evidence.isFresh(entry) {
                 // The broken link may not show yet.
-                snapshots.requestSettled([.gateway], after: evidence.now)
+                snapshots.requestSettled([.gateway], for: .takeover, after: evidence.now)
             } else {
                 ledger.abandon(entry)
                 differences.append((id, .init(.gateway, .outdated)))

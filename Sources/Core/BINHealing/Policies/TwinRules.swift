@@ -43,7 +43,9 @@ enum TwinRules {
         _ agenda: inout Agenda
     ) {
         let open = ledger.unsettled { $0.isOnTrial && $0.version.kind == .contact }.compactMap { ledger[$0] }
-        if open.contains(where: { $0.latestTime >= start }) { agenda.snapshots.request([.contact], at: evidence.now) }
+        if open.contains(where: { $0.latestTime >= start }) {
+            agenda.snapshots.request([.contact], for: .conflict, at: evidence.now)
+        }
         let due = open.filter { $0.latestTime < start }
         for entry in due where records.has(entry.key) && isUndisturbed(since: entry.time, evidence) {
             let isKept = liveTwins(of: entry, ledger, evidence).contains { twin in

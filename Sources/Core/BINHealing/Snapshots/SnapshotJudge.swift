@@ -16,7 +16,9 @@ struct SnapshotJudge {
         else { return }
         var entry = LedgerEntry(record, origin: evidence.node, time: max(horizon - Periods.transit, 0))
         if !evidence.tags.shared.contains(tag) {
-            if known == nil, !record.hasExpired(at: unixSeconds) { snapshots.request([.dialog], at: evidence.now) }
+            if known == nil, !record.hasExpired(at: unixSeconds) {
+                snapshots.request([.dialog], for: .takeover, at: evidence.now)
+            }
             let age = (unixSeconds - call.start) * 1000
             // The log of its owner has had time to show the call. The entry of an old one may have been ignored (HE-18).
             guard known?.state == .live, age < Periods.retention / 2, evidence.hearsAllPeers,
@@ -41,7 +43,7 @@ struct SnapshotJudge {
         var known = ledger[id]
         if let known, known.latestTime >= horizon, !known.isFound {
             // No later change ends this fault.
-            if isDoubled { snapshots.requestSettled([record.kind], after: known.latestTime) }
+            if isDoubled { snapshots.requestSettled([record.kind], for: .conflict, after: known.latestTime) }
             return nil
         }
         if let known, known.version.isOtherPassage(than: record) {

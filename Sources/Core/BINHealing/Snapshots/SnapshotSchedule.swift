@@ -1,4 +1,4 @@
-/// Decides when an agent takes a snapshot of its server, and of which kinds.
+/// The snapshots that a healer needs of its server.
 ///
 /// A snapshot judges only the changes before its *horizon*, a second before its start. Later ones may have been on their way.
 struct SnapshotSchedule: Sendable {
@@ -6,6 +6,8 @@ struct SnapshotSchedule: Sendable {
 
     /// For each kind, the earliest and the latest horizon that was asked for.
     private var due: [Kind: ClosedRange<ClusterTime>] = [:]
+    /// For each kind, the most pressing reason of its requests, and the reason for the latest horizon.
+    private var reasons: [Kind: (pressing: SyncReason, latest: SyncReason)] = [:]
     private var pausedUntil = Uptime.distantPast
     /// The number of snapshots in a row that have failed.
     private var failures = 0
@@ -18,15 +20,28 @@ struct SnapshotSchedule: Sendable {
     }
 
     /// Asks for a snapshot that begins from now on.
-    mutating func request(_ kinds: [Kind] = Kind.allCases, at now: ClusterTime) {
-        requestSettled(kinds, after: now - LedgerEntry.tolerance)
+    mutating func request(_ kinds: [Kind] = Kind.allCases, for reason: SyncReason, at now: ClusterTime) {
+        requestSettled(kinds, for: reason, after: now - LedgerEntry.tolerance)
     }
 
     /// Asks for a snapshot that can judge the changes up to a time.
-    mutating func requestSettled(_ kinds: [Kind] = Kind.allCases, after time: ClusterTime) {
+    mutating func requestSettled(_ kinds: [Kind] = Kind.allCases, for reason: SyncReason, after time: ClusterTime) {
         for kind in kinds {
             let known = due[kind] ?? time...time
             due[kind] = min(known.lowerBound, time)...max(known.upperBound, time)
+            let former = reasons[kind] ?? (reason, reason)
+            reasons[kind] = (max(former.pressing, reason), time > known.upperBound ? reason : former.latest)
+        }
+    }
+
+    /// Returns the open requests for the agent's scheduler.
+    /// - Parameter readable: the kinds of which the healer can take a snapshot at present.
+    func requests(among kinds: [Kind], readable: [Kind], at now: ClusterTime) -> [SyncScheduler.Request] {
+        kinds.compactMap { kind in
+            guard let horizons = due[kind], let reason = reasons[kind]?.pressing else { return nil }
+            let isReady = readable.contains(kind) && horizons.lowerBound < now - LedgerEntry.tolerance
+            return SyncScheduler.Request(
+                kind, reason, settlesIn: horizons.upperBound + LedgerEntry.tolerance - now, isReady: isReady)
         }
     }
 
@@ -46,6 +61,7 @@ struct SnapshotSchedule: Sendable {
         guard let horizon else { return }
         for kind in kinds {
             due[kind] = due[kind].flatMap { $0.upperBound < horizon ? nil : $0.upperBound...$0.upperBound }
+            reasons[kind] = due[kind] == nil ? nil : reasons[kind].map { ($0.latest, $0.latest) }
         }
     }
 }

@@ -6,6 +6,8 @@ struct ContactSearch {
     enum Mode {
         case uri
         case uriAndCallID
+        /// By URI and Call-ID, and otherwise by the URI alone.
+        case closest
         case parameters([Text])
     }
 
@@ -26,12 +28,13 @@ enum SearchResult {
 extension ContactStore {
     /// Returns how to find the contact of a packet; nil if the match mode is unknown.
     /// - Parameter match: the match block of the packet; nil if the packet version has none.
-    func searchMode(_ match: ContactMatch?, in source: RawSpan) -> ContactSearch.Mode? {
+    /// - Parameter isInsert: whether the sender had no such contact.
+    func searchMode(_ match: ContactMatch?, in source: RawSpan, isInsert: Bool = false) -> ContactSearch.Mode? {
         guard let match else {
-            return rules.matchesOldPacketsByCallID ? .uriAndCallID : ownMode
+            return rules.matchesOldPacketsByCallID ? .uriAndCallID : ownMode(isInsert: isInsert)
         }
         switch match.mode {
-        case -1: return ownMode
+        case -1: return ownMode(isInsert: isInsert)
         case 0: return .uri
         case 1: return .uriAndCallID
         case 2: return (try? match.parameters.texts(in: source)).map { .parameters($0) }
@@ -39,12 +42,21 @@ extension ContactStore {
         }
     }
 
-    private var ownMode: ContactSearch.Mode { rules.matchingMode == .uri ? .uri : .uriAndCallID }
+    private func ownMode(isInsert: Bool) -> ContactSearch.Mode {
+        if infersMatching { return isInsert ? .uriAndCallID : .closest }
+        return rules.matchingMode == .uri ? .uri : .uriAndCallID
+    }
 
     /// Searches an AoR for the contact of a packet. A new contact is inserted after `last`, or first if `last` is 0.
     func find(
         _ search: ContactSearch, in aor: UInt32, uri: RawSpan, callID: RawSpan, packet: RawSpan
     ) -> (result: SearchResult, last: UInt32) {
+        if case .closest = search.mode {
+            let exact = find(
+                ContactSearch(mode: .uriAndCallID, cseq: search.cseq), in: aor, uri: uri, callID: callID, packet: packet
+            )
+            guard case .notFound = exact.result else { return exact }
+        }
         var place = firstContact(of: aor)
         var last: UInt32 = 0
         var found: SearchResult = .notFound
@@ -65,7 +77,7 @@ extension ContactStore {
         _ contact: borrowing ContactView, _ mode: ContactSearch.Mode, uri: RawSpan, callID: RawSpan, packet: RawSpan
     ) -> Bool {
         switch mode {
-        case .uri: isSame(contact.uri, uri)
+        case .uri, .closest: isSame(contact.uri, uri)
         case .uriAndCallID: contact.callID.isEqual(callID) && isSame(contact.uri, uri)
         case .parameters(let names): SIPURI(contact.uri).agrees(with: SIPURI(uri), on: names, in: packet)
         }

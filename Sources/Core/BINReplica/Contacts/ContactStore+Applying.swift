@@ -71,7 +71,9 @@ extension ContactStore {
         if rules.isStrict { return try merge(record, aor, number, hash, message, &changes) }
         if wasRemoved(record, message), ignoresOvertaken(record.aor, message, &changes) { return }
         doubtTwins(record.aor, record.contact, (record.lastModified, record.expires), message, &changes)
-        guard let mode = searchMode(message.layout.hasMatch ? record.match : nil, in: message.packet) else {
+        guard
+            let mode = searchMode(message.layout.hasMatch ? record.match : nil, in: message.packet, isInsert: !isUpdate)
+        else {
             return changes.ignore(.contact(nil, of: aor.map { handle(aor: $0) }), .unknownMatchMode)
         }
         guard let aor else {

@@ -5,7 +5,7 @@ import BINWire
 ///
 /// A copy is a cheap snapshot that another task can read: copies share memory until one of them changes it.
 public struct ContactStore: Sendable {
-    public let rules: ContactRules
+    public internal(set) var rules: ContactRules
     var isSender = false
     public let limits: ContactLimits
 
@@ -19,6 +19,8 @@ public struct ContactStore: Sendable {
     let hasContactIndexes: Bool
     /// See ``ReplicaConfiguration/restoresContacts``.
     var restoresContacts = false
+    /// See ``ReplicaConfiguration/infersMatching``.
+    var infersMatching = false
     /// Nil without ``ReplicaConfiguration/keepsHashes``.
     var keptHashes: RecordHashes?
     var keptPositions: RecordHashes?

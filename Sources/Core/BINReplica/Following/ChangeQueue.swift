@@ -31,6 +31,9 @@ package struct ChangeQueue: Sendable {
 
     private var isBehind: Bool { if case .some = snapshot { true } else { false } }
 
+    /// Whether ``take(towards:gap:_:)`` has a batch.
+    var hasBatch: Bool { isBehind || !changes.isEmpty || !earlier.isEmpty }
+
     /// Queues the latest changes of a replica.
     /// - Parameter limit: the number of bytes above which the queue is full.
     mutating func append(

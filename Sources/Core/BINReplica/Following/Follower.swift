@@ -72,6 +72,14 @@ package struct Follower: Sendable {
         releases.common = release
     }
 
+    /// Takes the rules of the copied server. Those of its release apply from the next read on.
+    /// - Parameter matching: nil if it is unknown.
+    package mutating func adoptRules(of release: Release?, matching: ContactRules.MatchingMode?) {
+        replica.configuration.release = release.flatMap { $0.isKnown ? $0 : nil } ?? .newest
+        replica.setMatchingMode(matching)
+        recoveries[.contact]?.fresh?.setMatchingMode(matching)
+    }
+
     // MARK: Currency
 
     /// Begins to keep the records of some kinds.
@@ -188,6 +196,7 @@ package struct Follower: Sendable {
         let packet = Recovery.Packet(
             bytes: bytes.array, header: header, sender: node, release: release, arrival: uptime)
         if recoveries[kind]?.hold(packet) == false {
+            recoveries[kind]?.isProvisional = false
             note(ClusterGap("too much changed while the state was read"), in: [kind])
         }
     }
@@ -215,6 +224,12 @@ package struct Follower: Sendable {
         followed.filter { recoveries[$0]?.isDue(at: uptime) == true && uptime >= rests[$0] ?? .zero }
     }
 
+    /// Returns whether a read that begins now would make the copy of a kind current, or check it.
+    package func canRead(_ kind: Kind) -> Bool { recoveries[kind]?.isDue(at: uptime) == true }
+
+    /// Whether changes of contacts may have overtaken each other, and it is time to check that.
+    package var hasDoubtedRecords: Bool { doubted.needsCheck(at: uptime) }
+
     /// Lets the state of a followed kind be read again. The copy stays current meanwhile.
     package mutating func check(_ kind: Kind) {
         if followed.contains(kind), recoveries[kind] == nil { recoveries[kind] = Recovery(nil) }
@@ -222,7 +237,9 @@ package struct Follower: Sendable {
 
     package func isReading(_ kind: Kind) -> Bool { recoveries[kind]?.readingSince != nil }
 
-    package mutating func beginReading(_ kind: Kind) {
+    /// - Parameter isProvisional: whether to take the records although the gap lasts. The copy then stays stale.
+    package mutating func beginReading(_ kind: Kind, isProvisional: Bool = false) {
+        recoveries[kind]?.isProvisional = isProvisional
         recoveries[kind]?.readingSince = uptime
         if kind.subject != nil { recoveries[kind]?.dropSettled(at: uptime) }
         if kind == .dialog { bucketOrder = BucketOrder() }
@@ -253,12 +270,7 @@ package struct Follower: Sendable {
     package mutating func read(listed record: ClusterRecord, from node: Int32, release: Release?) -> Bool {
         hasLists = true
         if case .dialog(let dialog) = record { bucketOrder.append(dialog) }
-        return read(whole: replica.completing(record, of: release), from: node)
-    }
-
-    /// Adds a record that has all its fields to the running read.
-    /// - Returns: false if the record is lost.
-    package mutating func read(whole record: ClusterRecord, from node: Int32) -> Bool {
+        let record = replica.completing(record, of: release)
         guard var fresh = recoveries[record.kind]?.fresh.take() else { return true }
         changes.removeAll()
         fresh.insert(listed: record, from: node, keepsBucket: false, into: &changes)
@@ -270,6 +282,7 @@ package struct Follower: Sendable {
         aorForms?.learn(from: changes, in: fresh.contacts)
         guard let loss = changes.loss else { return true }
         recoveries[kind]?.failures += 1
+        recoveries[kind]?.isProvisional = false
         note(ClusterGap("\(kind)s of node \(node) are lost: \(loss)", node: node), in: [kind])
         return false
     }
@@ -277,6 +290,8 @@ package struct Follower: Sendable {
     /// Ends a read. The copy is current unless the read failed, or a gap came after its beginning.
     package mutating func endReading(_ kind: Kind, failure: ClusterGap? = nil) {
         guard let start = recoveries[kind]?.readingSince.take() else { return }
+        let isProvisional = recoveries[kind]?.isProvisional == true
+        recoveries[kind]?.isProvisional = false
         if let failure {
             recoveries[kind]?.failures += 1
             note(failure, in: [kind])
@@ -296,6 +311,7 @@ package struct Follower: Sendable {
         fresh.advance(to: replica.time, into: &changes)
         lapsed?.note(changes, in: fresh.contacts, at: uptime)
         adopt(kind, of: fresh)
+        guard !isProvisional else { return }
         if kind == .dialog { dialogBuckets = bucketOrder.size ?? dialogBuckets }
         if kind == .contact { doubted.noteRead(from: start, to: uptime, isCheck: recoveries[kind]?.gap == nil) }
         recoveries[kind] = nil
@@ -346,13 +362,21 @@ package struct Follower: Sendable {
         changes.keepsAllFormers = queues.values.contains(where: \.isDetailed)
     }
 
+    package func hasReaders(of kind: Kind) -> Bool { queues.values.contains { $0.kinds.contains(kind) } }
+
+    /// Returns whether ``take(for:)`` has changes for a reader.
+    package func hasChanges(for reader: Int) -> Bool { queues[reader]?.hasBatch == true && !isQuiet(reader) }
+
+    /// Returns whether a new reader still waits in silence for its first state.
+    private func isQuiet(_ reader: Int) -> Bool {
+        guard let end = queues[reader]?.quietUntil, let kinds = queues[reader]?.kinds else { return false }
+        return gap(in: kinds) != nil && (uptime < end || kinds.contains(where: isReading))
+    }
+
     /// Returns the next changes of a reader; nil if there are none yet.
     package mutating func take(for reader: Int) -> ChangeQueue.Batch? {
-        guard let kinds = queues[reader]?.kinds else { return nil }
+        guard let kinds = queues[reader]?.kinds, !isQuiet(reader) else { return nil }
         let gap = gap(in: kinds)
-        if gap != nil, let end = queues[reader]?.quietUntil, uptime < end || kinds.contains(where: isReading) {
-            return nil
-        }
         return queues[reader]?.take(towards: replica, gap: gap, clock)
     }
 

@@ -23,6 +23,8 @@ struct Recovery: Sendable {
     /// The start of the running read. It runs to its end, because a late answer could be mistaken for the next one.
     var readingSince: Duration?
     var failures = 0
+    /// Whether the running read replaces the records in any case, and leaves the copy stale.
+    var isProvisional = false
     /// The first tick after the latest gap.
     private var calmSince: Duration?
     /// The changes since the latest gap, which the donor's answer may lack.
@@ -33,7 +35,12 @@ struct Recovery: Sendable {
 
     /// Begins again. Earlier changes are dropped, because the gap may have had those that undo them.
     mutating func restart(after gap: ClusterGap) {
-        (self.gap, fresh, calmSince, held, heldBytes) = (gap, nil, nil, [], 0)
+        self.gap = gap
+        calmSince = nil
+        guard !isProvisional else { return }
+        fresh = nil
+        held = []
+        heldBytes = 0
     }
 
     /// Returns false if too much is held.

@@ -16,7 +16,7 @@ extension Replica {
     }
 
     /// Replaces all records of a kind.
-    mutating func adopt(_ kind: ClusterRecord.Kind, of other: Replica) {
+    package mutating func adopt(_ kind: ClusterRecord.Kind, of other: Replica) {
         switch kind {
         case .contact: contacts = other.contacts
         case .dialog: dialogs = other.dialogs

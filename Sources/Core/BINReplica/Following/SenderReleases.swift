@@ -62,7 +62,9 @@ package struct SenderReleases: Sendable {
             return senders.values[index].release
         }
         var sender = senders.removeValue(forKey: node) ?? Sender()
-        if let release = sender.detector.release(ofSenderOf: bytes, header) {
+        // The detector names only published releases. Packets that fit none of them come from the development branch.
+        let published = sender.detector.release(ofSenderOf: bytes, header)
+        if let release = published ?? sender.detector.releases.releases.first.flatMap({ $0 > .newest ? $0 : nil }) {
             if release != sender.release { (sender.forms, sender.packets) = ([], 0) }
             sender.packets += 1
             (sender.release, sender.possible) = (release, sender.detector.releases)

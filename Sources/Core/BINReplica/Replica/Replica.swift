@@ -18,6 +18,9 @@ public struct ReplicaConfiguration: Sendable {
     public var contactIDs: ContactRules.ContactIDs?
     /// How the node finds the contact of a packet (parameter `matching_mode`).
     public var matchingMode: ContactRules.MatchingMode = .uri
+    /// Whether ``matchingMode`` is unknown. The replica then expects that each sender has had the same contacts, so that
+    /// an insert means a new contact, and an update a stored one.
+    package var infersMatching = false
     /// The contact tables of the node; nil to accept all tables.
     public var domains: [String]?
     public var contactLimits = ContactLimits()
@@ -88,6 +91,7 @@ public struct Replica: Sendable {
             sockets: configuration.hasStrictContacts ? .all : configuration.sockets,
             hasContactIndexes: configuration.hasContactIndexes, seed: configuration.seed)
         contacts.restoresContacts = configuration.restoresContacts
+        contacts.infersMatching = configuration.infersMatching
         if configuration.keepsHashes {
             (contacts.keptHashes, contacts.keptPositions) = (RecordHashes(), RecordHashes())
         }
@@ -100,6 +104,15 @@ public struct Replica: Sendable {
         pipes = PipeStore(release: release, parameters: configuration.pipeParameters, seed: configuration.seed)
         messages = ReleaseMessages(release)
         ownLayouts = messages.layouts
+    }
+
+    /// Changes the rule by which later packets find their contact.
+    /// - Parameter mode: nil if it is unknown.
+    package mutating func setMatchingMode(_ mode: ContactRules.MatchingMode?) {
+        configuration.matchingMode = mode ?? .uri
+        configuration.infersMatching = mode == nil
+        contacts.rules.matchingMode = configuration.matchingMode
+        contacts.infersMatching = configuration.infersMatching
     }
 
     /// Applies a packet with contacts, dialogs or counters; ignores others. Unpack envelopes first (`EnvelopeOpener`).

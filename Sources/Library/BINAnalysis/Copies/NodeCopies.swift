@@ -33,6 +33,8 @@ package struct NodeCopies: CollectingSink, Sendable {
         set { nodes.listsFields = newValue }
     }
     var changes: [MemberHistory.Change] = []
+    /// Whether packets change the records. Otherwise they only show the nodes and the changes.
+    var keepsRecords = true
 
     private static let nodeLimit = 64
     private static let changeLimit = 4096
@@ -52,6 +54,22 @@ package struct NodeCopies: CollectingSink, Sendable {
 
     private static func size(of replicas: some Sequence<Replica>) -> Int {
         replicas.reduce(0) { $0 + $1.contacts.reservedBytes + $1.dialogs.bytes }
+    }
+
+    /// Returns copies that begin with the records of one node.
+    func holding(_ replica: Replica, of node: Int32) -> NodeCopies {
+        var copies = self
+        copies.keepsRecords = true
+        copies.changes = []
+        func part(_ kinds: ClusterRecord.Kind...) -> Replica {
+            var part = Replica(replica.configuration)
+            for kind in kinds { part.adopt(kind, of: replica) }
+            return part
+        }
+        copies.replicas[Source(node: node, subject: .contacts)] = part(.contact)
+        copies.replicas[Source(node: node, subject: .dialogs)] = part(.dialog)
+        copies.counters = part(.profile, .pipe)
+        return copies
     }
 
     /// Applies a packet of a sync, or a change.
@@ -78,6 +96,10 @@ package struct NodeCopies: CollectingSink, Sendable {
         guard let kind = nodes.description.candidate?.kind, kind == .syncPacket || !nodes.description.hasFailure,
             case .node(_, let sender) = nodes.description.sender
         else { return }
+        guard keepsRecords else {
+            if kind.recordKind?.subject != nil { note(kind, sender, bytes, origin.time) }
+            return
+        }
         let release = nodes.interpreter.forcedRelease ?? nodes.description.releases.newest ?? .newest
         let now = ReplicaTime(origin.time)
         defer { ignored.removeAll() }

@@ -48,3 +48,7 @@ public struct DiagnosticRule: Sendable {
     /// Returns the rule with a name.
     public static func named(_ name: String) -> DiagnosticRule? { all.first { $0.name == name } }
 }
+
+extension Finding {
+    package func isOf(_ rule: DiagnosticRule) -> Bool { self.rule == rule.name }
+}

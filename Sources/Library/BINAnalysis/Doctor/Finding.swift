@@ -111,7 +111,7 @@ public struct Finding: Hashable, Sendable {
 
     /// Returns whether another cluster has the same finding about the memory or the files of a server.
     package func isOfSameServer(as other: Finding) -> Bool {
-        (isFromFile || rule == "out-of-memory")
+        (isFromFile || isOf(.outOfMemory))
             && (rule, summary, place.node) == (other.rule, other.summary, other.place.node)
     }
 

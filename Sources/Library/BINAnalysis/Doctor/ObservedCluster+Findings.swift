@@ -87,7 +87,7 @@ extension ObservedCluster {
         if rule.needsRestart { finding.addToRemedy("A restart loses the phones and calls that no other node has.") }
         finding.evidence.sort { $0.time < $1.time }
         // Agents cannot read a server that still waits for its own sync.
-        if isHealed, finding.rule != "not-synced",
+        if isHealed, !finding.isOf(.notSynced),
             finding.dropSyncs(because: "the agents heal the servers, if one runs on each host and is ready.")
         {
             finding.commands.append("opensips-bin status")

@@ -1,4 +1,5 @@
 import BINCapture
+import ManagementProtocol
 import ServerFacts
 
 // The questions about peers that the observed host does not reach.
@@ -25,11 +26,11 @@ extension ObservedCluster {
             case let peers = peers(of: node), peers.count > 1
         else { return nil }
         let isCutOff = peers.allSatisfy { peer in
-            let (connection, state) = (connections[NodePair(node, peer)], live.servers[node]?.links[peer])
-            guard connection?.refused == nil, state?.hasSuffix("refuses connections") != true, !isKnownToRun(peer)
+            let (connection, state) = (connections[NodePair(node, peer)], live.servers[node]?.link(to: peer))
+            guard connection?.refused == nil, state != .refused, !isKnownToRun(peer)
             else { return false }
             if let lost = connection?.lost { return !isAlive(peer, after: lost.first) }
-            return live.unreached[peer].map { state == "Down" || end.seconds(since: $0) > 4 } ?? false
+            return live.unreached[peer].map { state == .down || end.seconds(since: $0) > 4 } ?? false
         }
         return isCutOff ? node : nil
     }
@@ -40,7 +41,7 @@ extension ObservedCluster {
         return peers(of: own).contains { peer in
             let pair = NodePair(own, peer)
             let isExplained = connections[pair]?.failure != nil || unansweredLinks.contains { $0.pair == pair }
-            return live.servers[own]?.links[peer].map { ["Down", "Probe"].contains($0) } == true && !isExplained
+            return live.servers[own]?.link(to: peer).map { $0 == .down || $0 == .probe } == true && !isExplained
         }
     }
 

@@ -57,7 +57,7 @@ public struct ClusterPicture: Sendable {
     package var destinations: [Int: String] = [:]
 
     /// The sharing tags that are active on no node, because several nodes gave them up.
-    var idleTags: Set<String> { Set(findings.filter { $0.rule == "tag-active-nowhere" }.compactMap(\.place.tag)) }
+    var idleTags: Set<String> { Set(findings.filter { $0.isOf(.tagActiveNowhere) }.compactMap(\.place.tag)) }
 
     public init(at time: CaptureTime) { self.time = time }
 
@@ -69,7 +69,7 @@ public struct ClusterPicture: Sendable {
         verdict = cluster.verdict(beside: findings)
         destinations = cluster.balancerDestinations
         if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
-        let stopped = Set(findings.filter { $0.rule == "node-down" }.compactMap(\.place.node))
+        let stopped = Set(findings.filter { $0.isOf(.nodeDown) }.compactMap(\.place.node))
         // A member knows at once which nodes it reaches.
         let reached = snapshot.map {
             Set($0.nodes.filter { $0.nextHop != nil }.map(\.node)).union(cluster.live.servers.keys)
@@ -85,7 +85,7 @@ public struct ClusterPicture: Sendable {
                 isRunning: isSeen && !stopped.contains(node.id), capabilities: node.capabilities.mapValues(\.isSynced))
         }
         // No PING is answered if packets get lost in one direction, so the links alone do not show it.
-        let oneWay = Set(findings.filter { $0.rule == "one-way-link" }.compactMap(\.place.link))
+        let oneWay = Set(findings.filter { $0.isOf(.oneWayLink) }.compactMap(\.place.link))
         // A node counts as running for some seconds after the servers have lost their last link to it.
         let unreached = cluster.live.isPassive ? Array(cluster.live.unreached.keys) : []
         let linkable = Set(nodes.filter(\.isRunning).map(\.id)).subtracting(unreached)

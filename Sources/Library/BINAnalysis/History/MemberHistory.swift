@@ -1,6 +1,6 @@
 public import BINCapture
 public import BINMessages
-import BINReplica
+package import BINReplica
 public import BINWire
 
 /// The recent past of a live cluster, as one of its members sees it.
@@ -24,7 +24,7 @@ public struct MemberHistory: Sendable {
     private var states = SinkHistory<NodeCopies>()
     /// The pictures of the cluster, oldest first.
     private var pictures: [ClusterPicture] = []
-    /// The segment of the log for which ``keepState()`` was called last.
+    /// The segment of the log for which ``keepState(isNew:)`` was called last.
     private var lastSegment = -1
     /// Whether packets that leave the memory are kept for ``takeForgotten()``.
     public var keepsForgotten = false
@@ -34,6 +34,8 @@ public struct MemberHistory: Sendable {
     private let address: IPEndpoint
     private let begin: CaptureTime
     private let memoryLimit: Int
+    /// The node whose replica another type keeps, and a function that returns it; nil if the history applies the packets itself.
+    private var external: (node: Int32, replica: @Sendable () -> Replica)?
 
     private static let pictureLimit = 2048
     private static let forgottenLimit = 1024
@@ -59,6 +61,24 @@ public struct MemberHistory: Sendable {
 
     // MARK: Recording
 
+    /// Takes the present records from the replica of one node, so that the history has no table of its own.
+    package mutating func follow(node: Int32, replica: @escaping @Sendable () -> Replica) {
+        external = (node, replica)
+        current.keepsRecords = false
+    }
+
+    /// Notes that a sync, which the history does not get, has replaced the records of the followed replica.
+    package mutating func noteSnapshot(at time: CaptureTime) {
+        log.beginSegment(at: time)
+        lastSegment = log.lastSegment
+        if keepsStates { keepStateIfItFits(isNew: true) } else { trimLog(at: time) }
+    }
+
+    private var keepsStates: Bool { !states.states.isEmpty || recordsSince == nil }
+
+    /// The latest state with its records.
+    private var present: NodeCopies { external.map { current.holding($0.replica(), of: $0.node) } ?? current }
+
     /// Records a packet that the member received.
     /// - Parameter source: the address from which it came.
     public mutating func receive(
@@ -67,7 +87,7 @@ public struct MemberHistory: Sendable {
         let origin = PacketOrigin(
             time: time, transport: .tcp, source: IPEndpoint(source, port: 0), destination: address)
         // A state precedes the packet that begins its segment.
-        let keepsStates = !states.states.isEmpty || recordsSince == nil
+        let keepsStates = keepsStates
         if keepsStates, beginsSegment(logging: bytes, header, origin) { keepStateIfItFits() }
         current.receive(bytes, header, from: origin)
         // The syncs of the member are not traffic of the cluster.
@@ -87,29 +107,30 @@ public struct MemberHistory: Sendable {
         return exchange(&lastSegment, with: log.lastSegment) != lastSegment
     }
 
-    private mutating func keepStateIfItFits() {
-        guard areRecordsTooLarge else { return keepState() }
+    private mutating func keepStateIfItFits(isNew: Bool = false) {
+        guard areRecordsTooLarge else { return keepState(isNew: isNew) }
         (states, recordsSince) = (SinkHistory(), CaptureTime(nanosecondsSinceEpoch: .max))
     }
 
     /// Whether one state would take more than the whole memory. With a file, the states are needed to fill that.
-    private var areRecordsTooLarge: Bool { !keepsForgotten && current.lastingSize > max(memoryLimit, 16 << 20) }
+    private var areRecordsTooLarge: Bool { !keepsForgotten && present.lastingSize > max(memoryLimit, 16 << 20) }
 
     /// Limits the packets while no state is kept, and keeps states again once the records fit.
     private mutating func trimLog(at time: CaptureTime) {
         while log.bytes > memoryLimit, log.segments.count > 1 { log.removeSegments(before: log.removed + 1) }
         guard !areRecordsTooLarge else { return }
         // Applying the first packet of the segment once more changes nothing.
-        states.append(current, before: log.lastSegment)
+        states.append(present, before: log.lastSegment)
         recordsSince = time
     }
 
     /// Keeps the current state if the packets since the last one take more than half as much memory.
-    private mutating func keepState() {
-        let size = current.size
+    private mutating func keepState(isNew: Bool) {
+        let present = present
+        let size = present.size
         let packets = log.segments.count - (states.states.last.map { $0.segment - log.removed } ?? 0)
-        guard states.states.isEmpty || packets << 20 > size / 2 else { return }
-        states.append(current, before: log.lastSegment)
+        guard isNew || states.states.isEmpty || packets << 20 > size / 2 else { return }
+        states.append(present, before: log.lastSegment, isNew: isNew)
         var memory = memory
         while memory > memoryLimit, let oldest = states.states.first?.sink.size, let next = states.removeFirst() {
             let before = log.bytes
@@ -164,9 +185,9 @@ public struct MemberHistory: Sendable {
     /// Returns the contacts, dialogs and counters at a time; no nodes if their records were too large to keep.
     /// - Parameter now: the current time, if the latest state is wanted.
     public func data(at time: CaptureTime?, now: CaptureTime) -> ClusterData {
-        guard let time else { return current.data(at: now) }
+        guard let time else { return present.data(at: now) }
         guard hasRecords(at: time) else { return ClusterData([], at: time) }
-        return (states.state(at: time, in: log) ?? current).data(at: time)
+        return (states.state(at: time, in: log) ?? present).data(at: time)
     }
 
     /// Returns an empty state, to be filled with packets that have left the memory.

@@ -61,6 +61,12 @@ struct PacketLog: PacketSink, Sendable {
         append(.notice(notice), origin)
     }
 
+    /// Begins a new segment, although the last one may have room.
+    mutating func beginSegment(at time: CaptureTime) {
+        end = max(end ?? time, time)
+        segments.append(Segment(start: end ?? time))
+    }
+
     /// Begins a new segment if the last one is full.
     private mutating func makeRoom(for origin: PacketOrigin) {
         let last = segments.count - 1
@@ -128,9 +134,11 @@ struct SinkHistory<Sink: PacketSink & Sendable>: Sendable {
     private var interval = 1
 
     /// Keeps the state that a sink had before a segment of the log, unless the last one is recent enough.
-    /// - Parameter limit: the maximum number of states.
-    mutating func append(_ sink: Sink, before segment: Int, limit: Int = 64) {
-        if let last = states.last, segment - last.segment < interval { return }
+    /// - Parameters:
+    ///   - limit: the maximum number of states.
+    ///   - isNew: whether the log does not lead to this state, so that it must be kept.
+    mutating func append(_ sink: Sink, before segment: Int, limit: Int = 64, isNew: Bool = false) {
+        if !isNew, let last = states.last, segment - last.segment < interval { return }
         states.append((segment, sink))
         while states.count > max(2, limit) {
             states = stride(from: 0, to: states.count, by: 2).map { states[$0] }

@@ -114,11 +114,19 @@ extension GossipNode {
     /// - Returns: whether the packet was sent over TCP or TLS.
     private func send(_ bytes: [UInt8], to url: BINEndpoint, isStream: Bool) async -> Bool {
         if isStream || url.transport == .bins || configuration.member.url.transport == .bins {
-            connections.offer(bytes, to: url) { client in tasks.start { try? await client.run() } }
+            connections.offer(bytes, to: url, run: start)
             return true
         }
         if let datagrams, let address = await address(of: url) { try? await datagrams.send(bytes, to: address) }
         return false
+    }
+
+    nonisolated func start(_ client: any StreamClient) {
+        tasks.start { try? await client.run() }
+        tasks.start { [connectionEvents] in
+            for await _ in client.events { connectionEvents.ring() }
+            connectionEvents.ring()
+        }
     }
 
     /// Returns the UDP address of a node. Caches resolved host names for one minute, and failed look-ups for 5 seconds.

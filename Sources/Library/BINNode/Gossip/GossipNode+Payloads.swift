@@ -10,7 +10,7 @@ extension GossipNode {
     /// Sends a request, and returns a function that tells whether it or its answer is lost.
     package func send(payload: [UInt8], to node: Int32, at url: BINEndpoint) -> @Sendable () -> Bool {
         guard let packet = sealed(payload, for: node) else { return { true } }
-        return connections.offer(request: packet, to: url) { client in tasks.start { try? await client.run() } }
+        return connections.offer(request: packet, to: url, run: start)
     }
 
     package func send(payload: [UInt8], answering connection: PacketConnection) async {

@@ -5,7 +5,7 @@ import BINWire
 import ClusterProtocol
 public import Logging
 import NIOCore
-import Scheduling
+package import Scheduling
 public import ServiceLifecycle
 
 /// A running member of the gossip (Spec/extensions/gossip.md): membership, shared state and ownership of flags.
@@ -85,6 +85,9 @@ public actor GossipNode: Service, MemberNode {
 
     let configuration: Configuration
     package let clock = NodeClock()
+    package var timer = NodeTimer()
+    /// Learn of each event of an outgoing connection, such as its end.
+    package nonisolated let connectionEvents = Subscribers()
     let tasks = NodeTasks()
     let hub = NodeEvents<GossipNodeEvent>()
     let changes = NodeEvents<GossipStateChange>()
@@ -206,6 +209,7 @@ public actor GossipNode: Service, MemberNode {
 
     private func leave() async {
         isStopped = true
+        stopTimer()
         // Waits up to 2 s for a running write of the memory file. If it is still running then, the file is not written
         // again, because two writes must not overlap.
         for _ in 0..<400 where gate.isWriting { try? await Task.wait(for: .milliseconds(5)) }
@@ -229,6 +233,8 @@ public actor GossipNode: Service, MemberNode {
         inbox.finish()
         hand.finish()
     }
+
+    package var hasChores: Bool { false }
 
     package func timePassed() { connections.closeIdle(after: .seconds(10)) }
 
@@ -292,6 +298,7 @@ public actor GossipNode: Service, MemberNode {
             if isStopped { return }
             let source = PacketSource(connection)
             receive(delivery.packet.span.bytes, delivery.header, from: source, at: clock.now, on: connection)
+            reviewTimer(at: clock.now)
         }
     }
 }

@@ -36,6 +36,9 @@ extension ClusterDoctor {
     /// Notes that a node is a member of this toolkit. Nothing else tells it from a dead server while it does not run.
     package func ignoreGuest(_ node: Int32) { evidence.state.act { _ = $0.observer.namedGuests.insert(node) } }
 
+    /// Replaces the dialogs whose sockets are checked. They must come from a sync.
+    package func note(dialogsOf data: ClusterData) { evidence.state.act { $0.observer.note([], dialogsOf: data) } }
+
     package func noteHealing() { evidence.state.act { $0.observer.isHealed = true } }
 
     /// Replaces the results of the agents' comparisons.

@@ -42,10 +42,11 @@ public final class ClusterDoctor: Sendable {
     package let id: Int32
     let evidence: Evidence
     private let readsAll: Bool
-    private let sparesServers: Bool
+    /// Whether it observes for good, and shows the present.
+    private let isWatching: Bool
     /// Why the records of a kind were not compared in the latest attempt.
     private let obstacles = SharedValue<[ClusterRecord.Kind: String]>([:])
-    private var node: ClusterNode? { (source as? MemberSource)?.node }
+    private var node: ClusterNode? { source.memberSource?.node }
 
     /// - Throws: see ``BINNode/ClusterNode/init(_:handlers:others:)``.
     public convenience init(_ configuration: Configuration) throws {
@@ -62,18 +63,20 @@ public final class ClusterDoctor: Sendable {
 
     /// Begins to observe one cluster of a live source that does not run yet.
     /// - Parameters:
-    ///   - isAgent: whether to do without a copy rather than ask for a long list, and to keep those of all clusters.
+    ///   - readsData: false if the caller compares the records. An agent does that with its own replica.
     ///   - keeper: gets the records of all nodes, and their changes.
     package init(
         of cluster: Int32, in source: any ClusterSource, release: Release?, servers: Set<Int32> = [],
-        readsAll: Bool = false, isAgent: Bool = false, keeper: LiveCopies.Keeper? = nil
+        readsAll: Bool = false, readsData: Bool = true, keeper: LiveCopies.Keeper? = nil
     ) {
-        sparesServers = isAgent
-        (id, self.source, self.readsAll) = (cluster, source, readsAll || keeper != nil)
+        id = cluster
+        self.source = source
+        self.readsAll = readsAll || keeper != nil
+        isWatching = keeper != nil || !readsData
         evidence = Evidence(of: cluster, in: source, release: release, servers: servers)
-        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper, isAgent: isAgent)
+        copies = LiveCopies(of: cluster, in: source, release: release, keeper: keeper)
         source.add(evidence)
-        source.add(copies)
+        if readsData { source.add(copies) }
     }
 
     /// The cluster as observed so far.
@@ -100,7 +103,7 @@ public final class ClusterDoctor: Sendable {
     /// What could not be observed, as phrases after "not checked".
     package func blindSpots(of cluster: ObservedCluster, beside findings: [Finding]) -> [String] {
         // A console shows the present, and silent nodes show again after this time.
-        let period: Duration? = copies.keeper == nil ? nil : .seconds(LocalLinks.silenceLimit)
+        let period: Duration? = isWatching ? .seconds(LocalLinks.silenceLimit) : nil
         return evidence.state.act { $0.unidentified } + cluster.blindSpots(beside: findings)
             + [evidence.blindSpot(within: period)].compactMap { $0 }
             + obstacles.act { $0.map { "the \($0)s one by one: \($1)" }.sorted() }
@@ -118,7 +121,7 @@ public final class ClusterDoctor: Sendable {
     public func look(for duration: Duration) async throws {
         let end = TimePoint.now + duration
         let isReached = try await source.reach {
-            Set(self.cluster.findings().filter { $0.rule == "node-down" }.compactMap(\.place.node))
+            Set(self.cluster.findings().filter { $0.isOf(.nodeDown) }.compactMap(\.place.node))
         }
         guard isReached else { return }
         if joinFailure == nil {
@@ -133,15 +136,12 @@ public final class ClusterDoctor: Sendable {
     /// Gets the contacts and dialogs of each node, and compares them.
     public func compareData() async throws {
         var (wanted, reasons) = ([ClusterRecord.Kind: [SourceNode]](), [ClusterRecord.Kind: String]())
-        var refusals = reasons
         for kind in LiveCopies.kinds {
             let donors = donors(of: kind)
-            if sparesServers { refusals[kind] = await obstacle(toListing: kind, on: donors) }
-            guard refusals[kind] == nil else { continue }
             if donors.count > 1 { reasons[kind] = await obstacle(toListing: kind, on: donors) }
             if readsAll || (donors.count > 1 && reasons[kind] == nil) { wanted[kind] = donors }
         }
-        let (data, failures) = try await copies.read(wanted, from: source, refused: refusals)
+        let (data, failures) = try await copies.read(wanted, from: source)
         var differences: [LiveObservations.DataDifference] = []
         var compared: [ClusterRecord.Kind: Set<Int32>] = [:]
         for kind in LiveCopies.kinds where reasons[kind] == nil {
@@ -163,8 +163,7 @@ public final class ClusterDoctor: Sendable {
         try Task.checkCancellation()
         let synced = data.only((wanted[.dialog] ?? []).filter { !$0.isListed }.compactMap(\.id))
         evidence.state.act { $0.observer.note(differences, dialogsOf: synced) }
-        // Agents compare with each other.
-        for kind in LiveCopies.kinds where !sparesServers { note(compared: compared[kind] ?? [], kind) }
+        for kind in LiveCopies.kinds { note(compared: compared[kind] ?? [], kind) }
         obstacles.act { $0 = reasons }
     }
 
@@ -190,7 +189,7 @@ public final class ClusterDoctor: Sendable {
     package func donors(of kind: ClusterRecord.Kind) -> [SourceNode] {
         let silent = silent
         return source.donors(of: kind).filter {
-            ($0.cluster == id || copies.spansClusters) && !($0.isListed && silent[$0.id ?? 0] != nil)
+            $0.cluster == id && !($0.isListed && silent[$0.id ?? 0] != nil)
         }
         .sorted { $0.id ?? 0 < $1.id ?? 0 }
     }
@@ -201,10 +200,8 @@ public final class ClusterDoctor: Sendable {
             try? await source.longList(of: kind, on: [$0], settles: true)
         }
         guard counts?.contains(where: { $0 != nil }) == true else { return nil }
-        let reason = "listing more than \(ManagementClient.casualListLimit) records delays SIP"
-        // Beside an agent, 'diff' asks that agent.
-        if sparesServers { return reason + "; an agent with a working row needs no list, see 'agent check'" }
-        return reason + (kind == .contact ? "; the command 'diff' lists them all the same" : "")
+        return ManagementClient.longListReason
+            + (kind == .contact ? "; the command 'diff' lists them all the same" : "")
     }
 }
 

@@ -21,7 +21,7 @@ final class Evidence: SourceObserver {
         /// The failures of management interfaces whose node is unknown, so that no finding can name it.
         var unidentified: [String] = []
         var joinFailure: SessionError?
-        var trafficObstacle: String?
+        var trafficObstacle: TrafficObstacle?
         var hasPackets = false
         /// The latest time at which the capture lost frames.
         var loss: TimePoint?
@@ -59,7 +59,7 @@ final class Evidence: SourceObserver {
         return state.act { state in
             if let time = state.logged, .now - time < .seconds(2) { return nil }
             if let reason = state.hasPackets
-                ? nil : state.trafficObstacle ?? "no packet of the cluster passed this machine"
+                ? nil : state.trafficObstacle?.description ?? "no packet of the cluster passed this machine"
             {
                 return "the traffic (silent nodes, releases, formats and limits), because \(reason)"
             }
@@ -72,7 +72,7 @@ final class Evidence: SourceObserver {
         guard !isPassive || (try? OpenedPacket(bytes, header))?.cluster == cluster else { return }
         state.act { state in
             // Only a part of the packets of an encrypted cluster can be read.
-            state.hasPackets = state.trafficObstacle != LocalTraffic.encrypted
+            state.hasPackets = if case .encrypted? = state.trafficObstacle { false } else { true }
             // A change from the log of an agent has no port, and shows no link.
             guard isPassive, origin.source.port != 0 else {
                 return state.observer.receive(bytes, header, from: origin.source.address, at: .now)
@@ -105,7 +105,8 @@ final class Evidence: SourceObserver {
             case .notJoined(let error): state.joinFailure = error
             case .local(let id, _): state.observer.local = LocalLinks(of: id)
             case .noTraffic(let reason, let id) where id ?? cluster == cluster:
-                (state.trafficObstacle, state.hasPackets) = (reason, false)
+                state.trafficObstacle = reason
+                state.hasPackets = false
             case .framesLost:
                 state.loss = .now
                 state.observer.noteLoss(at: .now)

@@ -34,8 +34,6 @@ package final class LiveCopies: SourceObserver {
         var heldKind: ClusterRecord.Kind?
         var heldBytes = 0
         var rest = Duration.zero
-        /// The kinds whose latest reading failed or was refused.
-        var unread: Set<ClusterRecord.Kind> = []
         /// The server whose traffic is read.
         var local: Int32?
         var shortfall = ContactShortfall()
@@ -52,39 +50,19 @@ package final class LiveCopies: SourceObserver {
 
     let keeper: Keeper?
     private let cluster: Int32
-    /// Whether the records of a server count in whichever cluster it shares them.
-    let spansClusters: Bool
-    /// The longest time for a sync, also in words.
-    private let syncLimit: (time: Duration, words: String)
     private let release: Release?
     private let isMember: Bool
     private let state = SharedValue(State())
     /// A follower without records. It decides whether the copies are current, and when to read them again.
     private let schedule = LiveFollower(Follower(release: nil, seed: 0))
 
-    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?, isAgent: Bool) {
-        spansClusters = isAgent
-        // An agent gives way to its server, so it can need minutes for a large sync.
-        syncLimit = isAgent ? (.seconds(600), "ten minutes") : (MemberSource.syncLimit, "a minute")
+    init(of cluster: Int32, in source: any ClusterSource, release: Release?, keeper: Keeper?) {
         (self.cluster, self.release, self.keeper, isMember) = (cluster, release, keeper, source.member != nil)
         schedule.act { $0.follow(Self.kinds) }
     }
 
     /// Why the copies may be stale; nil if they are current.
     package var gap: ClusterGap? { schedule.act { $0.gap(in: Self.kinds) } }
-
-    /// Returns why the copies of a kind may be stale; nil if they are current. The text says if only a new reading is missing.
-    package func staleness(of kind: ClusterRecord.Kind) -> String? {
-        let (gap, isDue) = schedule.act { ($0.gap(in: [kind]), $0.due.contains(kind)) }
-        guard let gap, isDue, !state.act({ $0.unread.contains(kind) }) else { return gap?.reason }
-        return "it waits for a new reading after a gap (\(gap.reason))"
-    }
-
-    /// The copies with all changes so far; nil while a server gives its records.
-    package var settledData: ClusterData? { state.act { $0.heldKind == nil ? keeper?.data() : nil } }
-
-    /// Whether the latest reading has given the records of all kinds and nodes.
-    package var wereAllRead: Bool { state.act { $0.unread.isEmpty } }
 
     /// Whether a reading would make the copies current.
     package var isDue: Bool { schedule.act { !$0.due.isEmpty } }
@@ -117,7 +95,7 @@ package final class LiveCopies: SourceObserver {
         _ bytes: RawSpan, _ header: PacketHeader, of kind: ClusterRecord.Kind?, by node: Int32, at address: IPAddress
     ) {
         guard isKeeping, let packet = try? OpenedPacket(bytes, header),
-            spansClusters || packet.cluster ?? cluster == cluster,
+            packet.cluster ?? cluster == cluster,
             let kind, ClusterRecord.Kind(capability: packet.capability) == kind
         else { return }
         state.act { state in
@@ -145,13 +123,10 @@ package final class LiveCopies: SourceObserver {
     /// Checks the copy of the local server by the server's own count. The traffic also has contacts that the server drops.
     private func compare(_ count: Int, withCopyOf id: Int32) {
         guard let keeper, state.act({ $0.local }) == id else { return }
-        guard staleness(of: .contact) == nil, let copy = keeper.data().nodes.first(where: { $0.id == id })?.contacts
-        else { return state.act { $0.shortfall = ContactShortfall() } }
-        // A listed contact can expire a second later than on the server.
-        let valid = copy.count > count ? copy.registeredCount(at: CaptureTime.now.secondsSinceEpoch + 2) : copy.count
-        guard let lacking = state.act({ $0.shortfall.note(server: count, copy: valid) }) else { return }
-        let reason = "node \(id) has dropped \(lacking.counted("contact")) that it received; check its free memory"
-        schedule.act { $0.note(ClusterGap(reason, node: id), in: [.contact]) }
+        let isCurrent = schedule.act { $0.gap(in: [.contact]) == nil }
+        let copy = isCurrent ? keeper.data().nodes.first { $0.id == id }?.contacts : nil
+        let gap = state.act { $0.shortfall.check(copy, against: count, of: id, at: CaptureTime.now.secondsSinceEpoch) }
+        if let gap { schedule.act { $0.note(gap, in: [.contact]) } }
     }
 
     private func take(_ bytes: RawSpan, _ header: PacketHeader, _ address: IPAddress) {
@@ -161,11 +136,9 @@ package final class LiveCopies: SourceObserver {
     // MARK: Reading
 
     /// Reads the records of nodes anew.
-    /// - Parameter refused: why a kind is not read.
     /// - Returns: the copies, and the reason for each node whose copy is not complete.
     func read(
-        _ nodes: [ClusterRecord.Kind: [SourceNode]], from source: any ClusterSource,
-        refused: [ClusterRecord.Kind: String]
+        _ nodes: [ClusterRecord.Kind: [SourceNode]], from source: any ClusterSource
     ) async throws -> (data: ClusterData, failures: [ClusterRecord.Kind: [SourceNode: String]]) {
         state.act { if keeper == nil { $0.copies = NodeCopies(release: release) } }
         defer { state.act { $0.copies = nil } }
@@ -192,8 +165,7 @@ package final class LiveCopies: SourceObserver {
                 failures[kind, default: [:]][node] = reason
             }
             let failure = failures[kind]?.min { $0.key.name < $1.key.name }
-            let gap = refused[kind].map { ClusterGap($0) } ?? failure.map { ClusterGap($0.value, node: $0.key.id) }
-            state.act { if gap == nil { $0.unread.remove(kind) } else { $0.unread.insert(kind) } }
+            let gap = failure.map { ClusterGap($0.value, node: $0.key.id) }
             schedule.act { $0.endReading(kind, failure: gap) }
             try Task.checkCancellation()
         }
@@ -220,10 +192,10 @@ package final class LiveCopies: SourceObserver {
     private func read(_ kind: ClusterRecord.Kind, of node: SourceNode, from source: any ClusterSource) async -> String?
     {
         do {
-            let done: Void? = try await within(node.isListed ? .seconds(1 << 30) : syncLimit.time) {
+            let done: Void? = try await within(node.isListed ? .seconds(1 << 30) : MemberSource.syncLimit) {
                 try await self.sync(kind, of: node, from: source)
             }
-            return done == nil ? "\(node.phrase): its sync takes more than \(syncLimit.words)" : nil
+            return done == nil ? "\(node.phrase): its sync takes more than a minute" : nil
         } catch {
             return "\(node.phrase): \(error)"
         }
@@ -246,7 +218,7 @@ package final class LiveCopies: SourceObserver {
             else { throw ServerFailure("its sync has paused for too long") }
             return try end(kind, of: node, receive)
         }
-        guard let servers = source as? ServerSource, let known = keeper?.data().nodes.first(where: { $0.id == node.id })
+        guard node.isListed, let known = keeper?.data().nodes.first(where: { $0.id == node.id })
         else { return try await source.sync(kind, from: node, receive) }
         func complete(_ record: ClusterRecord) -> ClusterRecord {
             switch record {
@@ -255,7 +227,7 @@ package final class LiveCopies: SourceObserver {
             case .profile, .pipe: record
             }
         }
-        try await servers.sync(kind, from: node, completing: complete, receive)
+        try await source.sync(kind, from: node, completing: complete, receive)
     }
 
     /// Passes the last packet of a sync, which a source keeps to itself. It makes the records replace the copy.

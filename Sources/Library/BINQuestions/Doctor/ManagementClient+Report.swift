@@ -30,10 +30,15 @@ extension ServerReport {
 
     init(of cluster: Int32, _ listing: ClusterListing) {
         self.init(at: .now)
-        links = listing.peers.mapValues { $0.isEnabled ? $0.link : "disabled" }
+        links = listing.peers.mapValues { $0.isEnabled ? "\($0.link)" : "disabled" }
         urls = listing.peers.compactMapValues(\.url)
         neighbours = listing.neighbours
         (capabilities, disabledCapabilities) = (listing.capabilities, listing.disabledCapabilities)
         for (tag, isActive) in listing.tags { tags["\(tag)/\(cluster)"] = isActive }
     }
+}
+
+extension ManagementClient {
+    /// Why a large server is not listed without an order, as a phrase after "because".
+    package static var longListReason: String { "listing more than \(casualListLimit) records delays SIP" }
 }

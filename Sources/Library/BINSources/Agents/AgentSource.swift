@@ -27,9 +27,11 @@ package struct AgentSource: ClusterSource {
     /// - Parameter view: the member of that name in the agent's answer to `/v1/nodes`.
     package init?(_ call: HTTPCall, view: JSONValue) async throws {
         guard let node = view["node"]?.int32, let cluster = view["cluster"]?.int32 else { return nil }
-        (self.call, self.node, clusters) = (call, node, [cluster])
+        self.call = call
+        self.node = node
+        clusters = [cluster]
         let others = (view["others"]?.array ?? []).prefix(Int(ClustererLimits.nodes)).compactMap { $0["node"]?.int32 }
-        let answers = try await ([node] + others).concurrentMap { [self] in ($0, await ask($0, .askReport)) }
+        let answers = try await ([node] + others).concurrentMap { [self] in ($0, await ask($0, .askReport())) }
         for (id, answer) in answers {
             switch answer {
             case .report(let report) where report.listing != nil: reports[id] = report
@@ -59,6 +61,7 @@ package struct AgentSource: ClusterSource {
 
     // MARK: Nodes
 
+    package var isSecondHand: Bool { true }
     package var servers: [Int32] { reports.keys.sorted() }
 
     package func add(_ observer: any SourceObserver) {
@@ -66,7 +69,7 @@ package struct AgentSource: ClusterSource {
             guard let listing = report.listing else { continue }
             observer.note(.reported(listing, report.release, of: id, cluster: clusters[0]))
         }
-        if !absences.isEmpty { observer.note(.noTraffic("agents do not pass it on", cluster: nil)) }
+        if !absences.isEmpty { observer.note(.noTraffic(.notPassedOn, cluster: nil)) }
     }
 
     @Sendable package func run() async throws { while true { try await Task.wait(for: .seconds(3600)) } }
@@ -83,7 +86,9 @@ package struct AgentSource: ClusterSource {
             else { return nil }
             var node = SourceNode(id)
             // A copy begins with a list. Fields that lists omit are unknown until the record changes.
-            (node.site, node.release, node.isListed) = (report.site, report.release, true)
+            node.site = report.site
+            node.release = report.release
+            node.isListed = true
             return node
         }
     }

@@ -14,23 +14,23 @@ import Scheduling
 /// The server gets what its peers send as long as its links are undisturbed. So the logs of their agents stand in for its traffic.
 package final class LogFeed: Sendable {
     typealias Kind = ClusterRecord.Kind
-    /// Returns the answer of the agent of a node, or a refusal.
-    package typealias Asking = @Sendable (AgentMessage.Content, Int32) async -> AgentMessage.Content
+    /// Returns the answer of the agent of a node.
+    package typealias Asking =
+        @Sendable (AgentMessage.Content, Int32) async -> Result<AgentMessage.Content, PeerFailure>
 
     private struct State {
-        var ask: Asking = { _, _ in .refusal("this agent talks to no other") }
+        var ask: Asking = { _, _ in .failure(.noKey) }
         var own: Int32 = 0
         var isUsed = false
         var links = PeerLinks()
         var merge = ChangeMerge()
         var sockets: [Int32: PeerSockets]?
         /// The least time that reading them has taken lately. The other times include waiting for a processor.
-        var cost = LogFeed.socketPause
+        var cost = Polling.sockets.usual
         /// For each peer, a number that grows whenever a connection has delivered late packets, or has ended.
         var drains: [Int32: Int32] = [:]
         /// The time since which the traffic has a gap, and the latest one at which it could not be read at all.
         var blind: (since: Duration?, unread: Duration?)
-        var asked: Set<Int32> = []
         var gaps: [ClusterGap] = []
         var hasRepairs = false
         /// The peers whose agents say that they do not run.
@@ -51,17 +51,25 @@ package final class LogFeed: Sendable {
     private let guest: Int32?
     private let readers: Set<Int32>
     private let state = SharedValue(State())
+    /// The peers whose logs are read, and whether a change waits for one of them.
+    private let needed = Published<Set<Int32>>([])
+    private let hasWaitingChanges = Published(false)
+    /// Makes the source tick before its time.
+    let alarm = Alarm()
 
     /// How long the traffic may lack the signs of a peer. By default, an idle server sends a PING every four seconds.
-    private static let patience = Duration.seconds(6)
-    /// The usual time between two looks at the sockets.
-    static let socketPause = Duration.seconds(2)
+    private static let longestSilence = Duration.seconds(6)
+    /// The milliseconds for which the answer of a peer may wait for a change.
+    private static let longestWait: Int32 = 1000
 
     /// - Parameters:
     ///   - guest: the id that other commands use.
     ///   - readers: the members that change no records.
     package init(_ members: LoopbackMembers, ignoring guest: Int32?, readers: Set<Int32>) {
-        (self.members, self.guest, self.readers) = (members, guest, readers)
+        self.members = members
+        self.guest = guest
+        self.readers = readers
+        members.linkChanges.add(alarm)
     }
 
     /// Whether the changes come from the logs at present.
@@ -70,12 +78,26 @@ package final class LogFeed: Sendable {
     package func connect(_ ask: @escaping Asking) { state.act { $0.ask = ask } }
 
     /// Answers the agent of a peer (AG-17).
-    package func changes(for reader: Int32, from next: Int64?) -> AgentMessage.Content {
-        let (own, links) = state.act { ($0.own, $0.links) }
-        if let reason = members.obstacle ?? links.obstacle(between: own, and: reader) { return .refusal(reason) }
-        var page = members.page(from: next)
-        page.run &+= links.breaks[reader] ?? 0
-        return .changes(page)
+    /// - Parameter wait: how long to wait for a change.
+    package func changes(for reader: Int32, from next: Int64?, wait: Duration) async throws -> AgentMessage.Content {
+        let start = TimePoint.now
+        let news = Alarm()
+        members.logReaders.add(news)
+        var run: Int32?
+        while true {
+            let waited = TimePoint.now - start
+            let (own, links) = state.act { ($0.own, $0.links) }
+            if let obstacle = members.obstacle { return .refusal("\(obstacle)") }
+            if let obstacle = links.obstacle(between: own, and: reader) { return .refusal("\(obstacle)") }
+            var page = members.page(from: next)
+            page.run &+= links.breaks[reader] ?? 0
+            page.waited = Int32(min(waited, wait) / .milliseconds(1))
+            guard page.changes.isEmpty, page.first == next, page.run == run ?? page.run, waited < wait else {
+                return .changes(page)
+            }
+            run = page.run
+            try await news.wait(until: start + wait)
+        }
     }
 
     /// Returns the links of the server to the nodes of a cluster.
@@ -99,11 +121,16 @@ package final class LogFeed: Sendable {
     package func note(stopped: Set<Int32>) { state.act { $0.stopped = stopped } }
 
     /// Notes that the agent has changed records of its server, which neither the traffic nor the logs show.
-    package func noteRepairs() { state.act { $0.hasRepairs = true } }
+    package func noteRepairs() {
+        state.act { $0.hasRepairs = true }
+        alarm.ring()
+    }
 
     /// Records the state of the sockets, and returns the time until they are read again.
     /// - Parameter cost: the time that reading them took.
     func note(_ sockets: [Int32: PeerSockets]?, after cost: Duration) -> Duration {
+        let hasChanged = state.act { $0.sockets != sockets }
+        defer { if hasChanged { alarm.ring() } }
         let cost = state.act { state in
             for (id, former) in exchange(&state.sockets, with: sockets) ?? [:]
             where (sockets?[id] ?? PeerSockets()).hasDelivered(since: former) {
@@ -113,10 +140,11 @@ package final class LogFeed: Sendable {
             state.cost = min(cost, state.cost * 1.05)
             return state.cost
         }
-        guard members.tap != nil else { return Self.socketPause }
+        guard members.tap != nil else { return Polling.sockets.usual }
         // Late packets undo repairs, so their arrival must show at once. They come only when TCP tries again.
         let isUrgent = sockets?.values.contains(where: \.isDue) == true
-        return min(isUrgent ? max(.milliseconds(25), cost / 2) : max(.milliseconds(500), cost * 4), Self.socketPause)
+        return min(
+            isUrgent ? max(.milliseconds(25), cost / 2) : max(Polling.sockets.healing, cost * 4), Polling.sockets.usual)
     }
 
     // MARK: Reading
@@ -125,28 +153,32 @@ package final class LogFeed: Sendable {
     func run() async {
         await withDiscardingTaskGroup { [members] tasks in
             tasks.addTask { await members.run() }
-            while (try? await Task.wait(for: .milliseconds(200))) != nil {
-                let due = state.act { state in
-                    state.merge.nodes.filter { $0 != state.own && state.asked.insert($0).inserted }
-                }
-                for node in due { tasks.addTask { await self.read(node) } }
-            }
+            await forEachTask(in: needed) { await self.read($0) }
         }
     }
 
+    /// Reads the log of a peer until the task is cancelled.
     private func read(_ node: Int32) async {
-        defer { state.act { _ = $0.asked.remove(node) } }
-        var hasMore = true
-        while hasMore, !Task.isCancelled {
+        while !Task.isCancelled {
             let (ask, own, next) = state.act { ($0.ask, $0.own, $0.merge.next(of: node)) }
+            let start = TimePoint.now
             let askedAt = members.uptime
-            switch await ask(.askChanges(reader: own, next: next), node) {
-            case .changes(let page):
-                state.act { $0.take(page, of: node, askedAt: askedAt, at: members.uptime) }
-                hasMore = page.hasMore && !page.changes.isEmpty && state.act { $0.merge.nodes.contains(node) }
-            case .refusal(let reason): return state.act { $0.merge.noteFailure(reason, of: node) }
-            default: return state.act { $0.merge.noteFailure("\(AgentFault.malformed)", of: node) }
+            let answer = await interrupting(by: hasWaitingChanges) { mayWait in
+                await ask(.askChanges(reader: own, next: next, wait: mayWait ? Self.longestWait : 0), node)
             }
+            guard let answer, !Task.isCancelled else { continue }
+            switch answer {
+            case .success(.changes(let page)):
+                let hasChanges = state.act { state in
+                    state.take(page, of: node, askedAt: askedAt, at: members.uptime)
+                    return state.merge.hasWaitingChanges
+                }
+                if hasChanges { alarm.ring() }
+                if page.hasMore, !page.changes.isEmpty { continue }
+            case .success: state.act { $0.merge.noteFailure(.fault(.malformed), of: node) }
+            case .failure(let failure): state.act { $0.merge.noteFailure(failure, of: node) }
+            }
+            try? await Task.wait(until: start + Polling.log)
         }
     }
 
@@ -155,7 +187,9 @@ package final class LogFeed: Sendable {
     /// Passes on the changes that are due, and returns the gaps and doubts that last.
     /// - Parameter traffic: the gaps and doubts of the traffic.
     func tick(_ server: Server, traffic: [SourceEvent], to observers: SourceObservers) -> [SourceEvent] {
-        let (now, own, rows) = (members.uptime, server.id ?? 0, members.rows)
+        let now = members.uptime
+        let own = server.id ?? 0
+        let rows = members.rows
         let shared = Set(Kind.allCases.compactMap(server.cluster(sharing:)))
         let peers = shared.flatMap { cluster in
             (server.clusters[cluster]?.peers ?? [:]).filter {
@@ -163,11 +197,11 @@ package final class LogFeed: Sendable {
             }
         }
         let isBlind = traffic.contains { if case .gap = $0 { true } else { false } }
-        let (isUsed, gaps) = state.act { state in
+        let (isUsed, gaps, hasLinkChanged) = state.act { state in
             state.own = own
             state.blind.since = isBlind ? state.blind.since ?? now : nil
             let isUnread = state.blind.unread.map { now - $0 < .seconds(3) } ?? false
-            let isUsed = !rows.isEmpty && state.blind.since.map { isUnread || now - $0 > Self.patience } == true
+            let isUsed = !rows.isEmpty && state.blind.since.map { isUnread || now - $0 > Self.longestSilence } == true
             let changed = state.links.note(peers.map { ($0, $1) }, state.sockets ?? [:])
             var gaps = exchange(&state.gaps, with: [])
             gaps += changed.map { ClusterGap("the link between the nodes \(own) and \($0) has changed", node: $0) }
@@ -177,8 +211,10 @@ package final class LogFeed: Sendable {
                 gaps.append(ClusterGap("the source of the changes has switched"))
             }
             state.merge.expect(isUsed ? state.senders.union([own]) : [])
-            return (isUsed, gaps)
+            return (isUsed, gaps, !changed.isEmpty)
         }
+        if hasLinkChanged { members.logReaders.ring() }
+        needed.update { $0 = Set(state.act { $0.merge.nodes }).subtracting([own]) }
         for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
         let waits = Kind.allCases.compactMap { kind -> SourceEvent? in
             if case .wait(let gap) = members.reading(of: kind) { .gap(gap, [kind]) } else { nil }
@@ -190,6 +226,7 @@ package final class LogFeed: Sendable {
                 + waits
         }
         let obstacle = pass(on: server, peers, to: observers)
+        hasWaitingChanges.update { $0 = state.act { $0.merge.hasWaitingChanges } }
         let logged = rows.keys.filter { obstacle == nil && members.obstacle(in: $0) == nil }.map(SourceEvent.logged)
         return Kind.allCases.map { .unproved(nil, $0) } + logged + waits
             + (obstacle.map { [.gap($0, Kind.allCases)] } ?? [])
@@ -199,7 +236,9 @@ package final class LogFeed: Sendable {
     private func pass(
         on server: Server, _ peers: [(key: Int32, value: ClusterListing.Peer)], to observers: SourceObservers
     ) -> ClusterGap? {
-        let (now, own, ownObstacle) = (members.uptime, server.id ?? 0, members.obstacle)
+        let now = members.uptime
+        let own = server.id ?? 0
+        let ownObstacle = members.obstacle?.description
         let (changes, gaps, obstacle) = state.act { state in
             var page: ChangePage
             repeat {
@@ -212,7 +251,8 @@ package final class LogFeed: Sendable {
             let log = state.merge.obstacle(at: now).map { "the changes of node \($0.node) do not arrive: \($0.reason)" }
             let sockets = state.sockets == nil ? "the sockets of this machine cannot be read" : nil
             return (
-                state.merge.release(at: now), exchange(&state.gaps, with: []), ownObstacle ?? sockets ?? link ?? log
+                state.merge.release(at: now), exchange(&state.gaps, with: []),
+                ownObstacle ?? sockets ?? link?.description ?? log
             )
         }
         for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }

@@ -20,15 +20,13 @@ package final class LoopbackMembers: SourceObserver {
     package typealias Preparation = @Sendable (inout ClusterNode.Configuration) throws -> Void
 
     /// The connection to the healing of an agent.
-    package struct Tap: Sendable {
-        /// Gets the changes and short packets of the server in a cluster, and nil for each gap.
-        let receive: @Sendable ([UInt8]?, _ cluster: Int32) -> Void
+    package protocol Tap: Sendable {
+        /// Gets the changes and short packets of the server in a cluster.
+        /// - Parameter isRoutine: whether the server sends such packets all the time, as it does PINGs and counts.
+        func receive(_ packet: [UInt8], in cluster: Int32, isRoutine: Bool)
+        func noteGap(in cluster: Int32)
         /// Tells whether other agents pass on the first CAP_UPDATE of the server in a cluster (HE-19).
-        let comesUpAlone: @Sendable (Int32) -> Bool
-
-        package init(
-            receive: @escaping @Sendable ([UInt8]?, Int32) -> Void, comesUpAlone: @escaping @Sendable (Int32) -> Bool
-        ) { (self.receive, self.comesUpAlone) = (receive, comesUpAlone) }
+        func comesUpAlone(in cluster: Int32) -> Bool
     }
 
     /// The way to get all records of a kind.
@@ -39,7 +37,7 @@ package final class LoopbackMembers: SourceObserver {
         case list
     }
 
-    private struct Seat {
+    private struct Membership {
         let row: LoopbackRow
         var member: (source: MemberSource, server: BINEndpoint)?
         /// Why the member cannot run. It is not started again, because another program may own the row.
@@ -54,23 +52,29 @@ package final class LoopbackMembers: SourceObserver {
         var server: Server?
         /// The result of the latest count of contacts, for a member that joins before the next one.
         var size = SyncSize()
-        var seats: [Int32: Seat] = [:]
+        var seats: [Int32: Membership] = [:]
         var log = ChangeLog(run: .random(in: .min ... .max))
     }
 
     private let choice: LoopbackRow.Choice
     private let prepare: Preparation
-    let tap: Tap?
+    let tap: (any Tap)?
+    /// Learn when the log has grown or was interrupted.
+    let logReaders = Subscribers()
+    /// Learn of each gap of a member. One that lasts is repeated ten times a second.
+    let linkChanges = Subscribers()
     private let state = SharedValue(State())
     private let answers = AsyncStream.makeStream(of: Server.self, bufferingPolicy: .bufferingNewest(1))
     private let start = TimePoint.now
 
     /// How long a list is put off for a sync. A server gives up its own sync after 15 seconds, and the healing then
     /// completes that (HE-23). It needs the management interface for this, which a long list would block.
-    private static let patience = (short: Duration.seconds(15), long: Duration.seconds(60))
+    private static let listDelay = (short: Duration.seconds(15), long: Duration.seconds(60))
 
-    package init(_ choice: LoopbackRow.Choice, tap: Tap? = nil, prepare: @escaping Preparation) {
-        (self.choice, self.tap, self.prepare) = (choice, tap, prepare)
+    package init(_ choice: LoopbackRow.Choice, tap: (any Tap)? = nil, prepare: @escaping Preparation) {
+        self.choice = choice
+        self.tap = tap
+        self.prepare = prepare
     }
 
     var uptime: Duration { .now - start }
@@ -86,37 +90,36 @@ package final class LoopbackMembers: SourceObserver {
     package func source(in cluster: Int32) -> MemberSource? { state.act { $0.seats[cluster]?.member?.source } }
 
     /// Lets the healing log a packet as a change of the server.
-    package func log(asOwn packet: [UInt8], in cluster: Int32) { tap?.receive(packet, cluster) }
+    package func log(asOwn packet: [UInt8], in cluster: Int32) { tap?.receive(packet, in: cluster, isRoutine: false) }
 
     /// Returns whether the member of a cluster and its server have links to each other.
     package func isLinked(in cluster: Int32) -> Bool {
         source(in: cluster)?.roster.peers.contains(where: \.isLinked) ?? false
     }
 
-    /// Returns why the member of a cluster misses changes, as a phrase after "because"; nil if it gets all.
-    package func obstacle(in cluster: Int32) -> String? {
+    /// Returns why the member of a cluster misses changes; nil if it gets all.
+    package func obstacle(in cluster: Int32) -> LoopbackObstacle? {
         let (server, seat) = state.act { ($0.server, $0.seats[cluster]) }
-        let (name, listing) = (server?.name ?? "the server", server?.clusters[cluster] ?? ClusterListing())
-        guard let seat else { return "\(name) has no row for the agents in cluster \(cluster)" }
-        if let failure = seat.failure { return failure }
-        guard let row = choice.row(in: listing) else { return "\(name) no longer lists \(seat.row)" }
-        guard row == seat.row else { return "the row \(seat.row) has changed; restart the agent" }
-        guard seat.member != nil else {
-            return listing.hasLink(besides: row)
-                ? "the agent has not found the BIN address of \(name) yet"
-                : "the BIN address of \(name) is unknown until it has a link"
-        }
+        let cause =
+            seat.map { self.cause(at: $0, server?.clusters[cluster] ?? ClusterListing()) } ?? .noRow(cluster: cluster)
+        return cause.map { LoopbackObstacle(cause: $0, server: server?.name ?? "the server") }
+    }
+
+    private func cause(at seat: Membership, _ listing: ClusterListing) -> LoopbackObstacle.Cause? {
+        if let failure = seat.failure { return .failed(failure) }
+        guard let row = choice.row(in: listing) else { return .rowRemoved(seat.row) }
+        guard row == seat.row else { return .rowChanged(seat.row) }
+        guard seat.member != nil else { return listing.hasLink(besides: row) ? .addressNotFound : .addressHidden }
         guard let gap = seat.gap, uptime - gap.time < .milliseconds(500) else { return nil }
-        guard let own = listing.peers[seat.row.node] else { return "\(name) does not list \(seat.row)" }
-        guard own.isEnabled else { return "\(name) has disabled \(seat.row); clusterer_set_status enables it" }
-        if own.link == "Up" { return gap.reason }
-        return listing.hasLink(besides: seat.row)
-            ? "\(name) has no link to \(seat.row)" : "the agent joins only after \(name) has a link to another server"
+        guard let own = listing.peers[row.node] else { return .unlisted(row) }
+        guard own.isEnabled else { return .disabled(row) }
+        if own.link == .up { return .gap(gap.reason) }
+        return listing.hasLink(besides: row) ? .unlinked(row) : .awaitsOtherLink
     }
 
     /// Why the log lacks changes at present; nil if it is complete.
-    var obstacle: String? {
-        guard let server = state.act({ $0.server }) else { return "the server has not answered yet" }
+    var obstacle: LoopbackObstacle? {
+        guard let server = state.act({ $0.server }) else { return LoopbackObstacle(cause: .noAnswerYet, server: "") }
         // A lazy `compactMap` would ask twice, and trap if the obstacle ends in between.
         return Set(Kind.allCases.compactMap(server.cluster(sharing:))).sorted().compactMap(obstacle(in:)).first
     }
@@ -130,9 +133,9 @@ package final class LoopbackMembers: SourceObserver {
         if kind == .contact, let reason = seat.member?.source.syncObstacle { return .wait(ClusterGap(reason)) }
         if canSync(kind) { return .sync }
         let delaysHealing = kind == .contact && tap != nil && state.act { $0.size.hasLongList }
-        let patience = delaysHealing ? Self.patience.long : Self.patience.short
-        guard uptime - (seat.settledAt[kind] ?? .zero) < patience else { return .list }
-        return .wait(ClusterGap(obstacle(in: cluster) ?? "the server has not synced its \(kind)s"))
+        let listDelay = delaysHealing ? Self.listDelay.long : Self.listDelay.short
+        guard uptime - (seat.settledAt[kind] ?? .zero) < listDelay else { return .list }
+        return .wait(ClusterGap(obstacle(in: cluster)?.description ?? "the server has not synced its \(kind)s"))
     }
 
     package func canSync(_ kind: Kind) -> Bool {
@@ -143,7 +146,7 @@ package final class LoopbackMembers: SourceObserver {
         try await seat(sharing: kind)?.1.member?.source.sync(kind, from: node, receive)
     }
 
-    private func seat(sharing kind: Kind) -> (Int32, Seat)? {
+    private func seat(sharing kind: Kind) -> (Int32, Membership)? {
         state.act { state in
             guard kind.subject != nil, let cluster = state.server?.cluster(sharing: kind) else { return nil }
             return state.seats[cluster].map { (cluster, $0) }
@@ -166,7 +169,7 @@ package final class LoopbackMembers: SourceObserver {
                 for (cluster, listing) in server.clusters {
                     guard let row = choice.row(in: listing), state.seats[cluster]?.row != row else { continue }
                     let isFree = state.seats[cluster].map { $0.member == nil || $0.failure != nil } ?? true
-                    if isFree { state.seats[cluster] = Seat(row: row, settledAt: settled) }
+                    if isFree { state.seats[cluster] = Membership(row: row, settledAt: settled) }
                 }
             }
             answers.continuation.yield(server)
@@ -177,6 +180,11 @@ package final class LoopbackMembers: SourceObserver {
 
     /// Runs the members until the task is cancelled.
     func run() async {
+        // On a thread of its own, a member answers each PING in time, and reads a large sync at full speed.
+        await EventThread.start().run { await keepMembers() }
+    }
+
+    private func keepMembers() async {
         await withDiscardingTaskGroup { tasks in
             for await server in answers.stream {
                 for (cluster, seat) in state.act({ $0.seats }) where seat.failure == nil {
@@ -193,7 +201,7 @@ package final class LoopbackMembers: SourceObserver {
                         await source.node.setComesUp(true)
                     }
                     if let id = server.id {
-                        await source.node.noteListing(of: id, linksBack: listing.peers[seat.row.node]?.link == "Up")
+                        await source.node.noteListing(of: id, linksBack: listing.peers[seat.row.node]?.link == .up)
                     }
                 }
             }
@@ -207,12 +215,14 @@ package final class LoopbackMembers: SourceObserver {
     /// Lets the member come up before the server answers (GU-9). After a restart, the management interface can take seconds,
     /// and the changes of that time would reach no log.
     private func comeUpAlone(_ source: MemberSource, in cluster: Int32) async {
-        while let tap, (try? await Task.wait(for: .milliseconds(250))) != nil {
+        let alarm = Alarm()
+        linkChanges.add(alarm)
+        while let tap, (try? await alarm.wait()) != nil {
             guard let (server, seat) = state.act({ state in state.seats[cluster].map { (state.server, $0) } }),
                 seat.failure == nil, seat.member?.source === source
             else { return }
             let isListed = server?.clusters[cluster].flatMap(choice.row(in:)) == seat.row
-            if isListed, tap.comesUpAlone(cluster) { await source.node.setComesUp(true) }
+            if isListed, tap.comesUpAlone(in: cluster) { await source.node.setComesUp(true) }
         }
     }
 
@@ -227,7 +237,9 @@ package final class LoopbackMembers: SourceObserver {
             cluster: cluster, node: row.node, url: row.url, release: server.release ?? .newest)
         var node = NodeConfiguration(node: id, url: end)
         node.addresses = ends.compactMap { IPAddress($0.host) }
-        (member.nodes, member.sharesID, member.comesUp) = ([node], true, false)
+        member.nodes = [node]
+        member.sharesID = true
+        member.comesUp = false
         do {
             // The agent would otherwise speak in the name of a server.
             if let listed = server.clusters[cluster]?.peers[row.node]?.url,
@@ -264,6 +276,8 @@ package final class LoopbackMembers: SourceObserver {
                 state.log.interrupt()
             }
         }
+        logReaders.ring()
+        linkChanges.ring()
     }
 
     private struct Listener: SourceObserver {
@@ -274,12 +288,13 @@ package final class LoopbackMembers: SourceObserver {
 
         func receive(_ bytes: RawSpan, _ header: PacketHeader, from _: PacketOrigin) {
             guard bytes.byteCount < 4000, (try? OpenedPacket(bytes, header))?.belongsToCluster == true else { return }
-            members.tap?.receive(bytes.array, cluster)
+            // The types 0 and 1 are PING and PONG.
+            members.tap?.receive(bytes.array, in: cluster, isRoutine: header.type <= 1)
         }
 
-        func change(_ bytes: RawSpan, _: PacketHeader, of _: Kind?, by _: Int32, at _: IPAddress) {
+        func change(_ bytes: RawSpan, _: PacketHeader, of kind: Kind?, by _: Int32, at _: IPAddress) {
             let packet = bytes.array
-            members.tap?.receive(packet, cluster)
+            members.tap?.receive(packet, in: cluster, isRoutine: kind?.subject == nil)
             members.state.act { $0.log.append(packet, at: members.uptime) }
         }
 
@@ -287,8 +302,10 @@ package final class LoopbackMembers: SourceObserver {
             switch event {
             case .gap(let gap, _), .unproved(let gap?, _): members.note(gap: gap.reason, in: cluster)
             case .other(let packet, let capability, _) where Gateway.capabilities.contains(capability):
-                members.tap?.receive(packet, cluster)
-            case .replaced: members.tap?.receive(nil, cluster)
+                members.tap?.receive(packet, in: cluster, isRoutine: false)
+            case .replaced: members.tap?.noteGap(in: cluster)
+            case .unsynced: members.linkChanges.ring()
+            case .pause: members.logReaders.ring()
             case .tick:
                 for kind in Kind.allCases {
                     guard case .sync = members.reading(of: kind) else { continue }
@@ -301,5 +318,5 @@ package final class LoopbackMembers: SourceObserver {
 }
 
 extension ClusterListing {
-    fileprivate func hasLink(besides row: LoopbackRow) -> Bool { peers.contains { $0 != row.node && $1.link == "Up" } }
+    fileprivate func hasLink(besides row: LoopbackRow) -> Bool { peers.contains { $0 != row.node && $1.link == .up } }
 }

@@ -59,14 +59,13 @@ extension LiveFollower: SourceObserver {
     /// Reads the state of each kind whenever that is due, until the task is cancelled or the follower ends.
     ///
     /// Time passes only with the ticks of the source, so a source that hangs lets no copy become current.
-    /// - Parameter copy: gives the records in the place of the donors.
-    package func recover(from source: any ClusterSource, copying copy: Copying? = nil) async {
+    package func recover(from source: any ClusterSource) async {
         await withDiscardingTaskGroup { tasks in
             for await _ in ticks.stream {
                 tick()
                 for kind in act({ $0.due }) {
                     guard let donor = beginReading(kind, from: source) else { continue }
-                    tasks.addTask { await self.read(kind, from: donor, of: source, copy) }
+                    tasks.addTask { await self.read(kind, from: donor, of: source) }
                 }
             }
             tasks.cancelAll()
@@ -79,29 +78,39 @@ extension LiveFollower: SourceObserver {
         let donor = history.choose(among: source.donors(of: kind).filter { $0.id.map(heard.contains) == true })
         // A copy that others sync from is not emptied because no server has such records.
         if donor == nil, history.offer?.isStanding == true { return nil }
+        guard let donor else {
+            readNothing(of: kind)
+            return nil
+        }
         return act { follower in
             guard follower.due.contains(kind) else { return nil }
             follower.beginReading(kind)
             follower.unshared.remove(kind)
-            if donor != nil { return donor }
-            if kind.subject != nil { follower.unshared.insert(kind) }
-            follower.endReading(kind)
-            return nil
+            return donor
         }
     }
 
-    private func read(
-        _ kind: ClusterRecord.Kind, from donor: SourceNode, of source: any ClusterSource, _ copy: Copying?
-    ) async {
+    /// Makes a due kind current that no server gives: counters, or records that the servers do not share.
+    package func readNothing(of kind: ClusterRecord.Kind) {
+        act { follower in
+            guard follower.due.contains(kind) else { return }
+            follower.beginReading(kind)
+            if kind.subject != nil { follower.unshared.insert(kind) }
+            follower.endReading(kind)
+        }
+    }
+
+    /// Performs and ends a read that has begun. Returns why it has failed; nil if the donor has given all records.
+    /// - Parameter share: also gets the packets of a sync.
+    @discardableResult
+    package func read(
+        _ kind: ClusterRecord.Kind, from donor: SourceNode, of source: any ClusterSource, share: SyncReceiver? = nil
+    ) async -> ClusterGap? {
         let id = donor.id ?? 0
         var failure: ClusterGap?
         var hasLoss = false
         do {
-            if let copy {
-                hasLoss = await !load(kind, of: try await copy(), from: id)
-            } else {
-                hasLoss = try await !load(kind, from: donor, of: source)
-            }
+            hasLoss = try await !load(kind, from: donor, of: source, share: share)
         } catch {
             failure = ClusterGap("cannot read the \(kind)s of node \(id): \(error)", node: id)
         }
@@ -116,5 +125,6 @@ extension LiveFollower: SourceObserver {
             return $0.gap(in: [kind]) == nil
         }
         if isCurrent { reads.act { $0[kind]?.offer?.fill() } }
+        return failure
     }
 }

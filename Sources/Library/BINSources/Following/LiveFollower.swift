@@ -1,6 +1,6 @@
 package import BINMember
 package import BINReplica
-import Scheduling
+package import Scheduling
 import Synchronization
 
 /// A `Follower` that one source feeds and several tasks read. The source never waits for a reader.
@@ -10,13 +10,15 @@ package final class LiveFollower: Sendable {
     private struct State {
         var follower: Follower
         var waiters: [Waiter] = []
+        /// The alarms that ring while a reader has changes.
+        var alarms: [Int: Alarm] = [:]
         var isEnded = false
     }
 
     let reads: SharedValue<[Follower.Kind: ReadHistory]>
     let ticks = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    /// Is called after changes, and with each tick.
-    package let onProgress = SharedValue<(@Sendable () -> Void)?>(nil)
+    /// Why the copy of any followed kind may be wrong, as of the latest tick.
+    package let latestGap = Published<ClusterGap?>(nil)
     private let state: Mutex<State>
     private let start = TimePoint.now
 
@@ -34,9 +36,11 @@ package final class LiveFollower: Sendable {
     @discardableResult
     package func act<Result: Sendable>(_ body: (inout Follower) -> Result) -> Result {
         var ready: [(waiter: Waiter, batch: ChangeQueue.Batch)] = []
+        var alarms: [Alarm] = []
         let result = state.withLock { state in
             state.follower.checkForPause(at: uptime)
             let result = body(&state.follower)
+            for (reader, alarm) in state.alarms where state.follower.hasChanges(for: reader) { alarms.append(alarm) }
             for index in state.waiters.indices.reversed() {
                 guard let batch = state.follower.take(for: state.waiters[index].reader) else { continue }
                 ready.append((state.waiters.remove(at: index), batch))
@@ -44,21 +48,28 @@ package final class LiveFollower: Sendable {
             return result
         }
         for (waiter, batch) in ready { waiter.continuation.resume(returning: batch) }
+        for alarm in alarms { alarm.ring() }
         return result
     }
 
     /// Uses the follower without waking readers, which costs more than a packet. ``wakeReaders()`` must follow.
     func actQuietly(_ body: (inout Follower) -> Void) { state.withLock { body(&$0.follower) } }
 
-    func wakeReaders() {
-        act { _ in }
-        onProgress.act { $0 }?()
+    func wakeReaders() { act { _ in } }
+
+    /// Rings an alarm whenever a reader has changes, and at the end. Passing nil stops that.
+    package func wake(_ alarm: Alarm?, for reader: Int) {
+        state.withLock { $0.alarms[reader] = alarm }
+        alarm?.ring()
     }
 
     /// Tells the follower the time.
     package func tick() {
-        act { $0.advance(to: ReplicaTime(milliseconds: NodeClock.unixMilliseconds), uptime: uptime) }
-        onProgress.act { $0 }?()
+        let gap = act { follower in
+            follower.advance(to: ReplicaTime(milliseconds: NodeClock.unixMilliseconds), uptime: uptime)
+            return follower.gap(in: follower.followed)
+        }
+        latestGap.update { $0 = gap }
     }
 
     /// Waits for the next changes of a reader. Returns nil after ``end()``, or if the task is cancelled.
@@ -80,7 +91,11 @@ package final class LiveFollower: Sendable {
     }
 
     package func end() {
-        state.withLock { $0.isEnded = true }
+        let alarms = state.withLock { state in
+            state.isEnded = true
+            return Array(state.alarms.values)
+        }
+        for alarm in alarms { alarm.ring() }
         ticks.continuation.finish()
         dismiss { _ in true }
     }

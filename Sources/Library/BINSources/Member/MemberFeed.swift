@@ -36,13 +36,26 @@ final class MemberFeed: LinkObserver {
         var size = SyncSize()
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
+        /// The number of ticks since the latest event or gap.
+        var quietTicks = 0
     }
 
     let state = SharedValue(State())
     /// The follower whose copy other nodes may sync from.
     let served: LiveFollower?
 
-    init(serving served: LiveFollower?) { self.served = served }
+    /// Whether the member has only one server, whose copy it does not keep. It then needs ticks only while something changes.
+    private let rests: Bool
+
+    /// The roster needs about a second of ticks to judge a node.
+    private static let settlingTicks = 15
+
+    init(serving served: LiveFollower?, rests: Bool) {
+        self.served = served
+        self.rests = rests
+    }
+
+    var needsTicks: Bool { !rests || state.act { $0.quietTicks < Self.settlingTicks } }
 
     var observers: SourceObservers { state.act { $0.observers } }
 
@@ -63,8 +76,10 @@ final class MemberFeed: LinkObserver {
         }
         let needsAllNodes = !member.configuration.discoversNodes && !member.configuration.sharesID
         let closedList = needsAllNodes ? roster.closedListObstacle : nil
+        var hasGap = false
         for kind in Kind.allCases {
             if let gap = closedList ?? roster.obstacle(to: kind, sends: { senders[kind]?.contains($0) == true }) {
+                hasGap = true
                 observers.note(.gap(gap, [kind]))
             } else if kind.subject != nil, !roster.expectedServers(of: kind.capability).isEmpty,
                 roster.donors(of: kind.capability).isEmpty
@@ -92,6 +107,7 @@ final class MemberFeed: LinkObserver {
         // The gaps come first. Otherwise an observer could take the lack of a donor for a lack of records.
         let reading = state.act { state in
             state.roster = roster
+            state.quietTicks = hasGap || doubt != nil ? 0 : min(state.quietTicks + 1, Self.settlingTicks)
             return Set(state.reads.keys.compactMap(Kind.init(capability:)))
         }
         if observers.interests.contains(.traffic) { observers.note(.member(member.snapshot)) }
@@ -106,7 +122,10 @@ final class MemberFeed: LinkObserver {
     func batchEnded() { observers.note(.pause) }
 
     func note(_ event: ClusterEvent) {
-        state.act { $0.requests.note(event, at: .now) }
+        state.act { state in
+            state.requests.note(event, at: .now)
+            if case .pong = event {} else { state.quietTicks = 0 }
+        }
         switch event {
         case .nodeDown(let node), .nodeRemoved(let node): forget(sender: node)
         case .message(let message):
@@ -131,7 +150,9 @@ final class MemberFeed: LinkObserver {
 
     func noteBreak(_ cause: LinkBreak, of node: Int32) {
         let (observers, kinds): (SourceObservers, [Kind]) = state.act { state in
-            (state.guards[node], state.epochs[node]) = (nil, nil)
+            state.guards[node] = nil
+            state.epochs[node] = nil
+            state.quietTicks = 0
             state.requests.forget(node)
             if state.roster.peers.contains(where: { $0.id == node && $0.isServer }) {
                 return (state.observers, Kind.allCases)

@@ -17,7 +17,7 @@ extension MemberSource {
         let description: String
     }
 
-    /// About how long the server needs for a sync of its contacts. A caller waits as long for another one to share it.
+    /// About how long the server needs for a sync of its contacts.
     private var effort: Duration { feed.state.act { $0.size }.effort }
 
     /// Why no sync of contacts is requested, as a phrase after "because"; nil if it is safe.
@@ -65,8 +65,7 @@ extension MemberSource {
         async let isApplied = backlog.run()
         // A guest announces each of its own reads, so two guests would make each other read for ever.
         if let kind, isForCopy { feed.state.act { $0.donors[kind] = donor.isGuest ? nil : donor.id } }
-        let failure = try await queue.read(from: donor.id, into: backlog, gathering: kind == .contact ? effort : .zero)
-        {
+        let failure = try await queue.read(from: donor.id, into: backlog) {
             guard kind != nil, let id = donor.id else { return await fetch(capability, from: donor.id, into: $0) }
             guard await mayRequest(capability, from: id) else { return "it is still busy with earlier requests" }
             await node.setBuffers(of: id, areLarge: true)

@@ -7,6 +7,7 @@ package import BINReplica
 package import BINWire
 package import ClusterProtocol
 import Logging
+import Scheduling
 import ServerFacts
 
 /// A node that joins the cluster to look at it. It gets every field of every change, and takes no work from the servers.
@@ -44,6 +45,8 @@ package final class MemberSource: ClusterSource {
     let options: Options
     let feed: MemberFeed
     let syncQueues: [String: SyncQueue]
+    /// The runtime in which ``run()`` was called.
+    private let runtime = SharedValue<(any Runtime)?>(nil)
 
     /// - Parameter makeNode: creates the node, which must have the given handlers.
     package init(
@@ -52,7 +55,7 @@ package final class MemberSource: ClusterSource {
             try ClusterNode($0, handlers: $1)
         }
     ) throws {
-        let feed = MemberFeed(serving: options.served)
+        let feed = MemberFeed(serving: options.served, rests: configuration.member.sharesID)
         var configuration = configuration
         configuration.member.becomeHarmless(keeping: options.duties)
         configuration.sendsDirectly = true
@@ -100,6 +103,7 @@ package final class MemberSource: ClusterSource {
     package var timeout: Duration { options.timeout }
     package var clusters: [Int32] { [configuration.member.cluster] }
     package var member: MemberConfiguration? { configuration.member }
+    package var memberSource: MemberSource? { self }
     package var servers: [Int32] { roster.peers.filter(\.isServer).map(\.id) }
     package var roster: Roster { feed.state.act { $0.roster } }
 
@@ -144,10 +148,19 @@ package final class MemberSource: ClusterSource {
     }
 
     @Sendable package func run() async throws {
+        runtime.act { $0 = Current.runtime }
         let observers = feed.observers
         async let _ = options.poll?.run(for: observers)
         async let _ = observers.interests.contains(.health) ? probeLostNodes(for: observers) : ()
         try await node.join()
+    }
+
+    /// Calls `body` on the thread of the node. An actor runs on the thread of its first caller, which may be busy for long.
+    package func withNode<Result: Sendable, Failure>(_ body: (ClusterNode) async throws(Failure) -> Result)
+        async throws(Failure) -> Result
+    {
+        guard let runtime = runtime.act({ $0 }) else { return try await body(node) }
+        return try await runtime.run { () async throws(Failure) in try await body(node) }
     }
 
     package func namedNodes(for kind: Kind) -> [SourceNode] {

@@ -1,5 +1,4 @@
 import BINMember
-import Scheduling
 
 /// The callers that want a sync of one capability. A member can have one at a time, and callers that wait together share it.
 final class SyncQueue: Sendable {
@@ -18,8 +17,7 @@ final class SyncQueue: Sendable {
     private let waiting = SharedValue<[Reader]>([])
 
     /// Fills a backlog with a sync that is requested after this call. Returns why that has failed.
-    /// - Parameter gathering: how long to wait for a second caller with the same donor.
-    func read(from donor: Int32?, into backlog: SyncBacklog, gathering: Duration, _ fetch: Fetching) async throws
+    func read(from donor: Int32?, into backlog: SyncBacklog, _ fetch: Fetching) async throws
         -> String?
     {
         let reader = Reader(of: donor, backlog)
@@ -28,10 +26,6 @@ final class SyncQueue: Sendable {
         await turns.take()
         defer { turns.pass() }
         if case (true, let failure) = reader.outcome.act({ $0 }) { return failure }
-        let end = TimePoint.now + gathering
-        while .now < end, waiting.act({ $0.count { $0.donor == donor } }) < 2 {
-            try await Task.wait(for: .milliseconds(50))
-        }
         try Task.checkCancellation()
         let readers = waiting.act { waiting in
             defer { waiting.removeAll { $0.donor == donor } }

@@ -8,21 +8,23 @@ struct ContactStorageWatch: Sendable {
     private let group: ServerGroup
     private let gaps = SharedValue<[String: ClusterGap]>([:])
 
-    /// The pause between two questions. Some modes show only after the first registration.
-    private static let pause = Duration.seconds(2)
-
     init(of group: ServerGroup) { self.group = group }
 
-    /// Runs until the task is cancelled.
-    func run(for observers: SourceObservers) async {
+    /// The gap that lasts, if there is one.
+    var events: [SourceEvent] { gaps.act { $0.min { $0.key < $1.key } }.map { [.gap($0.value, [.contact])] } ?? [] }
+
+    /// Asks each server until it has shown a contact. Some modes show only after the first registration.
+    func run() async {
         await withDiscardingTaskGroup { tasks in
             for server in group.servers {
                 tasks.addTask {
-                    repeat { await ask(server) } while (try? await Task.wait(for: Self.pause)) != nil
+                    await withBlockingThread {
+                        repeat {
+                            await ask(server)
+                            if server.hasShownContacts { return }
+                        } while (try? await Task.wait(for: Polling.otherServer)) != nil
+                    }
                 }
-            }
-            while (try? await Task.wait(for: .milliseconds(100))) != nil {
-                if let gap = gaps.act({ $0.min { $0.key < $1.key }?.value }) { observers.note(.gap(gap, [.contact])) }
             }
         }
     }

@@ -20,7 +20,10 @@ final class LocalFeed: Sendable {
     private let start = TimePoint.now
 
     init(of traffic: LocalTraffic, id: Int32, poll: ServerPoll, observers: SourceObservers) {
-        (self.traffic, self.id, self.poll, self.observers) = (SharedValue(traffic), id, poll, observers)
+        self.traffic = SharedValue(traffic)
+        self.id = id
+        self.poll = poll
+        self.observers = observers
         changes = SharedValue(LocalChanges(of: id, release: traffic.server.release))
     }
 
@@ -47,13 +50,15 @@ final class LocalFeed: Sendable {
     /// Looks at the server's connections again and again, until the task is cancelled.
     /// - Parameter pause: returns the time until the next look, given the duration of this one.
     func watchSockets(_ pause: ([Int32: PeerSockets]?, Duration) -> Duration) async {
-        var next = Duration.zero
-        repeat {
-            let began = TimePoint.now
-            let sockets = await traffic.act { $0 }.connections()
-            next = pause(sockets, .now - began)
-            if let sockets { observers.note(.sockets(sockets)) }
-        } while (try? await Task.wait(for: next)) != nil
+        await withBlockingThread {
+            var next = Duration.zero
+            repeat {
+                let began = TimePoint.now
+                let sockets = await traffic.act { $0 }.connections()
+                next = pause(sockets, .now - began)
+                if let sockets { observers.note(.sockets(sockets)) }
+            } while (try? await Task.wait(for: next)) != nil
+        }
     }
 
     /// Reads the traffic until the task is cancelled. Begins anew when the server has other ports or peers.
@@ -74,7 +79,7 @@ final class LocalFeed: Sendable {
 
     private func read(_ traffic: LocalTraffic, cluster: Int32?) async throws -> LocalTraffic {
         while true {
-            do throws(ServerFailure) {
+            do throws(TrafficObstacle) {
                 try await traffic.watch(cluster: cluster) {
                     self.observers.note(.framesLost)
                     self.act { $0.captureOverflowed() }
@@ -107,7 +112,7 @@ final class LocalFeed: Sendable {
                     observers.note(.pause)
                 }
             } catch {
-                observers.note(.noTraffic(error.description, cluster: nil))
+                observers.note(.noTraffic(error, cluster: nil))
                 observers.note(.framesLost)
             }
             try Task.checkCancellation()
@@ -118,32 +123,42 @@ final class LocalFeed: Sendable {
 
     /// Waits until the traffic needs another filter. A server tells its own port only while a peer is connected (MI-7).
     private func renewal(of traffic: LocalTraffic, within timeout: Duration) async throws -> LocalTraffic {
-        var (looked, pause) = (TimePoint.now, Duration.zero)
+        var looked = TimePoint.now
+        var pause = Duration.zero
+        let answers = Alarm()
+        poll.subscribers.add(answers)
         while true {
-            try await Task.wait(for: .milliseconds(500))
+            try await answers.wait()
             let server = server
-            let hasLink = server.clusters.values.contains { $0.peers.values.contains { $0.link == "Up" } }
+            let hasLink = server.clusters.values.contains(where: \.hasLink)
             guard traffic.isOutdated(by: server) || hasLink && changes.act({ $0.lacksWitness }) else {
                 pause = .zero
                 continue
             }
             guard .now - looked >= pause else { continue }
             if let renewed = await traffic.renewed(for: server, within: timeout) { return renewed }
-            (looked, pause) = (.now, min(pause * 2 + .seconds(1), .seconds(traffic.listening.isEmpty ? 4 : 60)))
+            looked = .now
+            pause = min(pause * 2 + .seconds(1), .seconds(traffic.listening.isEmpty ? 4 : 60))
         }
     }
 
-    /// Compares the traffic with the server's count of registrations, until the traffic has shown a change of contacts.
-    func countRegistrations(within timeout: Duration) async {
-        var (last, hasRisen) = (Int?.none, false)
-        repeat {
-            // The packets have had a second to arrive.
-            if hasRisen { act { $0.noteOwnContactChange() } }
-            let isNeeded = changes.act { !$0.showsContacts }
-            let count = isNeeded ? try? await server.client.statistics(within: timeout).registrations : nil
-            hasRisen = count.flatMap { count in last.map { count > $0 } } ?? false
+    /// Whether the traffic has yet to show a change of contacts. The server's count then tells whether it should have.
+    @Sendable func needsRegistrations() -> Bool { changes.act { !$0.showsContacts } }
+
+    /// Compares the traffic with the server's count of registrations, until the task is cancelled.
+    func countRegistrations() async {
+        var last: Int?
+        var risenAt: TimePoint?
+        let answers = Alarm()
+        poll.subscribers.add(answers)
+        while (try? await answers.wait()) != nil {
+            // The packets need time to arrive, and the answer of another server can come at any moment.
+            guard risenAt.map({ .now - $0 >= Polling.server }) != false else { continue }
+            if risenAt != nil { act { $0.noteOwnContactChange() } }
+            let count = needsRegistrations() ? poll.registrations(of: id) : nil
+            risenAt = count.flatMap { count in last.map { count > $0 } } == true ? .now : nil
             last = count
-        } while (try? await Task.wait(for: .seconds(1))) != nil
+        }
     }
 
     @discardableResult

@@ -15,11 +15,15 @@ package final class ServerPoll: Sendable {
         var errors: [Int32: ManagementError?] = [:]
         /// The peers with which the sockets of this machine show a connection.
         var connected: Set<Int32> = []
+        /// The number of REGISTER requests that each server has accepted, while that is asked for.
+        var registrations: [Int32: Int] = [:]
     }
 
     private let group: ServerGroup
     private let clients: [Int32: ManagementClient]
     private let state = SharedValue(State())
+    /// Learn of each answer and each failure.
+    let subscribers = Subscribers()
 
     /// - Parameter others: further servers by id, which have not been asked yet.
     package init(_ group: ServerGroup, others: [Int32: ManagementClient] = [:]) {
@@ -30,7 +34,8 @@ package final class ServerPoll: Sendable {
             clients[id] = server.client
             state.act { $0.servers[id] = server }
         }
-        (self.group, self.clients) = (group, clients)
+        self.group = group
+        self.clients = clients
     }
 
     /// The servers that have answered at some time, ordered by id.
@@ -52,7 +57,7 @@ package final class ServerPoll: Sendable {
                 return .gap(gap("has disabled \(kind.capability); clusterer_set_cap_status enables it"), [kind])
             }
             guard let cluster = server?.cluster(sharing: kind).flatMap({ server?.clusters[$0] }) else { return nil }
-            guard cluster.peers.values.contains(where: { $0.link == "Up" }) else {
+            guard cluster.hasLink else {
                 return .gap(gap("has no link to another node, so it sends no changes"), [kind])
             }
             return cluster.capabilities[kind.capability] == false
@@ -72,26 +77,35 @@ package final class ServerPoll: Sendable {
 
     /// Waits for the first answer. Returns false if all servers have failed.
     func waitForAnswer() async throws -> Bool {
-        while true {
+        try await subscribers.first {
             let errors = state.act { Array($0.errors.values) }
-            if errors.contains(nil) { return true }
-            if errors.count == clients.count { return false }
-            try await Task.wait(for: .milliseconds(50))
+            return errors.contains(nil) ? true : errors.count == clients.count ? false : nil
         }
     }
 
+    func registrations(of id: Int32) -> Int? { state.act { $0.registrations[id] } }
+
     /// Asks until the task is cancelled. A server that does not answer delays no other.
-    /// - Parameter followed: the server whose links decide about gaps. It is asked every second.
-    func run(for observers: SourceObservers, following followed: Int32? = nil) async {
+    /// - Parameters:
+    ///   - followed: the server whose links decide about gaps. It is asked every second.
+    ///   - countsRegistrations: tells whether its number of registrations is needed at present.
+    func run(
+        for observers: SourceObservers, following followed: Int32? = nil,
+        countsRegistrations: @escaping @Sendable () -> Bool = { false }
+    ) async {
         await withDiscardingTaskGroup { tasks in
             for id in clients.keys where observers.interests.contains(.health) {
-                tasks.addTask { await self.examine(id, observers) }
+                tasks.addTask { await withBlockingThread { await self.examine(id, observers) } }
             }
             for (id, client) in clients where id == followed || observers.interests.contains(.health) {
                 tasks.addTask {
-                    repeat {
-                        await self.ask(client, id, observers)
-                    } while (try? await Task.wait(for: .seconds(id == followed ? 1 : 2))) != nil
+                    await withBlockingThread {
+                        repeat {
+                            await self.ask(client, id, observers, counts: id == followed && countsRegistrations())
+                            self.subscribers.ring()
+                        } while (try? await Task.wait(for: id == followed ? Polling.server : Polling.otherServer))
+                            != nil
+                    }
                 }
             }
         }
@@ -99,21 +113,24 @@ package final class ServerPoll: Sendable {
 
     /// Examines a server whenever it answers. The first results come quickly, because a difference must show three times.
     private func examine(_ id: Int32, _ observers: SourceObservers) async {
-        var (count, pause) = (0, Duration.zero)
+        var count = 0
+        var pause = Duration.zero
         while (try? await Task.wait(for: pause)) != nil {
-            let (server, errors, connected) = state.act { ($0.servers[id], $0.errors, $0.connected) }
-            pause = .milliseconds(100)
-            guard let server, errors[id] == .some(nil) else { continue }
+            let answered = try? await subscribers.first {
+                state.act { $0.errors[id] == .some(nil) ? $0.servers[id] : nil }
+            }
+            guard let server = answered else { return }
+            let (errors, connected) = state.act { ($0.errors, $0.connected) }
             // The connections matter only for a peer of which nothing else shows that it runs.
             let hasSilentPeer = server.clusters.values.contains {
-                $0.peers.contains { $1.link == "Up" && errors[$0] != .some(nil) && !connected.contains($0) }
+                $0.peers.contains { $1.link == .up && errors[$0] != .some(nil) && !connected.contains($0) }
             }
             let start = TimePoint.now
             if let result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
                 observers.note(.examined(id, result))
                 count += 1
             }
-            pause = max(.seconds(count < 3 ? 2 : 10), (.now - start) * (count < 3 ? 1 : 50))
+            pause = max(count < 3 ? Polling.otherServer : Polling.examination, (.now - start) * (count < 3 ? 1 : 50))
             pause = min(pause, .seconds(60))
         }
     }
@@ -121,11 +138,11 @@ package final class ServerPoll: Sendable {
     /// Tries to connect to the silent nodes whose link a server calls up (CL-88), until the task is cancelled.
     /// - Parameter isUnheard: tells whether the traffic lacks the packets of a node.
     func probeSilentNodes(for observers: SourceObservers, isUnheard: (Int32) -> Bool = { _ in false }) async {
-        while observers.interests.contains(.health), (try? await Task.wait(for: .seconds(2))) != nil {
+        while observers.interests.contains(.health), (try? await Task.wait(for: Polling.otherServer)) != nil {
             let (servers, errors) = state.act { ($0.servers, $0.errors) }
             var urls: [Int32: BINEndpoint] = [:]
             for (id, server) in servers where errors[id] == .some(nil) {
-                for (id, peer) in server.clusters.values.flatMap(\.peers) where peer.link == "Up" {
+                for (id, peer) in server.clusters.values.flatMap(\.peers) where peer.link == .up {
                     urls[id] = peer.url
                 }
             }
@@ -136,7 +153,7 @@ package final class ServerPoll: Sendable {
         }
     }
 
-    private func ask(_ client: ManagementClient, _ id: Int32, _ observers: SourceObservers) async {
+    private func ask(_ client: ManagementClient, _ id: Int32, _ observers: SourceObservers, counts: Bool) async {
         let isThorough = observers.interests.contains(.health)
         let timeout = isThorough ? .seconds(5) : group.timeout
         do throws(ManagementError) {
@@ -146,9 +163,14 @@ package final class ServerPoll: Sendable {
                 throw .refused(Server.withoutClusterer)
             }
             let server = try Server(client, claimed: id, release: release, clusters: clusters)
-            let contacts = isThorough ? try await client.contactCount(within: timeout) : nil
+            let statistics = isThorough || counts ? try await client.statistics(within: timeout) : nil
+            let contacts = statistics.flatMap { isThorough && !$0.tables.isEmpty ? $0.contacts : nil }
             observers.note(.server(server, contacts: contacts))
-            state.act { ($0.servers[id], $0.errors[id]) = (server, .some(nil)) }
+            state.act { state in
+                state.servers[id] = server
+                state.errors[id] = .some(nil)
+                state.registrations[id] = statistics?.registrations
+            }
         } catch {
             guard !Task.isCancelled else { return }
             observers.note(.silent((id, client), error))

@@ -17,13 +17,15 @@ package final class ServerSource: ClusterSource {
     private let observers = SharedValue(SourceObservers())
     private let traffic = SharedValue<LocalTraffic?>(nil)
     /// Whether the observers know which server is local.
-    private let hasStarted = SharedValue(false)
+    private let hasStarted = Published(false)
 
     /// - Parameters:
     ///   - others: further servers by id, which have not been asked yet.
     ///   - logs: gives syncs instead of lists, and the changes that the traffic lacks. It needs a group of one server.
     package init(_ group: ServerGroup, cluster: Int32?, others: [Int32: ManagementClient] = [:], logs: LogFeed? = nil) {
-        (self.group, self.cluster, self.logs) = (group, cluster, logs)
+        self.group = group
+        self.cluster = cluster
+        self.logs = logs
         poll = ServerPoll(group, others: others)
         if let logs { add(logs.members) }
     }
@@ -31,7 +33,7 @@ package final class ServerSource: ClusterSource {
     /// Creates a source for a follower. Throws an error unless the traffic of a server can be read, or it has a row.
     package convenience init(following group: ServerGroup, logs: LogFeed? = nil) async throws {
         _ = try group.clusters(only: nil)
-        guard let local = await LocalTraffic(of: group) else { throw ServerFailure(LocalTraffic.elsewhere) }
+        guard let local = await LocalTraffic(of: group) else { throw ServerFailure("\(TrafficObstacle.elsewhere)") }
         guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
         self.init(group, cluster: nil, logs: logs)
         traffic.act { $0 = local }
@@ -50,6 +52,7 @@ package final class ServerSource: ClusterSource {
     package var servers: [Int32] { traffic.act { [$0?.server.id].compactMap { $0 } } }
     /// The servers that have answered the latest request.
     package var answering: [Server] { poll.answering }
+    package var answeringServers: [Server]? { answering }
     package var failures: [String] { group.failureSentences }
 
     package func add(_ observer: any SourceObserver) {
@@ -59,7 +62,7 @@ package final class ServerSource: ClusterSource {
 
     package func reach(unless down: (@Sendable () -> Set<Int32>)?) async throws -> Bool {
         let interests = observers.act { $0.interests }
-        while !interests.isEmpty, !hasStarted.act({ $0 }) { try await Task.wait(for: .milliseconds(5)) }
+        if !interests.isEmpty { try await hasStarted.wait { $0 } }
         return interests.contains(.health) ? try await poll.waitForAnswer() : true
     }
 
@@ -80,37 +83,42 @@ package final class ServerSource: ClusterSource {
     @Sendable package func run() async {
         let observers = observers.act { $0 }
         guard !observers.interests.isEmpty else { return }
-        async let _ = watchContactStorage(for: observers)
+        let storage = ContactStorageWatch(of: group)
+        async let _ = observers.interests.contains(.gaps) ? storage.run() : ()
         var found = traffic.act { $0 }
         if found == nil { found = await LocalTraffic(of: group) }
         guard let local = found, let id = local.server.id else {
-            observers.note(.noTraffic(LocalTraffic.elsewhere, cluster: nil))
-            hasStarted.act { $0 = true }
+            observers.note(.noTraffic(.elsewhere, cluster: nil))
+            hasStarted.update { $0 = true }
             async let _ = poll.run(for: observers)
             async let _ = poll.probeSilentNodes(for: observers)
             return await tick(observers) {
-                [.gap(ClusterGap(LocalChanges.withoutTraffic), ClusterRecord.Kind.allCases)]
+                storage.events + [.gap(ClusterGap(LocalChanges.withoutTraffic), ClusterRecord.Kind.allCases)]
             }
         }
         traffic.act { $0 = local }
         observers.note(.local(id, local.listening))
         for cluster in clusters where local.isEncrypted(in: cluster) {
-            observers.note(.noTraffic(LocalTraffic.encrypted, cluster: cluster))
+            observers.note(.noTraffic(.encrypted, cluster: cluster))
         }
-        hasStarted.act { $0 = true }
+        hasStarted.update { $0 = true }
         let feed = LocalFeed(of: local, id: id, poll: poll, observers: logs?.gate(before: observers) ?? observers)
         await withDiscardingTaskGroup { [poll, cluster, group, logs] tasks in
-            tasks.addTask { await poll.run(for: observers, following: observers.interests.contains(.gaps) ? id : nil) }
+            tasks.addTask {
+                await poll.run(
+                    for: observers, following: observers.interests.contains(.gaps) ? id : nil,
+                    countsRegistrations: feed.needsRegistrations)
+            }
             tasks.addTask { await poll.probeSilentNodes(for: observers, isUnheard: feed.isUnheard) }
             tasks.addTask { await feed.capture(cluster: cluster, within: group.timeout) }
             if observers.interests.contains(.gaps) {
-                tasks.addTask { await feed.countRegistrations(within: group.timeout) }
+                tasks.addTask { await feed.countRegistrations() }
             }
             if observers.interests.contains(.health) {
                 tasks.addTask {
                     await feed.watchSockets { sockets, cost in
                         poll.note(sockets)
-                        return logs?.note(sockets, after: cost) ?? LogFeed.socketPause
+                        return logs?.note(sockets, after: cost) ?? Polling.sockets.usual
                     }
                 }
             }
@@ -118,15 +126,18 @@ package final class ServerSource: ClusterSource {
             await tick(observers) {
                 let events = feed.tick()
                 return (logs?.tick(feed.server, traffic: events, to: observers) ?? events) + poll.obstacles(of: id)
-                    + (feed.isBehind ? [.behind] : [])
+                    + storage.events + (feed.isBehind ? [.behind] : [])
             }
         }
     }
 
+    /// Ticks after each answer of a server, after each change of its sockets or its member, and otherwise at intervals.
     private func tick(_ observers: SourceObservers, after events: @Sendable () -> [SourceEvent]) async {
+        let alarm = logs?.alarm ?? Alarm()
+        poll.subscribers.add(alarm)
         repeat {
             for event in events() + [.tick] { observers.note(event) }
-        } while (try? await Task.wait(for: .milliseconds(100))) != nil
+        } while (try? await alarm.wait(until: .now + Polling.tick)) != nil
     }
 
     // MARK: Records
@@ -148,7 +159,8 @@ package final class ServerSource: ClusterSource {
 
     private static func node(_ server: Server) -> SourceNode {
         var node = SourceNode(server.id, name: server.id == nil ? server.name : nil)
-        (node.isListed, node.release) = (true, server.release)
+        node.isListed = true
+        node.release = server.release
         return node
     }
 
@@ -165,7 +177,6 @@ package final class ServerSource: ClusterSource {
         return kind == .contact ? statistics.contacts : statistics.dialogs
     }
 
-    /// Returns whether a server must list the names of all users to find one.
     package func needsList(for user: EnteredUser, on node: SourceNode) async throws -> Bool {
         try await lister(of: node).needsList(for: user)
     }
@@ -188,7 +199,6 @@ package final class ServerSource: ClusterSource {
         try await sync(kind, from: node, completing: { $0 }, receive)
     }
 
-    /// - Parameter complete: adds to a record what its list does not show.
     package func sync(
         _ kind: ClusterRecord.Kind, from node: SourceNode, completing complete: (ClusterRecord) -> ClusterRecord,
         _ receive: @escaping SyncReceiver
@@ -203,7 +213,8 @@ package final class ServerSource: ClusterSource {
     }
 
     package func read(_ question: RecordQuestion, on node: SourceNode, _ body: (Snapshot) -> Bool) async throws {
-        let (short, long) = (group.timeout, group.listTimeout)
+        let short = group.timeout
+        let long = group.listTimeout
         func pass(_ records: [ClusterRecord]) -> Bool { records.allSatisfy { body(.record($0)) } }
         let lister = try lister(of: node)
         if case .replicated = question.part, let subject = question.kind.subject {
@@ -228,11 +239,6 @@ package final class ServerSource: ClusterSource {
                 _ = pass(try await client.pipes(named: part.onlyName, within: long).map(ClusterRecord.pipe))
             }
         }
-    }
-
-    private func watchContactStorage(for observers: SourceObservers) async {
-        guard observers.interests.contains(.gaps) else { return }
-        await ContactStorageWatch(of: group).run(for: observers)
     }
 }
 

@@ -10,7 +10,7 @@ import NIOHTTP1
 import Scheduling
 
 extension AgentAccess {
-    func send(_ contacts: [Contact], as intent: Outlet.Intent) async throws(ClusterError) {
+    func send(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError) {
         await turns.contacts.take()
         defer { turns.contacts.pass() }
         try await sendInTurn(contacts, as: intent)
@@ -20,7 +20,7 @@ extension AgentAccess {
         for piece in try contacts.pieces() { try await write(piece, as: .publish, onlyChecking: true) }
     }
 
-    private func sendInTurn(_ contacts: [Contact], as intent: Outlet.Intent) async throws(ClusterError) {
+    private func sendInTurn(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError) {
         if intent == .remove { held.act { $0.remove(contacts) } }
         let pieces = try contacts.pieces()
         if pieces.count > 1, intent != .remove { try await check(contacts) }
@@ -31,13 +31,13 @@ extension AgentAccess {
                 failure = error
             }
         }
-        if intent != .remove { held.act { $0.note(contacts, holds: intent == .hold, at: Outlet.now) } }
+        if intent != .remove { held.act { $0.note(contacts, holds: intent == .hold, at: Publisher.now) } }
         guard let failure else { return }
-        if intent != .remove { held.act { $0.repeatSoon(contacts, at: Outlet.now) } }
+        if intent != .remove { held.act { $0.repeatSoon(contacts, at: Publisher.now) } }
         throw failure
     }
 
-    private func write(_ frames: [UInt8], as intent: Outlet.Intent, onlyChecking: Bool = false)
+    private func write(_ frames: [UInt8], as intent: Publisher.Intent, onlyChecking: Bool = false)
         async throws(ClusterError)
     {
         var request = AgentRequest(
@@ -60,7 +60,7 @@ extension AgentAccess {
             epochs = answer?["epochs"]?.array.map { Set($0.compactMap(\.int32)) } ?? epochs
             await turns.contacts.take()
             defer { turns.contacts.pass() }
-            await renew(held.act { [epochs] in $0.due(linked: epochs, at: Outlet.now) })
+            await renew(held.act { [epochs] in $0.due(linked: epochs, at: Publisher.now) })
         }
     }
 
@@ -75,7 +75,7 @@ extension AgentAccess {
             if lastWarning.act({ exchange(&$0, with: error.description) }) != error.description {
                 client.logger?.warning("cannot renew held contacts", metadata: ["reason": "\(error)"])
             }
-            held.act { $0.repeatSoon(contacts, at: Outlet.now) }
+            held.act { $0.repeatSoon(contacts, at: Publisher.now) }
         }
     }
 
@@ -93,10 +93,10 @@ extension [Contact] {
         for contact in self {
             let frame = ChangeFrame.bytes(of: [.contact(contact)])
             guard frame.count <= ProgramRoute.pieceLimit else {
-                throw Outlet.refusal(contact, "agents take at most \(ProgramRoute.pieceLimit) bytes for one")
+                throw Publisher.refusal(contact, "agents take at most \(ProgramRoute.pieceLimit) bytes for one")
             }
             guard !contact.branchFlags.names.contains(where: { $0.isEmpty || $0.contains(" ") }) else {
-                throw Outlet.refusal(contact, "the name of a branch flag is empty, or has a space")
+                throw Publisher.refusal(contact, "the name of a branch flag is empty, or has a space")
             }
             if pieces.last?.count ?? .max > ProgramRoute.pieceLimit - frame.count { pieces.append([]) }
             pieces[pieces.count - 1] += frame

@@ -11,8 +11,10 @@ final class ChangeHub: Sendable {
     private let journal: SharedValue<ChangeJournal>
     /// The follower's reader of each kind that has been asked for.
     private let readers = SharedValue<[Kind: Int]>([:])
-    private let progress = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-    private let streams = SharedValue<(lastNumber: Int, alarms: [Int: AsyncStream<Void>.Continuation])>((0, [:]))
+    /// Rings when the follower has changes.
+    private let progress = Alarm()
+    private let streams = Subscribers()
+    private let isEnded = SharedValue(false)
     /// Keeps the journal's end and a state together.
     private let turns = Turns()
 
@@ -35,27 +37,23 @@ final class ChangeHub: Sendable {
                 let (reader, now) = follower.act { ($0.addReader(of: [kind], isDetailed: true), $0.replica.time) }
                 journal.act { $0.begin(kind, at: now) }
                 readers[kind] = reader
-                follower.onProgress.act { $0 = { [signal = progress.continuation] in signal.yield() } }
+                follower.wake(progress, for: reader)
             }
         }
     }
 
     /// Fills the journal until the task is cancelled.
     func run() async {
-        var wokenAt = TimePoint.now
-        for await _ in progress.stream {
+        while (try? await progress.wait()) != nil {
             let before = journal.act { $0.end }
             await turns.take()
             await catchUp { _ in }
             turns.pass()
-            guard journal.act({ $0.end }) != before || .now - wokenAt > .milliseconds(500) else { continue }
-            wokenAt = .now
-            wakeStreams()
+            if journal.act({ $0.end }) != before { streams.ring() }
         }
-        for alarm in streams.act({ Array($0.alarms.values) }) { alarm.finish() }
+        isEnded.act { $0 = true }
+        streams.ring()
     }
-
-    private func wakeStreams() { for alarm in streams.act({ Array($0.alarms.values) }) { alarm.yield() } }
 
     /// Writes all changes up to the moment at which `look` sees the follower. The caller must have the turn.
     private func catchUp<Seen: Sendable>(_ look: (Follower) -> Seen) async -> Seen {
@@ -71,7 +69,7 @@ final class ChangeHub: Sendable {
                 case .difference(var difference):
                     while let changes = difference.next() {
                         journal.act { $0.append(ChangeList(changes, difference.details), of: kind) }
-                        wakeStreams()
+                        streams.ring()
                         await Task.yield()
                     }
                 }
@@ -83,28 +81,24 @@ final class ChangeHub: Sendable {
     /// Passes the changes of one stream to `body`, until the task is cancelled. It gets an empty list after each idle second.
     func read(_ reader: JournalReader, _ body: (ChangeList) async throws -> Void) async throws {
         follow(reader.kinds)
-        let (alarms, alarm) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        let number = streams.act { streams in
-            streams.lastNumber += 1
-            streams.alarms[streams.lastNumber] = alarm
-            return streams.lastNumber
-        }
-        defer { streams.act { $0.alarms[number] = nil } }
-        var (reader, toldAt) = (reader, TimePoint.now)
-        alarm.yield()
-        for await _ in alarms {
+        let alarm = Alarm()
+        streams.add(alarm)
+        var reader = reader
+        var toldAt = TimePoint.now
+        alarm.ring()
+        while (try? await alarm.wait(until: toldAt + .seconds(1))) != nil, !isEnded.act({ $0 }) {
             while !Task.isCancelled {
                 if reader.needsState, journal.act({ $0.hasMarks(of: reader.kinds) }) {
                     await turns.take()
                     let replica = await catchUp(\.replica)
                     journal.act { reader.begin(with: replica, at: $0) }
                     turns.pass()
-                    wakeStreams()
+                    streams.ring()
                 }
                 let wasReady = !reader.needsState
                 journal.act { reader.take(from: $0) }
                 let list = reader.next()
-                if list?.isEmpty == false || .now - toldAt > .seconds(1) {
+                if list?.isEmpty == false || .now - toldAt >= .seconds(1) {
                     try await body(list ?? ChangeList())
                     toldAt = .now
                 }

@@ -15,6 +15,8 @@ package struct LeaseClaims: Sendable {
     package static let longestGrant = Duration.seconds(2)
     private static let limit = 1024
 
+    var isEmpty: Bool { claims.isEmpty }
+
     /// Notes that a program wants a lease. Returns false if another one of this host was first.
     mutating func claim(_ name: String, by program: String, at now: Duration) -> Bool {
         guard claims[name].map({ $0.program == program }) ?? (claims.count < Self.limit) else { return false }

@@ -4,7 +4,7 @@ package import BINReplica
 package import BINSources
 package import BINWire
 
-/// The process around a ``ProgramDesk``: an agent, or its stand-in for tests.
+/// The process around a ``ClientAPI``: an agent, or its stand-in for tests.
 package protocol ProgramHost: Sendable {
     /// The own server; nil if the members reach all servers.
     var node: Int32? { get }

@@ -1,3 +1,4 @@
+import BINHealing
 import BINMember
 import BINReplica
 import BINSources
@@ -36,6 +37,7 @@ final class SignalBoard: SourceObserver {
         var gaps = 0
         var sweptAt = TimePoint.now
         var isEnded = false
+        var observed: [MemberSource] = []
 
         mutating func noteGap(_ reason: String) {
             (gap, read, held) = ((reason, .now), [.message], nil)
@@ -66,6 +68,8 @@ final class SignalBoard: SourceObserver {
     /// The signals that begin at the members' own servers, for other agents.
     let log = SharedValue(SignalLog(run: .random(in: 0 ... .max)))
     private let state = SharedValue(State())
+    /// Rings with each new subscriber.
+    private let subscriptions = Alarm()
 
     private static let entryLimit = 1_000_000
     private static let backlogLimit = 10_000
@@ -81,6 +85,7 @@ final class SignalBoard: SourceObserver {
             return state.lastNumber
         }
         guard let number else { return Feed(failing: .ended) }
+        subscriptions.ring()
         feed.inlet.onEnd { [state] in state.act { $0.subscribers[number] = nil } }
         return feed
     }
@@ -88,6 +93,16 @@ final class SignalBoard: SourceObserver {
     // MARK: Hearing
 
     var interests: Interests { .gaps }
+
+    /// Begins to hear the members that are new.
+    func observe(_ members: [MemberSource]) {
+        let known = state.act { exchange(&$0.observed, with: members) }
+        for member in members where !known.contains(where: { $0 === member }) {
+            member.add(self)
+            // An agent that has already asked may have missed signals of this member.
+            log.act { $0.interrupt() }
+        }
+    }
 
     func note(_ event: SourceEvent) {
         switch event {
@@ -123,21 +138,17 @@ final class SignalBoard: SourceObserver {
     /// Reads states and tells the loops of gaps, until the task is cancelled.
     /// - Parameter fetch: passes the signals of other agents to ``take(_:)``.
     func run(members: () -> [MemberSource], fetch: () async -> Void = {}) async {
-        var observed: [MemberSource] = []
-        repeat {
+        observe(members())
+        try? await subscriptions.wait()
+        while !Task.isCancelled {
             let members = members()
-            for member in members where !observed.contains(where: { $0 === member }) {
-                member.add(self)
-                // An agent that has already asked may have missed signals of this member.
-                log.act { $0.interrupt() }
-            }
-            observed = members
-            guard state.act({ !$0.wanted.isEmpty }) else { continue }
+            observe(members)
             await fetch()
             if let obstacle = Self.obstacle(to: members) { noteGap(obstacle) }
             tell()
             await readStates(from: members)
-        } while (try? await Task.wait(for: .milliseconds(100))) != nil
+            try? await Task.wait(for: .milliseconds(100))
+        }
         let subscribers = state.act { state in
             state.isEnded = true
             return Array(state.subscribers.values)
@@ -161,6 +172,7 @@ final class SignalBoard: SourceObserver {
                 guard let donor = holders.first(where: { $0.capabilities[capability] == true }),
                     let sync = try? await member.packets(of: [capability], on: donor.id)
                 else { return await rest(after: "no server has given a sync of \(capability)") }
+                SyncReason.program.count(syncOf: capability)
                 packets += sync
             }
         }

@@ -39,15 +39,15 @@ extension Cluster {
         port: Int, sharing shared: SharedValue<TestAgents>,
         _ body: nonisolated(nonsending) (String) async throws -> Result
     ) async throws -> Result {
-        guard let local = access as? LocalAccess, let source = local.member?.outlet.source else {
+        guard let local = access as? LocalAccess, let source = local.member?.publisher.source else {
             throw ClusterError.ended
         }
         let agent = TestAgent(source: source, shared: shared)
-        let desk = ProgramDesk(in: agent, local.follower, of: source, publishes: true)
+        let clientAPI = ClientAPI(in: agent, local.follower, of: source, publishes: true)
         let listener = try await TestListener(port: port)
-        async let _: Void = desk.run()
+        async let _: Void = clientAPI.run()
         async let _: Void = listener.run { request in
-            request.path.hasPrefix("/state/") ? shared.act { $0.respond(request) } : await desk.respond(request)
+            request.path.hasPrefix("/state/") ? shared.act { $0.respond(request) } : await clientAPI.respond(request)
         }
         return try await body("127.0.0.1:\(listener.port)")
     }

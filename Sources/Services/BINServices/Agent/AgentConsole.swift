@@ -19,7 +19,7 @@ final class AgentConsole: ConsoleModel {
     enum State: Sendable {
         /// The reason why no server can be asked, as a sentence; nil before the first attempt.
         case waiting(String?)
-        case running(OwnHost, OtherHosts)
+        case running(LocalServer, PeerAgents)
         /// The agent has no server, and only votes as this node.
         case witness(Int32)
     }
@@ -40,7 +40,8 @@ final class AgentConsole: ConsoleModel {
         var blindSpots: [String] {
             let state = healing?.state.act { $0 }
             return [
-                ("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()), ("healing", state?.problem),
+                ("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()),
+                ("healing", state?.problem?.description),
                 ("healing", state?.stopOfPeer), ("shared state of the script", scriptState?.problem),
                 ("healing after a restart", state?.fileFailure.map { "its log is not saved: \($0)" }),
             ]
@@ -51,6 +52,8 @@ final class AgentConsole: ConsoleModel {
     }
 
     let state = SharedValue(State.waiting(nil))
+    /// Learn when the agent has found its server.
+    let arrival = Subscribers()
     let events = EventLog(memory: 4 << 20)
     let parts = SharedValue(Parts())
     private let start = CaptureTime.now
@@ -59,10 +62,9 @@ final class AgentConsole: ConsoleModel {
     init(_ steps: AgentSteps) { self.steps = steps }
 
     /// Waits until the server has answered.
-    @Sendable func hosts() async throws -> (own: OwnHost, others: OtherHosts) {
-        while true {
-            if case .running(let own, let others) = state.act({ $0 }) { return (own, others) }
-            try await Task.wait(for: .milliseconds(100))
+    @Sendable func hosts() async throws -> (own: LocalServer, others: PeerAgents) {
+        try await arrival.first {
+            if case .running(let own, let others) = state.act({ $0 }) { (own, others) } else { nil }
         }
     }
 
@@ -74,7 +76,9 @@ final class AgentConsole: ConsoleModel {
 
     private var live: LiveConsole? { if case .running(let own, _) = state.act({ $0 }) { own.console } else { nil } }
 
-    var desk: ProgramDesk? { if case .running(let own, _) = state.act({ $0 }) { own.desk.act { $0 } } else { nil } }
+    var clientAPI: ClientAPI? {
+        if case .running(let own, _) = state.act({ $0 }) { own.clientAPI.act { $0 } } else { nil }
+    }
 
     var isBehind: Bool { if case .running(let own, _) = state.act({ $0 }) { own.isBehind } else { false } }
 
@@ -99,11 +103,13 @@ final class AgentConsole: ConsoleModel {
 
     var view: JSONValue? {
         guard case .running(let own, let others) = state.act({ $0 }) else {
-            return ["host": .string(OwnHost.name), "node": .null, "cluster": .null, "others": [], "steps": stepList]
+            return [
+                "host": .string(LocalServer.name), "node": .null, "cluster": .null, "others": [], "steps": stepList,
+            ]
         }
         let nodes = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
         return [
-            "host": .string(OwnHost.name), "node": .of(own.node), "cluster": .of(own.console.doctor.id),
+            "host": .string(LocalServer.name), "node": .of(own.node), "cluster": .of(own.console.doctor.id),
             "otherClusters": .array(own.otherDoctors.map { .of($0.id) }), "steps": stepList,
             "heals": .bool(parts.act { $0.healing != nil }),
             "others": .array(others.table.act { $0.json(of: nodes, at: others.uptime) }),
@@ -114,7 +120,9 @@ final class AgentConsole: ConsoleModel {
         let (parts, state) = (parts.act { $0 }, state.act { $0 })
         if case .witness = state { return [AgentSteps.Step(name: "tags", isActive: true, state: absence).json] }
         guard case .running(let own, let others) = state else { return [AgentSteps.server(nil, problem: problem).json] }
-        let (report, members, table) = (own.report, own.logs.members, others.table.act { $0 })
+        let report = own.report
+        let members = own.logs.members
+        let table = others.table.act { $0 }
         let picture = own.console.picture(at: nil)
         let peers = picture.nodes.map(\.id).filter { $0 != own.node }
         let unused =
@@ -122,10 +130,11 @@ final class AgentConsole: ConsoleModel {
         let tags = (own.server?.clusters ?? [:]).flatMap { id, listing in listing.tags.keys.map { "\($0)/\(id)" } }
         var list = [
             AgentSteps.server(own.node, problem: report.listing == nil ? report.failure : nil),
-            steps.key(others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, $0) } }),
+            steps.key(
+                others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, "\($0)") } }),
             steps.row(
                 of: own.node, own.server?.clusters ?? [:], used: members.rows, beside: picture.findings,
-                obstacle: members.obstacle(in:)),
+                obstacle: { members.obstacle(in: $0)?.description }),
             steps.tags(
                 tags, servers: [own.node] + peers,
                 obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
@@ -148,7 +157,7 @@ final class AgentConsole: ConsoleModel {
         case (.waiting, _), (.witness, _): message.content = .refusal(absence)
         case (.running(let own, _), let asked) where own.node == message.node: message.content = await own.answer(asked)
         case (_, .unknown): message.content = .refusal("the agent has an earlier version")
-        case (.running(_, let others), let asked): message.content = await others.pass(asked, to: message.node)
+        case (.running(_, let others), let asked): message.content = await others.pass(asked, to: message.node).answer
         }
         guard let bytes = try? message.encoded() else { return .text(.badGateway, "\(AgentFault.tooLong)") }
         return HTTPResponse(status: .ok, type: "application/octet-stream", body: .bytes(bytes))

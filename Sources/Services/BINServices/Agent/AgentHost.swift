@@ -14,75 +14,35 @@ import ClusterProtocol
 import ManagementProtocol
 import OpenSIPSBIN
 import Scheduling
-import ServiceLifecycle
 
 /// What an agent lends to the programs that connect to it: its copy, its members, the other agents and its leases.
 final class AgentHost: ProgramHost {
     private typealias Kind = ClusterRecord.Kind
 
-    private let own: OwnHost
-    private let others: OtherHosts
+    private let own: LocalServer
+    private let others: PeerAgents
     private let source: ServerSource
-    private let follower: LiveFollower
     private let settings: Provisioning
     private let gossip: @Sendable () -> GossipNode?
     /// The members that are not servers. Finding them out is slow, so the answer lasts a second.
     private let known = SharedValue<(ids: Set<Int32>, time: TimePoint)?>(nil)
 
-    /// Must be created before the source runs.
     init(
-        _ own: OwnHost, _ others: OtherHosts, _ source: ServerSource, _ settings: Provisioning,
+        _ own: LocalServer, _ others: PeerAgents, _ source: ServerSource, _ settings: Provisioning,
         gossip: @escaping @Sendable () -> GossipNode?
     ) {
-        (self.own, self.others, self.source, self.settings, self.gossip) = (own, others, source, settings, gossip)
-        follower = LiveFollower(Cluster.Options().follower)
-        follower.serve(from: source)
+        self.own = own
+        self.others = others
+        self.source = source
+        self.settings = settings
+        self.gossip = gossip
     }
 
-    /// Returns the API for programs, and the services that it needs.
-    func desk() -> (desk: ProgramDesk, services: [any Service]) {
+    /// Returns the API for programs.
+    func clientAPI() -> ClientAPI {
         let programs = settings.programs
-        let desk = ProgramDesk(in: self, follower, of: source, publishes: programs.publishes, history: programs.history)
-        return (
-            desk,
-            [
-                Job { await self.follower.recover(from: self.source, copying: self.records) },
-                Job { await desk.run(beside: self.followCopy) },
-            ]
-        )
-    }
-
-    // MARK: The copy
-
-    /// Returns the records that the agent has anyway. So a program costs the server no sync.
-    @Sendable private func records() async throws -> LiveFollower.Records {
-        while true {
-            if let data = own.console.doctor.copies.settledData {
-                guard let copy = data.nodes.first(where: { $0.id == own.node }) else {
-                    throw ServerFailure("the agent has not read them")
-                }
-                return (copy.contacts, copy.dialogs)
-            }
-            try await Task.wait(for: .milliseconds(50))
-        }
-    }
-
-    /// Keeps the follower stale while the agent's copy is, and compares the two after each reading.
-    @Sendable private func followCopy() async {
-        var readAt = own.console.readAt
-        while (try? await Task.wait(for: .milliseconds(100))) != nil {
-            let wasRead = exchange(&readAt, with: own.console.readAt) != readAt
-            for kind in follower.act({ $0.followed }) where kind.subject != nil {
-                let reason = own.console.doctor.copies.staleness(of: kind)
-                follower.act {
-                    if let reason {
-                        $0.note(ClusterGap(reason, node: own.node), in: [kind])
-                    } else if wasRead {
-                        $0.check(kind)
-                    }
-                }
-            }
-        }
+        return ClientAPI(
+            in: self, own.replica.follower, of: source, publishes: programs.publishes, history: programs.history)
     }
 
     // MARK: The own server
@@ -95,24 +55,24 @@ final class AgentHost: ProgramHost {
     }
 
     func member(sharing kind: ClusterRecord.Kind?) throws(ClusterError) -> MemberSource {
-        let (members, server) = (own.logs.members, own.server)
+        let members = own.logs.members
+        let server = own.server
         guard let cluster = kind.map({ server?.cluster(sharing: $0) }) ?? own.console.doctor.id else {
             throw ClusterError(.refused, "node \(own.node) shares no \(kind?.rawValue ?? "")s")
         }
         guard members.member(in: cluster) != nil, let source = members.source(in: cluster) else {
-            let obstacle = members.obstacle(in: cluster) ?? "it has no member"
+            let obstacle = members.obstacle(in: cluster)?.description ?? "it has no member"
             throw members.rows[cluster] == nil
                 ? ClusterError(.refused, "this needs the row of the agents, but \(obstacle)")
                 : ClusterError(.unavailable, obstacle)
         }
-        follower.act { $0.releases.note(named: server?.release, by: own.node) }
         return source
     }
 
     func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper? {
         guard let row = member.member else { return nil }
         let listed = own.server?.clusters[row.cluster]?.peers ?? [:]
-        let guests = isOrigin ? guests.filter { $0 != row.node && listed[$0]?.link == "Up" } : []
+        let guests = isOrigin ? guests.filter { $0 != row.node && listed[$0]?.link == .up } : []
         let routing = Routing(cluster: row.cluster, source: own.node, destination: row.node)
         return ContactKeeper(own.server?.release ?? .newest, routing) { [own, source] packets in
             source.note(written: packets, by: own.node, in: row.cluster)
@@ -140,7 +100,9 @@ final class AgentHost: ProgramHost {
     }
 
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] {
-        let (hosts, report, listed) = (others.table.act { $0.hosts }, own.report, own.listedPeers)
+        let hosts = others.table.act { $0.hosts }
+        let report = own.report
+        let listed = own.listedPeers
         // Leave out a node that is down and has never had an agent: its row may be an old one.
         let reachable = Set((listed ?? [:]).filter(\.value.isReachable).keys).subtracting(guests)
         return reachable.union(hosts.keys).subtracting([own.node]).sorted().compactMap { id in
@@ -154,7 +116,7 @@ final class AgentHost: ProgramHost {
     func ask(_ content: AgentMessage.Content, of node: Int32) async -> AgentMessage.Content {
         // An agent that has returned is asked before its report comes, but one that is gone must not hold up the others.
         let isKnown = others.table.act { $0.hosts[node]?.isKnown == true }
-        return await others.ask(content, of: node, within: isKnown ? .seconds(6) : .milliseconds(500))
+        return await others.ask(content, of: node, within: isKnown ? .seconds(6) : .milliseconds(500)).answer
     }
 
     func servers() -> [ClusterStatus.Server] {

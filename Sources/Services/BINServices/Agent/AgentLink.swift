@@ -17,66 +17,117 @@ final class AgentLink: Sendable {
         let url: BINEndpoint
     }
 
-    /// The reason why an agent gave no answer, as a phrase after "because".
-    struct Failure: Error, CustomStringConvertible {
-        let description: String
-    }
-
     /// The key with which a member that votes on tags says that it also answers requests (AG-19).
     private static let key = Array("agent/answers".utf8)
 
+    /// The requests have queues of their own, so that long ones do not make this host look dead.
+    enum Lane: CaseIterable {
+        case reports
+        case ledgers
+        case comparisons
+        case snapshots
+        case reads
+        case writes
+
+        init(_ request: Content) {
+            self =
+                switch request {
+                case .askLedger: .ledgers
+                case .compare, .search: .comparisons
+                case .askSnapshot: .snapshots
+                case .askSite(let method, _, _, _): method == "GET" ? .reads : .writes
+                default: .reports
+                }
+        }
+    }
+
+    /// A request of this agent that has no answer yet.
+    private struct Pending {
+        let node: Int32
+        let alarm: Alarm
+        var answer: Content?
+    }
+
     let gossip: GossipNode
-    /// The requests of this agent that wait for their answer, by their numbers.
-    private let waiting = SharedValue<[Int32: (node: Int32, answers: AsyncStream<Content>.Continuation)]>([:])
-    /// Searches, ledgers and the writes of programs have queues of their own, so that their long requests do not make this host look dead.
-    private let queues: [AsyncStream<Request>]
+    /// The thread of the gossip. No other work runs there, so nothing delays a lease.
+    let thread = EventThread.start()
+    private let pending = SharedValue<[Int32: Pending]>([:])
+    private let queues: [Lane: AsyncStream<Request>]
+
+    /// The number of requests of one lane that may wait for news at once.
+    private static let waitingLimit = 1024
 
     init(_ configuration: GossipNode.Configuration) throws {
-        let reports = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
-        let others = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
-        let ledgers = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
-        let writes = AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128))
+        let lanes = Dictionary(
+            uniqueKeysWithValues: Lane.allCases.map {
+                ($0, AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128)))
+            })
         var configuration = configuration
-        configuration.takePayload = { [waiting, own = configuration.member.node] bytes, connection in
+        configuration.takePayload = { [pending, own = configuration.member.node] bytes, connection in
             guard let message = try? AgentMessage(decoding: bytes) else { return }
             if message.content.isAnswer {
-                guard let request = waiting.act({ $0[message.number] }), request.node == message.node else { return }
-                request.answers.yield(message.content)
+                let alarm: Alarm? = pending.act { pending in
+                    guard pending[message.number]?.node == message.node else { return nil }
+                    pending[message.number]?.answer = message.content
+                    return pending[message.number]?.alarm
+                }
+                alarm?.ring()
             } else if message.node == own {
-                let queue =
-                    switch message.content {
-                    case .compare, .search: others
-                    case .askLedger: ledgers
-                    case .askSite(let method, _, _, _) where method != "GET": writes
-                    default: reports
-                    }
-                queue.continuation.yield((message, connection))
+                lanes[Lane(message.content)]?.continuation.yield((message, connection))
             }
         }
-        queues = [reports.stream, others.stream, ledgers.stream, writes.stream]
+        queues = lanes.mapValues(\.stream)
         gossip = try GossipNode(configuration)
     }
 
-    /// The other members, without those that only vote.
-    func agents(besides own: Int32) async -> [GossipMember.Info] {
-        await gossip.members.filter {
-            $0.node != own && ($0.value(FailoverSite.planKey) == nil || $0.value(Self.key) != nil)
+    /// Calls `body` on the thread of the gossip. An actor runs on the thread of its first caller, which may be busy for long.
+    func withGossip<Result: Sendable>(_ body: (GossipNode) async -> Result) async -> Result {
+        await thread.run { await body(gossip) }
+    }
+
+    /// Proposes addresses at which other agents may listen. Returns the other members, without those that only vote.
+    func agents(besides own: Int32, suggesting urls: [Int32: BINEndpoint]) async -> [GossipMember.Info] {
+        await withGossip { gossip in
+            for (id, url) in urls { await gossip.suggest(id, at: url) }
+            return await gossip.members.filter {
+                $0.node != own && ($0.value(FailoverSite.planKey) == nil || $0.value(Self.key) != nil)
+            }
         }
     }
 
     /// Answers requests until the task is cancelled.
-    func serve(_ answer: @escaping @Sendable (Content) async -> Content) async {
-        try? await gossip.set(Self.key, to: Array("1".utf8))
-        await withDiscardingTaskGroup { [gossip] tasks in
-            for queue in queues {
+    /// - Parameter threads: the runtimes of the lanes that do not use the caller's.
+    func serve(on threads: [Lane: any Runtime] = [:], _ answer: @escaping @Sendable (Content) async -> Content) async {
+        await withGossip { try? await $0.set(Self.key, to: Array("1".utf8)) }
+        await withDiscardingTaskGroup { tasks in
+            for (lane, queue) in queues {
                 tasks.addTask {
-                    for await (request, connection) in queue {
-                        var message = request
-                        message.content = await answer(message.content)
-                        if let bytes = try? message.encoded() {
-                            await gossip.send(payload: bytes, answering: connection)
-                        }
-                    }
+                    guard let thread = threads[lane] else { return await self.serve(queue, answer) }
+                    await thread.run { await self.serve(queue, answer) }
+                }
+            }
+        }
+    }
+
+    /// Answers the requests of a lane in their order, apart from those that may wait for news.
+    private func serve(_ queue: AsyncStream<Request>, _ answer: @escaping @Sendable (Content) async -> Content) async {
+        @Sendable func respond(to request: Request) async {
+            var message = request.message
+            message.content = await answer(message.content)
+            guard let bytes = try? message.encoded() else { return }
+            await withGossip { await $0.send(payload: bytes, answering: request.connection) }
+        }
+        let waiting = SharedValue(0)
+        await withDiscardingTaskGroup { tasks in
+            for await request in queue {
+                guard request.message.content.wait > .zero, waiting.act({ $0 < Self.waitingLimit }) else {
+                    await respond(to: request)
+                    continue
+                }
+                waiting.act { $0 += 1 }
+                tasks.addTask {
+                    await respond(to: request)
+                    waiting.act { $0 -= 1 }
                 }
             }
         }
@@ -84,26 +135,39 @@ final class AgentLink: Sendable {
 
     /// Returns the answer of an agent. Throws an error if it refuses, stays silent, or cannot be reached.
     ///
-    /// Fails soon after the connection breaks. Waiting for the timeout would delay the next writes of programs.
-    func ask(_ peer: Peer, _ content: Content, within timeout: Duration) async throws -> Content {
+    /// Fails as soon as the connection breaks. Waiting for the timeout would delay the next writes of programs.
+    /// - Parameter timeout: the time for the answer, in addition to that for which the request may wait.
+    func ask(_ peer: Peer, _ content: Content, within timeout: Duration) async throws(PeerFailure) -> Content {
         let message = AgentMessage(content, number: .random(in: 1 ... .max), node: peer.node)
-        let (answers, continuation) = AsyncStream.makeStream(of: Content.self, bufferingPolicy: .bufferingOldest(1))
-        waiting.act { $0[message.number] = (peer.node, continuation) }
-        defer { waiting.act { $0[message.number] = nil } }
-        let isLost = await gossip.send(payload: try message.encoded(), to: peer.node, at: peer.url)
-        let giveUp: @Sendable () async throws -> Content? = {
-            repeat { try await Task.wait(for: .milliseconds(100)) } while !isLost()
-            return nil
+        let bytes: [UInt8]
+        do { bytes = try message.encoded() } catch { throw .fault(error) }
+        let deadline = TimePoint.now + timeout + content.wait
+        let alarm = Alarm()
+        pending.act { $0[message.number] = Pending(node: peer.node, alarm: alarm) }
+        defer { pending.act { $0[message.number] = nil } }
+        gossip.connectionEvents.add(alarm)
+        var answer: Content? { pending.act { $0[message.number]?.answer } }
+        await withGossip { gossip in
+            let isLost = await gossip.send(payload: bytes, to: peer.node, at: peer.url)
+            while answer == nil, !isLost(), .now < deadline, (try? await alarm.wait(until: deadline)) != nil {}
         }
-        let arrival: @Sendable () async throws -> Content? = { await answers.first { _ in true } }
-        let answer = try await within(timeout) { try await race([arrival, giveUp]) }.flatMap(\.self)
         switch answer {
         case nil:
-            if content == .askReport { gossip.disconnect(from: peer.url) }
-            throw Failure(description: "its agent does not answer at \(peer.url)")
-        case .refusal(let reason)?: throw Failure(description: reason)
-        case .unknown?: throw Failure(description: "its agent has a later version")
+            if case .askReport = content, !Task.isCancelled { gossip.disconnect(from: peer.url) }
+            throw .silent(peer.url)
+        case .refusal(let reason)?: throw .refused(reason)
+        case .unknown?: throw .laterVersion
         case let answer?: return answer
+        }
+    }
+}
+
+extension Result<AgentMessage.Content, PeerFailure> {
+    /// The answer, or a refusal that says why there is none.
+    var answer: AgentMessage.Content {
+        switch self {
+        case .success(let answer): answer
+        case .failure(let failure): .refusal("\(failure)")
         }
     }
 }

@@ -41,7 +41,9 @@ extension AgentService {
             output.complain("other agents reach this one at \(seat.url)")
             var services: [any Service] = [
                 complaints(of: link.gossip, output),
-                Listening(service: link.gossip, failure: "cannot listen for other agents at \(seat.url)"),
+                Listening(
+                    service: Hosted(runtime: link.thread, service: link.gossip),
+                    failure: "cannot listen for other agents at \(seat.url)"),
             ]
             let reports = Stages(wait: model.hosts) { hosts in
                 try await ServiceRunner.run(
@@ -77,7 +79,7 @@ extension AgentService {
     }
 
     /// Waits until it is known at which address other hosts reach this one.
-    private func address(beside own: OwnHost) async throws -> BINEndpoint {
+    private func address(beside own: LocalServer) async throws -> BINEndpoint {
         while true {
             if let url = settings.agent.url { return url }
             if let server = own.server,

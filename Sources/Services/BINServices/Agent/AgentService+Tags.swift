@@ -21,8 +21,10 @@ extension AgentService {
     func failoverService(of node: Int32) -> FailoverService {
         var service = FailoverService(node: node)
         // Without a memory, each start would leave the tags unguarded.
-        (service.memoryFolder, service.adopts) = (stateFolder, stateFolder != nil)
-        (service.prepareMember, service.logger) = (prepareMember, logger)
+        service.memoryFolder = stateFolder
+        service.adopts = stateFolder != nil
+        service.prepareMember = prepareMember
+        service.logger = logger
         return service
     }
 
@@ -165,10 +167,11 @@ extension AgentService {
     }
 }
 
-extension OwnHost {
+extension LocalServer {
     /// Returns why the agent cannot move the tags of a plan on its server, as a phrase after "because".
     fileprivate func obstacle(to plan: FailoverPlan) -> String? {
-        let (clusters, members) = (server?.clusters ?? [:], logs.members)
+        let clusters = server?.clusters ?? [:]
+        let members = logs.members
         for tag in plan.tags.map({ "\($0.name)" }) where clusters[plan.cluster]?.tags[tag] == nil {
             guard let other = clusters.filter({ $1.tags[tag] != nil }).keys.min() else { continue }
             return "the server has the tag \(tag) only in cluster \(other); name it \(tag)/\(other)"
@@ -176,7 +179,7 @@ extension OwnHost {
         let isListed =
             members.rows[plan.cluster].map { clusters[plan.cluster]?.peers[$0.node]?.isEnabled == true } == true
         if isListed, members.member(in: plan.cluster) != nil { return nil }
-        return members.obstacle(in: plan.cluster) ?? "the server does not list the row of the agents"
+        return members.obstacle(in: plan.cluster)?.description ?? "the server does not list the row of the agents"
     }
 }
 

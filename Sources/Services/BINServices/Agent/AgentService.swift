@@ -10,6 +10,7 @@ package import BINProvisioning
 import BINQuestions
 import BINSources
 package import BINStore
+import BINTransport
 package import BINWeb
 import BINWire
 import LibC
@@ -93,7 +94,8 @@ package struct AgentService: Sendable {
 
     private func site(_ model: AgentConsole, _ access: ConsoleAccess, _ metrics: PrometheusRegistry) -> ServicePart.Site
     {
-        let (console, doctor) = (ConsoleSite(model, access: access), DoctorSite(metrics: metrics))
+        let console = ConsoleSite(model, access: access)
+        let doctor = DoctorSite(metrics: metrics)
         return { request in
             let (mirror, failover, healing) = model.parts.act { ($0.mirror, $0.failover, $0.healing) }
             switch request.path {
@@ -121,8 +123,8 @@ package struct AgentService: Sendable {
                     ?? .text(.notFound, "this agent moves no tags; 'opensips-bin agent check' says why")
             case let path where ProgramRoute.serves(path):
                 if let refusal = access.refusal(of: request) { return refusal }
-                return await model.desk?.respond(request)
-                    ?? ProgramDesk.response(to: ClusterError(.unavailable, model.absence))
+                return await model.clientAPI?.respond(request)
+                    ?? ClientAPI.response(to: ClusterError(.unavailable, model.absence))
             case let path where GossipSite.serves(path):
                 if let refusal = access.refusal(of: request) { return refusal }
                 guard let gossip = model.parts.act({ $0.gossip }) else {
@@ -152,7 +154,7 @@ package struct AgentService: Sendable {
         if interfaces.count > 1 {
             guard let own = await LocalTraffic(of: group)?.server else {
                 try group.requireAll()
-                throw ServerFailure(LocalTraffic.elsewhere)
+                throw ServerFailure("\(TrafficObstacle.elsewhere)")
             }
             group = try await ServerGroup([(own.id, own.client)], timeout: timeout)
         }
@@ -191,23 +193,24 @@ package struct AgentService: Sendable {
                 settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
                 idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
-            LoopbackMembers(settings.rowChoice, tap: healing?.tap, prepare: prepareMember), ignoring: settings.node,
+            LoopbackMembers(settings.rowChoice, tap: healing, prepare: prepareMember), ignoring: settings.node,
             readers: Set(settings.heal.readers))
         let source =
             store == nil
             ? ServerSource(group, cluster: nil, logs: logs) : try await ServerSource(following: group, logs: logs)
-        let live = LiveConsole(
-            of: source, cluster: tagCluster, release: nil, memory: Self.historyBytes, history: nil,
-            events: model.events,
-            isUnattended: true)
-        let own = OwnHost(group.servers.first?.id ?? 0, site: settings.sipAddress ?? "", live, logs, healing: healing)
+        let node = group.servers.first?.id ?? 0
+        let past = ConsolePast(
+            at: source.endpoint, release: nil, memory: Self.historyBytes, file: nil, events: model.events)
+        let doctor = ClusterDoctor(
+            of: tagCluster ?? source.clusters.first ?? 1, in: source, release: nil, readsData: false)
+        let replica = ServerReplica(
+            of: node, in: source, past, matchingMode: settings.heal.matchingMode, hasMirror: store != nil)
+        let live = LiveConsole(of: doctor, replica, past, isUnattended: true)
+        let own = LocalServer(node, site: settings.sipAddress ?? "", live, replica, logs, healing: healing)
+        let snapshots = SnapshotTaker(of: source, own, report: report)
         source.add(own)
         for guest in [settings.node].compactMap(\.self) + planMembers + settings.heal.readers { own.ignoreGuest(guest) }
-        let others = OtherHosts(
-            beside: own,
-            absence: prepareGossip == nil
-                ? "this agent has no key to talk to others"
-                : "the address of this host is unknown; name it as 'listen' of 'agent'")
+        let others = PeerAgents(beside: own, absence: prepareGossip == nil ? .noKey : .ownAddressUnknown)
         logs.connect(others.pass)
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
         var services: [any Service] = live.jobs { picture, cluster in
@@ -217,7 +220,7 @@ package struct AgentService: Sendable {
             report($0)
         }
         if let store {
-            var mirror = MirrorService(.sweep, release: settings.release, matchesCallID: false)
+            var mirror = MirrorService(of: replica.follower)
             mirror.reportsProgress = false
             mirror.remedyForLoss =
                 "stop the agent, and run 'opensips-bin mirror' once with --from, a free --id, and --restore or --replace"
@@ -225,15 +228,18 @@ package struct AgentService: Sendable {
                 .services
             model.parts.act { [mirror] in $0.mirror = mirror }
         }
+        services = others.thread.hosting(services)
         if let healing {
-            services.append(Job { try await healing.run(beside: own, others, output) })
+            source.add(healing.watch(own))
+            services.append(Job { try await healing.run(beside: own, others, snapshots, output) })
             model.parts.act { $0.healing = healing }
             if settings.heal.mode == .on { live.doctor.noteHealing() }
         }
-        let programs = AgentHost(own, others, source, settings) { model.parts.act { $0.gossip } }.desk()
-        own.desk.act { $0 = programs.desk }
-        services += programs.services
+        let programs = AgentHost(own, others, source, settings) { model.parts.act { $0.gossip } }.clientAPI()
+        own.clientAPI.act { $0 = programs }
+        services += [Job { await programs.run() }, Job { try await snapshots.run() }]
         model.state.act { $0 = .running(own, others) }
-        return services + ServicePart.source(source).services
+        model.arrival.ring()
+        return services + EventThread.start().hosting(ServicePart.source(source).services)
     }
 }

@@ -87,7 +87,7 @@ struct AgentSteps: Sendable {
                 cost: "commands that join as node \(taken.node) then need another row")
         }
         let lack = "the server has none in cluster \(cluster)"
-        if findings.contains(where: { $0.rule == "different-data" && $0.place.capability == CapabilityName.dialogs }) {
+        if findings.contains(where: { $0.isOf(.differentData) && $0.place.capability == CapabilityName.dialogs }) {
             return Step(
                 name: "row", isActive: false, state: lack, next: ["Wait until the servers have the same calls."],
                 cost: "none. At present, the sync that a new row causes would delete the calls that one server lacks")
@@ -165,7 +165,7 @@ struct AgentSteps: Sendable {
                 cost: "memory and disk for a second copy of the records, and syncs to the agent after each fault")
         }
         let state = healing.state.act { $0 }
-        guard let obstacle = state.problem else {
+        guard let obstacle = state.problem?.description else {
             let work =
                 healing.settings.mode == .on
                 ? "the agent repairs its server" : "the agent only reports repairs; 'heal: on' makes them"

@@ -37,12 +37,15 @@ extension ClusterData {
         let isContact = search.kind == .contact
         found.hasFlagBits =
             isContact && search.readsFlagBits && ReplicationLayouts(server ?? .newest).contact?.hasFlagNames == false
-        let (release, hasFlagNames) = (found.release, !found.hasFlagBits)
+        let release = found.release
+        let hasFlagNames = !found.hasFlagBits
         var contents = try ChunkContents(for: release)
         var packer = try SyncPacker(
             search.kind.capability, dataVersion: (isContact ? contents.contactVersion : contents.dialogVersion) ?? 0,
             for: release, routing: Routing(cluster: 1, source: node.id, destination: .max))
-        var (bytes, count, last) = (0, 0, UInt64?.none)
+        var bytes = 0
+        var count = 0
+        var last = UInt64?.none
         var chunks: [[UInt8]] = []
         found.isComplete = true
         forEachMatch(search, on: node) { position, records in
@@ -52,7 +55,8 @@ extension ClusterData {
                 found.next = last
                 return false
             }
-            (last, count) = (position, count + 1)
+            last = position
+            count = count + 1
             for chunk in own {
                 guard let chunk, bytes + chunk.count + 8 <= Self.pageBytes else {
                     found.isComplete = false
@@ -80,7 +84,9 @@ extension ClusterData {
             let groups = Dictionary(grouping: records, by: \.position).filter { $0.key >= first }
             return _ = groups.sorted { $0.key < $1.key }.allSatisfy(body)
         }
-        let (word, store, seconds) = (SearchedText(search.text), node.contacts, time.secondsSinceEpoch)
+        let word = SearchedText(search.text)
+        let store = node.contacts
+        let seconds = time.secondsSinceEpoch
         store.forEachAddress(from: first, containing: word, at: seconds) { position, aor in
             // A contact matches by its own texts, so that it does on each node that has it.
             let contacts = store.contacts(of: aor).compactMap(store.copy).filter { contact in

@@ -10,8 +10,8 @@ import NIOPosix
 
 /// The latest records of all servers whose agents answer. Each agent searches its own.
 struct ClusterWideData: ConsoleData {
-    let own: OwnHost
-    let others: OtherHosts
+    let own: LocalServer
+    let others: PeerAgents
     let time = CaptureTime.now
 
     func counts() -> [JSONValue] {
@@ -30,8 +30,8 @@ struct ClusterWideData: ConsoleData {
     func dialogs(_ query: ConsoleQuery) async throws -> ConsolePage { try await page(.dialog, query) }
 
     // Each server sends its counters to all others.
-    func profileCounters() -> [ProfileRecord] { own.console.latest.profiles }
-    func pipeCounters() -> [PipeRecord] { own.console.latest.pipes }
+    func profileCounters() -> [ProfileRecord] { own.replica.latest.profiles }
+    func pipeCounters() -> [PipeRecord] { own.replica.latest.pipes }
 
     private func page(_ kind: ClusterRecord.Kind, _ query: ConsoleQuery) async throws -> ConsolePage {
         let after = query.after.flatMap { UInt64($0) }

@@ -12,18 +12,22 @@ struct HostTable: Sendable {
     struct Host: Sendable {
         var url: BINEndpoint
         var report = HostReport()
+        /// The findings in that report.
+        var findings: [Finding] = []
+        /// The time since which its copy has been read anew; nil unless the copy comes from logs.
+        var readAt: Duration?
         /// The time of the latest report.
         var heard: Duration?
         /// Why the latest request had no answer.
-        var failure = "its agent has not answered yet"
+        var failure = PeerFailure.notAskedYet
         /// Whether the report is recent enough to count.
         var isKnown = false
         var comparisons: [ClusterRecord.Kind: PeerComparison] = [:]
     }
 
     private(set) var hosts: [Int32: Host] = [:]
-    /// Why a server has no entry in ``hosts``, as a phrase after "because".
-    var absence: String
+    /// Why a server has no entry in ``hosts``.
+    var absence: PeerFailure
     /// The times since which findings about tags have lasted, by their summaries.
     private var tagFindings: [String: Duration] = [:]
 
@@ -32,7 +36,7 @@ struct HostTable: Sendable {
     /// The age at which reports show a tag that has just moved on both servers, or on neither.
     private static let tagDelay = Duration.seconds(6)
 
-    init(absence: String) { self.absence = absence }
+    init(absence: PeerFailure) { self.absence = absence }
 
     /// The agents that answer.
     var peers: [AgentLink.Peer] {
@@ -45,22 +49,32 @@ struct HostTable: Sendable {
         return ids.isEmpty ? nil : "no agent answers for node\(ids.count > 1 ? "s" : "") \(ids.listed)"
     }
 
-    /// Returns why a host is unknown, as a phrase after "because"; nil if its agent answers.
-    func absence(of node: Int32) -> String? { hosts[node]?.isKnown == true ? nil : hosts[node]?.failure ?? absence }
+    /// Returns why a host is unknown; nil if its agent answers.
+    func absence(of node: Int32) -> PeerFailure? {
+        hosts[node]?.isKnown == true ? nil : hosts[node]?.failure ?? absence
+    }
 
     // MARK: Reports
 
-    mutating func note(_ report: HostReport, of peer: AgentLink.Peer, at now: Duration) {
+    /// - Parameter report: nil if the former one still holds.
+    mutating func note(_ report: HostReport?, of peer: AgentLink.Peer, at now: Duration) {
         var host = hosts[peer.node] ?? Host(url: peer.url)
         // A suspension of this agent outdates its comparisons without making them fail.
         if now - (host.heard ?? now) > Self.reportLifetime {
             for kind in host.comparisons.keys { host.comparisons[kind]?.noteFailure(PeerComparison.unsettled, at: now) }
         }
-        (host.url, host.report, host.heard, host.isKnown) = (peer.url, report, now, true)
+        if let report {
+            host.report = report
+            host.findings = report.findings.compactMap(Finding.init(json:))
+            host.readAt = report.readingAge.map { now - $0 }
+        }
+        host.url = peer.url
+        host.heard = now
+        host.isKnown = true
         hosts[peer.node] = host
     }
 
-    mutating func noteFailure(_ reason: String, of peer: AgentLink.Peer) {
+    mutating func noteFailure(_ reason: PeerFailure, of peer: AgentLink.Peer) {
         hosts[peer.node, default: Host(url: peer.url)].failure = reason
     }
 
@@ -82,6 +96,9 @@ struct HostTable: Sendable {
     }
 
     mutating func endComparison(of kind: ClusterRecord.Kind, with node: Int32) { hosts[node]?.comparisons[kind] = nil }
+
+    /// Whether the latest comparison with each host has found no difference.
+    var areAllEqual: Bool { hosts.values.allSatisfy { !$0.isKnown || $0.comparisons.values.allSatisfy(\.isEqual) } }
 
     /// Returns the hosts with which the comparison of a kind is proved at present.
     func compared(_ kind: ClusterRecord.Kind) -> Set<Int32> {
@@ -144,13 +161,13 @@ struct HostTable: Sendable {
         doubt: (ClusterRecord.Kind) -> String?
     ) {
         for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown {
-            for finding in host.report.findings.compactMap(Finding.init(json:))
+            for finding in host.findings
             where !picture.findings.contains(where: { $0.rule == finding.rule && $0.place == finding.place }) {
                 picture.findings.append(finding)
             }
         }
         picture.findings.sort { $0.severity > $1.severity }
-        let stalled = picture.findings.filter { $0.rule == "stalled-link" && $0.place.cluster == nil }.compactMap(
+        let stalled = picture.findings.filter { $0.isOf(.stalledLink) && $0.place.cluster == nil }.compactMap(
             \.place.link)
         for index in picture.links.indices where stalled.contains(picture.links[index].pair) {
             picture.links[index].state = .down
@@ -172,7 +189,7 @@ struct HostTable: Sendable {
 
     private func gaps(at id: Int32, _ doubt: (ClusterRecord.Kind) -> String?) -> [Gap] {
         guard let host = hosts[id], host.isKnown else {
-            return [Gap(subject: "data and sharing tags", reason: hosts[id]?.failure ?? absence)]
+            return [Gap(subject: "data and sharing tags", reason: "\(hosts[id]?.failure ?? absence)")]
         }
         // A copy that has become stale counts at once, and not only at the next comparison.
         func obstacle(to kind: ClusterRecord.Kind) -> String? {
@@ -180,7 +197,8 @@ struct HostTable: Sendable {
             let isCurrent = host.report.count(of: kind) != nil
             return comparison.obstacle ?? doubt(kind) ?? (isCurrent ? nil : "the copy of node \(id) may be stale")
         }
-        let (phones, calls) = (obstacle(to: .contact), obstacle(to: .dialog))
+        let phones = obstacle(to: .contact)
+        let calls = obstacle(to: .dialog)
         let reasons = phones == calls ? [("phones and calls", phones)] : [("phones", phones), ("calls", calls)]
         return reasons.compactMap { subject, reason in reason.map { Gap(subject: subject, reason: $0) } }
     }
@@ -193,7 +211,7 @@ struct HostTable: Sendable {
             return [
                 "node": .of(id), "host": name.map { .string($0) } ?? .null, "known": .bool(host?.isKnown == true),
                 "age": host?.heard.map { .of((now - $0).components.seconds) } ?? .null,
-                "reason": absence(of: id).map { .string($0) } ?? .null,
+                "reason": absence(of: id).map { .string("\($0)") } ?? .null,
             ]
         }
     }

@@ -1,5 +1,6 @@
 import BINAnalysis
 package import BINMessages
+import BINQuestions
 package import BINSources
 package import BINStore
 package import BINWeb
@@ -32,8 +33,11 @@ extension ServicePart {
         for other in source.clusters.dropFirst() { complain("not checked: cluster \(other); --cluster chooses it") }
         // Each part of the file has about 1 MB.
         let file = try options.history.map { try HistoryFile(path: $0, limit: 10_000) }
-        let live = LiveConsole(of: source, release: options.release, memory: options.memory, history: file)
-        return console(live, access, live.jobs(report: { if case .remark(let sentence) = $0 { complain(sentence) } }))
+        let past = ConsolePast(at: source.endpoint, release: options.release, memory: options.memory, file: file)
+        let copies = SyncedCopies(of: source, release: options.release, in: past)
+        let live = LiveConsole(of: copies.doctor, copies, past)
+        let report: @Sendable (DiagnosisReport) -> Void = { if case .remark(let sentence) = $0 { complain(sentence) } }
+        return console(live, access, [Job { try await copies.run(report) }] + live.jobs(report: report))
     }
 
     /// Shows the records in the store of a mirror.

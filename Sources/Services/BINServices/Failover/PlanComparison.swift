@@ -29,7 +29,7 @@ package struct PlanComparison: Sendable {
         var own: [String] = []
         // If a link is up, the peer has a connection to the BIN port of the server.
         if let url = try? plan.node(node).server?.url, let listing = clusters[plan.cluster], listing.node == node,
-            listing.peers.values.contains(where: { $0.link == "Up" }),
+            listing.peers.values.contains(where: { $0.link == .up }),
             let ends = try? await client.ownEndpoints(within: .seconds(5)),
             !ends.isEmpty, !ends.contains(where: { $0.port == url.port })
         {

@@ -49,7 +49,8 @@ package struct ClusterRepair: Sendable {
                     let after = packets.versions(inSync: own)
                 else { throw ServerFailure(Self.otherReleases) }
                 var server = RepairPlan.Server(packets)
-                (server.earlier, server.records) = (before, after)
+                server.earlier = before
+                server.records = after
                 return server
             }
             guard servers.allSatisfy({ $0.packets.accepts(server.packets.release) }) else {

@@ -52,7 +52,8 @@ extension HealingService {
 
     private var idle: ServerFailure {
         ServerFailure(
-            "the agent does not heal at present, because \(state.act { $0.obstacle } ?? "it has just started")")
+            "the agent does not heal at present, because \(state.act { $0.obstacle?.description } ?? "it has just started")"
+        )
     }
 
     private func list(_ subject: Timeline.Subject?, limit: String?) async throws -> HTTPResponse {
@@ -70,9 +71,11 @@ extension HealingService {
         let differences = try await left { record, _ in isWanted(record.aor, record.callID) }
         let held = state.isStopped ? try await left { $1 == .removalLimit } : []
         return Self.response([
-            "mode": settings.mode == .on ? "on" : "report", "obstacle": state.obstacle.map { .string($0) } ?? .null,
+            "mode": settings.mode == .on ? "on" : "report",
+            "obstacle": state.obstacle.map { .string("\($0)") } ?? .null,
             "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
-            "doubt": (state.doubt ?? state.stopOfPeer).map { .string($0) } ?? .null, "repairs": .array(repairs),
+            "doubt": (state.doubt?.description ?? state.stopOfPeer).map { .string($0) } ?? .null,
+            "repairs": .array(repairs),
             "held": .array(held), "left": .array(differences), "restore": .string(settings.restore.rawValue),
             "differs": .bool(state.differedAt != nil),
         ])
@@ -83,6 +86,7 @@ extension HealingService {
             defer { healer.resume(at: now) }
             return healer.status.isStopped
         }
+        thread.wake()
         return wasStopped == true ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
     }
 
@@ -98,6 +102,7 @@ extension HealingService {
         if let running {
             throw ServerFailure("node \(running) still runs, and would pass its records on; stop all servers first")
         }
+        thread.wake()
         // The other agents and the file have it by then.
         try await Task.wait(for: .seconds(1))
         return Self.response(["unreached": .array(unread.map { .of($0) })])
@@ -137,7 +142,7 @@ extension HealingService {
 
     func measure() {
         let state = state.act { $0 }
-        Gauge(label: "bin_agent_heal_ready").record(state.problem ?? state.fileFailure == nil ? 1 : 0)
+        Gauge(label: "bin_agent_heal_ready").record(state.problem == nil && state.fileFailure == nil ? 1 : 0)
         Gauge(label: "bin_agent_heal_stopped").record(state.isStopped ? 1 : 0)
         Gauge(label: "bin_agent_heal_log_entries").record(state.size.entries)
     }

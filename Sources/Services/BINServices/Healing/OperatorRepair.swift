@@ -13,9 +13,9 @@ import Scheduling
 final class OperatorRepair: Sendable {
     typealias Kind = RecordVersion.Kind
 
-    private let place: HealingService.Place
-    private let own: OwnHost
-    private let others: OtherHosts
+    private let place: ServerState.Place
+    private let snapshots: SnapshotTaker
+    private let others: PeerAgents
     private let thread: HealerThread
     /// The snapshot that another agent is fetching.
     private let offered = SharedValue<(ticket: Int32, packets: [[UInt8]], usedAt: TimePoint)?>(nil)
@@ -24,9 +24,9 @@ final class OperatorRepair: Sendable {
     private static let byteLimit = 1 << 30
     private static let timeout = Duration.seconds(120)
 
-    init(at place: HealingService.Place, _ own: OwnHost, _ others: OtherHosts, _ thread: HealerThread) {
+    init(at place: ServerState.Place, _ snapshots: SnapshotTaker, _ others: PeerAgents, _ thread: HealerThread) {
         self.place = place
-        self.own = own
+        self.snapshots = snapshots
         self.others = others
         self.thread = thread
     }
@@ -77,6 +77,7 @@ final class OperatorRepair: Sendable {
             healer.review(&plan, applies: applies, at: now)
             return plan
         }
+        thread.wake()
         return (plan, omissions)
     }
 
@@ -91,8 +92,12 @@ final class OperatorRepair: Sendable {
         return try (result ?? .failure(ServerFailure("the agent has just started"))).get()
     }
 
+    private func snapshot(of kinds: [Kind]) async throws -> [[UInt8]] {
+        try await snapshots.snapshot(of: kinds.filter { $0 == .gateway || place.kinds.map(\.healed).contains($0) })
+    }
+
     private func read(_ kinds: [Kind]) async throws -> [[UInt8]] {
-        do { return try await place.snapshot(of: kinds, own) } catch  where !Task.isCancelled {
+        do { return try await snapshot(of: kinds) } catch  where !Task.isCancelled {
             throw ServerFailure("the records of node \(place.node) cannot be read: \(error)")
         }
     }
@@ -105,7 +110,8 @@ final class OperatorRepair: Sendable {
         let deadline = TimePoint.now + Self.timeout * 2
         while size < Self.byteLimit, request.offset < 1 << 20, .now < deadline {
             let answer = await others.ask(
-                .askSnapshot(request), of: node, within: isInReach ? Self.timeout : .seconds(2))
+                .askSnapshot(request), of: node, within: isInReach ? Self.timeout : .seconds(2)
+            ).answer
             guard case .snapshot(let part) = answer else {
                 let reason = if case .refusal(let reason) = answer { reason } else { "\(AgentFault.malformed)" }
                 throw ServerFailure("the records of node \(node) cannot be read: \(reason)")
@@ -119,7 +125,7 @@ final class OperatorRepair: Sendable {
     /// Answers the agent of a peer.
     func answer(_ request: SnapshotRequest) async throws -> AgentMessage.Content {
         if request.packet == 0, request.offset == 0 {
-            let packets = try await place.snapshot(of: request.kinds, own)
+            let packets = try await snapshot(of: request.kinds)
             offered.act { $0 = (request.ticket, packets, .now) }
         }
         return offered.act { offer in

@@ -17,7 +17,9 @@ struct RepairJournal: Sendable {
         let text: String
 
         init(_ object: JSONValue) {
-            (aor, callID, text) = (object["aor"]?.string, object["callid"]?.string, object.text)
+            aor = object["aor"]?.string
+            callID = object["callid"]?.string
+            text = object.text
         }
     }
 
@@ -44,7 +46,8 @@ struct RepairJournal: Sendable {
 
     /// Replaces the repairs with those of the file.
     mutating func restore(_ lines: [String]) {
-        (latest, unsaved) = (lines.compactMap { try? JSONParser.parse(Array($0.utf8)) }.map(Line.init), 0)
+        latest = lines.compactMap { try? JSONParser.parse(Array($0.utf8)) }.map(Line.init)
+        unsaved = 0
     }
 
     var unsavedLines: [String] { latest.suffix(unsaved).map(\.text) }
@@ -97,7 +100,8 @@ struct RepairJournal: Sendable {
         let counts = Repair.Reason.allCases.compactMap { reason in untold[reason].map { (reason.rawValue, $0) } }
         guard !counts.isEmpty else { return nil }
         untold = [:]
-        let (total, parts) = (counts.reduce(0) { $0 + $1.1 }, counts.map { "\($1) \($0)" }.joined(separator: ", "))
+        let total = counts.reduce(0) { $0 + $1.1 }
+        let parts = counts.map { "\($1) \($0)" }.joined(separator: ", ")
         return EventReport(
             "\(writes ? "repaired" : "would repair") \(total.counted("record")): \(parts)", "repaired",
             [("written", .bool(writes)), ("reasons", .object(counts.map { ($0, .of($1)) }))])

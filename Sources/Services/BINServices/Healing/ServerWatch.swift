@@ -1,29 +1,111 @@
 import AgentProtocol
 import BINHealing
 import BINManagement
+import BINMember
+import BINMessages
+import BINProvisioning
+import BINReplica
+import BINSources
 import BINWire
 import ManagementProtocol
+import Scheduling
 
-/// Collects the ``ServerTraits`` of an agent's own server.
-struct ServerWatch {
-    private var traits = ServerTraits()
-    /// The start of the process that was examined. Its parameters and sockets stay until it ends.
-    private var start: String?
-    /// The addresses on which the server takes SIP over UDP.
-    private var addresses: [IPAddress] = []
+/// The start of a server, as far as no gap has come after the question.
+struct ServerStart: Equatable, Sendable {
+    /// A text that changes with each start; nil while it is unknown.
+    var text: String?
+    var gaps = 0
+}
 
-    mutating func traits(of server: Server, since serverStart: String) async -> ServerTraits {
-        if start != serverStart {
-            traits = ServerTraits()
-            if let sockets = try? await server.client.sipAddresses(within: .seconds(2)),
-                let examination = try? await server.examination(listsConnections: false, within: .seconds(5))
-            {
-                traits = ServerTraits(examination)
-                addresses = sockets
-                start = serverStart
+/// Asks a server for the facts that only its healer needs.
+struct ServerWatch: Sendable {
+    let run: HealingRun
+
+    private var service: HealingService { run.service }
+    private var members: LoopbackMembers { run.local.logs.members }
+
+    /// Returns an alarm that rings when the state or the start of the server changes.
+    private func alarmAtChanges() -> Alarm {
+        let alarm = Alarm()
+        service.server.subscribers.add(alarm)
+        service.serverStart.subscribers.add(alarm)
+        return alarm
+    }
+
+    /// Accepts a start only with the release of the place. Otherwise a healer could write its log to an upgraded server.
+    func askForStart() async throws {
+        let changes = alarmAtChanges()
+        var askedAt = TimePoint.now
+        while true {
+            let isLinked = members.isLinked(in: run.place.cluster)
+            if !isLinked { service.serverStart.update { $0.text = nil } }
+            let known = service.serverStart.value
+            // A server that answers while its member has no link works without a log.
+            let isDue = known.text == nil && (isLinked || .now - askedAt >= Polling.server)
+            if isDue, let client = run.local.server?.client {
+                askedAt = .now
+                if let (text, age) = try? await client.start(within: .seconds(2)) {
+                    try await run.thread.act { healer, _ in healer.noteRunning(start: text, age: age) }
+                    if isLinked, (try? await client.release(within: .seconds(2))) == run.place.release {
+                        service.serverStart.update { if $0.gaps == known.gaps { $0.text = text } }
+                    }
+                }
+            }
+            let pause = isLinked ? Duration.milliseconds(100) : Polling.server
+            try await changes.wait(until: service.serverStart.value.text == nil ? .now + pause : nil)
+        }
+    }
+
+    /// Reads the parameters and sockets of each process of the server once, and the addresses of the machine again and again.
+    func watchTraits() async throws {
+        try await withBlockingThread {
+            var examined: (start: String, traits: ServerTraits, addresses: [IPAddress])?
+            while true {
+                try await service.serverStart.wait { $0.text != nil }
+                if let start = service.serverStart.value.text, let server = run.local.server {
+                    if examined?.start != start { examined = await Self.examine(server).map { (start, $0, $1) } }
+                    var traits = examined?.traits ?? ServerTraits()
+                    traits.hasAddresses = await LocalTraffic.hasAll(examined?.addresses ?? [])
+                    if let mode = service.settings.matchingMode { traits.keepsTwins = mode == 1 }
+                    run.traits.update { $0 = [start: traits] }
+                }
+                try await Task.wait(for: Polling.server)
             }
         }
-        traits.hasAddresses = await LocalTraffic.hasAll(addresses)
-        return traits
+    }
+
+    /// Returns the traits of a server, and the addresses on which it takes SIP over UDP.
+    private static func examine(_ server: Server) async -> (ServerTraits, [IPAddress])? {
+        guard let addresses = try? await server.client.sipAddresses(within: .seconds(2)),
+            let examination = try? await server.examination(listsConnections: false, within: .seconds(5))
+        else { return nil }
+        return (ServerTraits(examination), addresses)
+    }
+
+    func watchSyncs() async throws {
+        let changes = alarmAtChanges()
+        while true {
+            let isComplete = try await noteSyncs()
+            try await changes.wait(until: isComplete ? nil : .now + .milliseconds(300))
+        }
+    }
+
+    /// Passes the state of the server's own syncs, and returns whether none needs watching. Only an incomplete one is asked for.
+    @discardableResult
+    func noteSyncs() async throws -> Bool {
+        var isComplete = true
+        for kind in run.place.kinds where members.isLinked(in: run.place.cluster) {
+            var sync = ServerSync.complete
+            if !members.canSync(kind), let client = run.local.server?.client {
+                isComplete = false
+                sync = ServerSync(report: try? await client.syncReport(of: kind.capability, within: .seconds(2)))
+            }
+            service.state.act { [sync] in
+                if sync == .waiting { $0.awaited.insert(kind.capability) } else { $0.awaited.remove(kind.capability) }
+            }
+            try await run.thread.act { [sync] healer, _ in healer.note(sync, of: kind.healed) }
+            run.thread.wake()
+        }
+        return isComplete
     }
 }

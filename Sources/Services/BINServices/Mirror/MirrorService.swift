@@ -10,6 +10,7 @@ package import BINWeb
 import ClusterProtocol
 import Metrics
 import Scheduling
+import ServiceLifecycle
 
 /// A mirror with its reports of progress and health.
 package struct MirrorService: Sendable {
@@ -29,6 +30,8 @@ package struct MirrorService: Sendable {
     /// What the operator can do if the servers have lost most of the stored contacts.
     var remedyForLoss = "start 'opensips-bin mirror' again with --restore or --replace"
     private let start: Start
+    /// Whether another part keeps the follower up to date.
+    private var sharesFollower = false
     private var mirror: ClusterMirror?
 
     /// - Parameters:
@@ -43,6 +46,13 @@ package struct MirrorService: Sendable {
         self.start = start
     }
 
+    /// Creates the mirror of a follower that another part keeps up to date.
+    init(of follower: LiveFollower) {
+        self.follower = follower
+        start = .sweep
+        sharesFollower = true
+    }
+
     /// The progress of the mirror; nil without a store.
     package var status: Mirror.Status? { mirror?.status }
 
@@ -54,23 +64,25 @@ package struct MirrorService: Sendable {
     ) async throws -> ServicePart {
         let cluster = source.clusters.first ?? 1
         let writer = "\(cluster)-\(source.member?.node ?? source.servers.first ?? 0)"
-        follower.attach(to: source)
+        if !sharesFollower { follower.attach(to: source) }
         follower.act { $0.follow(ClusterRecord.Kind.allCases) }
         if let store = try await location?.open(as: writer, names: names, mustExist: start == .restore) {
             // The store of another cluster is refused before a member joins.
             try await store.claim(cluster: cluster)
-            let member = start == .restore ? source as? MemberSource : nil
+            let member = start == .restore ? source.memberSource : nil
             mirror = ClusterMirror(
                 follower, of: source, to: store, replaces: start == .replace,
                 restoration: member.map { Restoration(of: follower, over: $0, names: names) }
             ) { $0.show(on: output) }
         }
         let service = self
+        let changes = [follower.latestGap.subscribers, mirror?.subscribers].compactMap(\.self)
+        var services: [any Service] = [Job.once { try await service.mirror?.run() }]
+        if !sharesFollower { services.append(Job { await service.follower.recover(from: source) }) }
+        services.append(CurrencyReports(printer: output, changes: changes, problem: problem))
+        services.append(Job { try await service.report(to: output) })
         return ServicePart(
-            services: [
-                Job.once { try await service.mirror?.run() }, Job { await service.follower.recover(from: source) },
-                CurrencyReports(printer: output, problem: problem), Job { try await service.report(to: output) },
-            ], site: ClusterSite(of: nil, metrics: metrics, problem: problem).respond,
+            services: services, site: ClusterSite(of: nil, metrics: metrics, problem: problem).respond,
             // Only a member has something to read again, but SIGHUP must not end any mirror.
             reloads: [{}])
     }
@@ -82,7 +94,8 @@ package struct MirrorService: Sendable {
     }
 
     private func report(to output: any EventOutput) async throws {
-        let (metrics, lost) = (MirrorMetrics(), Gauge(label: "bin_mirror_contacts_lost"))
+        let metrics = MirrorMetrics()
+        let lost = Gauge(label: "bin_mirror_contacts_lost")
         var last: (status: Mirror.Status, sequence: UInt64, counts: [Int]) = (Mirror.Status(), 0, [0, 0, 0, 0])
         while true {
             try await Task.wait(for: .seconds(1))

@@ -66,6 +66,18 @@ struct Stages<Value: Sendable>: Service {
     }
 }
 
+/// Runs a service with another runtime, such as an `EventThread`.
+struct Hosted: Service {
+    let runtime: any Runtime
+    let service: any Service
+
+    func run() async throws { try await runtime.run { try await service.run() } }
+}
+
+extension Runtime {
+    func hosting(_ services: [any Service]) -> [any Service] { services.map { Hosted(runtime: self, service: $0) } }
+}
+
 /// The reason why a service cannot run, as a sentence.
 package struct ServiceFailure: Error, CustomStringConvertible {
     package let description: String

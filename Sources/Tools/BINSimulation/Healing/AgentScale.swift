@@ -124,7 +124,7 @@ package struct AgentScale {
         let ids = Set(1...Int32(servers.count))
         for id in ids {
             let url = BINEndpoint(host: "192.0.2.\(id)", port: 5555)
-            if id != 1 { listing.peers[id] = .init(url: url, link: "Up", isEnabled: true, isReachable: true) }
+            if id != 1 { listing.peers[id] = .init(url: url, link: .up, isEnabled: true, isReachable: true) }
             listing.neighbours[id] = ids.subtracting([id])
         }
         report.listing = listing
@@ -134,7 +134,7 @@ package struct AgentScale {
         // Each agent asks, and is asked.
         let exchanges = 2 * (servers.count - 1)
         return Traffic(
-            reports: exchanges * Self.length(of: [.askReport, .report(report)]) / 2,
+            reports: exchanges * Self.length(of: [.askReport(), .report(report)]) / 2,
             comparisons: exchanges * 2 * comparison / 3)
     }
 

@@ -62,7 +62,7 @@ struct DiffCommand: Joining {
             try await source.warnOfLongList(
                 for: RecordQuestion(.contact), on: nodes, instead: "contacts --aor USER@DOMAIN")
             // An agent knows the key/values only of contacts that have changed since its list.
-            let unknown: [ContactComparison.Field] = source is AgentSource ? [.keyValues] : []
+            let unknown: [ContactComparison.Field] = source.isSecondHand ? [.keyValues] : []
             let ignored = ignore + unknown + nodes.flatMap { ContactComparison.Field.local(to: $0.release ?? .newest) }
             let fields = ContactComparison.Field.allCases.filter { !ignored.contains($0) }
             let survey = try await source.run {

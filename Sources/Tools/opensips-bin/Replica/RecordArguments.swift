@@ -78,13 +78,13 @@ struct RecordArguments: ParsableArguments {
         try await choice.ask { source in
             let nodes = try await source.namedNodes(for: kind)
             try await source.warnOfLongList(for: question, on: nodes, instead: narrowing)
-            let merges = isMerged || source is AgentSource
+            let merges = isMerged || source.isSecondHand
             try await source.run {
                 var failures: [String] = []
                 try await print(merges: merges) { body in
                     try await Progress.whileReading("\(kind)s") { end in
                         func note(_ error: any Error) { failures.append("\(error)") }
-                        let omit = source is AgentSource ? note : nil
+                        let omit = source.isSecondHand ? note : nil
                         try await source.forEachRecord(question, of: nodes, merges: merges, omit: omit) { record in
                             end()
                             return body(ListedRecord(record))

@@ -76,7 +76,9 @@ struct ServerArguments: ParsableArguments {
         do {
             let group = try await connect(nil, timeout: 3)
             try group.requireAll()
-            guard let traffic = await LocalTraffic(of: group) else { throw CommandFailure(LocalTraffic.elsewhere) }
+            guard let traffic = await LocalTraffic(of: group) else {
+                throw CommandFailure("\(TrafficObstacle.elsewhere)")
+            }
             if traffic.isEncrypted(in: nil) { Terminal.complain("the server uses bins:, whose packets cannot be read") }
             return traffic.ports
         } catch  where !isRequested {

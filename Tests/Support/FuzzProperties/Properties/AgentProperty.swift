@@ -28,7 +28,7 @@ extension FuzzProperty {
             merge.expect([1])
             for second in 0..<2 { _ = merge.take(page, of: 1, askedAt: .seconds(second), at: .seconds(second + 1)) }
             try require(merge.release(at: .seconds(10)).count == page.changes.count, "a change waits for ever")
-        case .askChanges(_, let next): _ = ChangeLog(run: 0).page(from: next, at: .zero)
+        case .askChanges(_, let next, _): _ = ChangeLog(run: 0).page(from: next, at: .zero)
         default: break
         }
     }

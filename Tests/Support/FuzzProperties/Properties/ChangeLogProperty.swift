@@ -33,11 +33,11 @@ extension FuzzProperty {
             case 3: now += .seconds(amount)
             case 4: logs[index].interrupt()
             case 5:
-                merge.noteFailure("failure", of: node)
+                merge.noteFailure(.stopped, of: node)
                 try require(merge.obstacle(at: now) != nil, "a failed log counts")
             default:
                 let peer = ClusterListing.Peer(
-                    url: nil, link: amount < 4 ? "Up" : "Down", isEnabled: true, isReachable: amount < 6)
+                    url: nil, link: amount < 4 ? .up : .down, isEnabled: true, isReachable: amount < 6)
                 var sockets = PeerSockets()
                 sockets.ports = [UInt16(amount)]
                 _ = links.note([(node, peer)], [node: sockets])

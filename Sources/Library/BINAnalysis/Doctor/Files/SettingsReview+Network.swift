@@ -1,5 +1,6 @@
 import BINMessages
 import BINWire
+import ManagementProtocol
 import ServerFacts
 
 // The settings about nodes, sockets and sharing tags.
@@ -73,7 +74,7 @@ extension SettingsReview {
             let listed = (file.nodes?.others ?? []).compactMap { entry -> Finding? in
                 guard let url = entry.url, let node = entry.node, case let peers = files.filter({ $0.node == node }),
                     peers.count == 1,
-                    file.node.flatMap({ cluster.live.servers[$0]?.links[node] }) != "Up",
+                    file.node.flatMap({ cluster.live.servers[$0]?.link(to: node) }) != .up,
                     let severity = misses(url, peers[0])
                 else { return nil }
                 var result = finding(

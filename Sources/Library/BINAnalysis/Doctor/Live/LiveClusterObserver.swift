@@ -165,7 +165,7 @@ public struct LiveClusterObserver: Sendable {
         report.links[node] = nil
         refusals = refusals.filter { live.servers[$0.key] == nil && now.seconds(since: $0.value) < 6 }
         for dead in refusals.keys where report.links[dead] != nil {
-            if report.links[dead] == "Up" { report.links[dead] = "Up, but the node refuses connections" }
+            if report.link(to: dead) == .up { report.links[dead] = "\(ListedLink.refused)" }
             report.neighbours[dead] = nil
         }
         live.servers[id] = report
@@ -209,7 +209,7 @@ public struct LiveClusterObserver: Sendable {
         for report in live.servers.values {
             listed.formUnion(report.links.filter { $0.value != "disabled" }.keys)
             links.merge(report.neighbours) { $0.union($1) }
-            for (id, state) in report.links where state == "Up" { links[id] = links[id] ?? [] }
+            for id in report.linkedNodes { links[id] = links[id] ?? [] }
         }
         // Guests report no links (GU-1), so the report of either end counts.
         for (from, others) in links { for to in others { links[to]?.insert(from) } }
@@ -306,7 +306,7 @@ public struct LiveClusterObserver: Sendable {
                 let state = live.servers[from].map { $0.links[to] ?? "unknown" }
                 let isMissing: Bool
                 if let state {
-                    isMissing = state != "Up"
+                    isMissing = ListedLink(state) != .up
                 } else if let neighbours = reported[from] {
                     isMissing = !neighbours.contains(to)
                 } else {

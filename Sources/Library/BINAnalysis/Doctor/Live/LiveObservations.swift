@@ -1,6 +1,7 @@
 public import BINCapture
 package import BINMessages
 public import BINWire
+import ManagementProtocol
 
 /// The observations that only a member of a live cluster and the management interfaces of its servers can make.
 public struct LiveObservations: Sendable {
@@ -104,6 +105,11 @@ public struct ServerReport: Hashable, Sendable {
     package var neighbours: [Int32: Set<Int32>] = [:]
 
     public init(at time: CaptureTime) { self.time = time }
+
+    /// The nodes to which the server calls its link up.
+    var linkedNodes: Set<Int32> { Set(links.keys.filter { link(to: $0) == .up }) }
+
+    func link(to node: Int32) -> ListedLink? { links[node].map(ListedLink.init) }
 }
 
 extension ObservedCluster {

@@ -24,7 +24,7 @@ package struct LocalLinks: Sendable {
     package init(of node: Int32) { self.node = node }
 
     mutating func note(_ report: ServerReport) {
-        let linked = report.links.filter { $0.value == "Up" }.keys
+        let linked = report.linkedNodes
         silentSince = Dictionary(uniqueKeysWithValues: linked.map { ($0, silentSince[$0] ?? report.time) })
         encrypted = Set(report.urls.filter { $0.value.transport == .bins }.keys)
     }

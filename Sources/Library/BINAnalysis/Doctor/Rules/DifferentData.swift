@@ -4,7 +4,7 @@ import BINWire
 import ServerFacts
 
 extension DiagnosticRule {
-    static let differentData = DiagnosticRule(
+    package static let differentData = DiagnosticRule(
         "different-data",
         explanation: """
             A node lacks phones or calls that the others have, or keeps some that are gone elsewhere. A live diagnosis asks \

@@ -4,7 +4,7 @@ import BINWire
 import ManagementProtocol
 
 extension DiagnosticRule {
-    static let nodeDown = DiagnosticRule(
+    package static let nodeDown = DiagnosticRule(
         "node-down", needsAnswers: true,
         consequences: [
             "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
@@ -132,7 +132,7 @@ extension DiagnosticRule {
             (cluster.live.servers[id]?.urls ?? [:]).sorted { $0.key < $1.key }.compactMap { peer, url in
                 // A name may resolve differently on the server.
                 let end = IPAddress(url.host).flatMap { $0.isIPv6 ? nil : "\($0):\(url.port)" }
-                guard cluster.live.servers[id]?.links[peer] == "Up", cluster.live.servers[peer] == nil,
+                guard cluster.live.servers[id]?.link(to: peer) == .up, cluster.live.servers[peer] == nil,
                     server.history.count == ExaminedServer.readings,
                     server.history.allSatisfy({
                         $0.result.connections.map { $0.isEmpty || end.map($0.contains) == false } == true
@@ -171,7 +171,8 @@ extension DiagnosticRule {
         cluster.live.unreached.sorted { $0.key < $1.key }.compactMap { id, since in
             let states = cluster.live.servers.compactMapValues { $0.links[id] }.sorted { $0.key < $1.key }
             guard !states.isEmpty, !cluster.isKnownToRun(id),
-                states.contains(where: { $0.value == "Down" }) || cluster.end.seconds(since: since) > restartTime
+                states.contains(where: { ListedLink($0.value) == .down })
+                    || cluster.end.seconds(since: since) > restartTime
             else { return nil }
             let evidence = states.map { Self.evidence(NodePair($0, id), .init(since: since, state: $1)) }
             let name = cluster.name(id) + (cluster.live.url(of: id).map { " (\($0))" } ?? "")

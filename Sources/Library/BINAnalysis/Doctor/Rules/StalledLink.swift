@@ -2,7 +2,7 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let stalledLink = DiagnosticRule(
+    package static let stalledLink = DiagnosticRule(
         "stalled-link", needsAnswers: true,
         consequences: ["half-configured-node", "stuck-link", "lost-updates", "not-synced", "different-data"],
         explanation: """

@@ -2,7 +2,7 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let stuckLink = DiagnosticRule(
+    package static let stuckLink = DiagnosticRule(
         "stuck-link", needsAnswers: true, consequences: ["not-synced", "lost-updates", "no-seed", "different-data"],
         explanation: """
             A node does not take a link into use, although the other node answers. It happens if the PONG arrives before \

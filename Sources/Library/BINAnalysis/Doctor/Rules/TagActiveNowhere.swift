@@ -52,7 +52,7 @@ extension DiagnosticRule {
     private static func idleTags(in cluster: ObservedCluster) -> [Finding] {
         // The tag can be active on a running server without a known management interface.
         let servers = cluster.live.servers
-        let linked = servers.values.flatMap { Set($0.links.filter { $0.value == "Up" }.keys).union($0.neighbours.keys) }
+        let linked = servers.values.flatMap { $0.linkedNodes.union($0.neighbours.keys) }
         let members = cluster.nodes.values.filter { !$0.capabilities.isEmpty && cluster.live.lostNodes[$0.id] == nil }
         // A single server that reaches no other may itself be cut off.
         guard servers.count > 1 || cluster.live.unreached.isEmpty else { return [] }

@@ -47,7 +47,7 @@ extension ObservedCluster {
     private func entry(of pair: NodePair, _ faults: [Finding], _ failed: [Entry]) -> Entry {
         let place = Finding.Place(link: pair)
         let fault = faults.first {
-            $0.place.link == pair || $0.place.link == pair.reversed && $0.rule != "one-way-link"
+            $0.place.link == pair || $0.place.link == pair.reversed && !$0.isOf(.oneWayLink)
         }
         if let fault { return Entry(.link, place, .broken, fault.summary) }
         if let proof = proof(of: pair) { return Entry(.link, place, .works, proof) }

@@ -13,7 +13,7 @@ import NIOHTTP1
 
 // Each agent writes to its own server. The one that a program asks passes the request on to the others (PG-12).
 
-extension ProgramDesk {
+extension ClientAPI {
     private typealias Work = @Sendable () async throws -> Void
 
     /// The time after its start within which an agent usually reads its server.
@@ -29,18 +29,18 @@ extension ProgramDesk {
     }
 
     /// Returns the way to the own server. It waits briefly for the first state, but also works without one.
-    private func outlet(for kind: ClusterRecord.Kind) async throws(ClusterError) -> Outlet {
+    private func publisher(for kind: ClusterRecord.Kind) async throws(ClusterError) -> Publisher {
         let member = try host.member(sharing: kind)
-        let outlet = outlets.act { outlets in
-            if let known = outlets.first(where: { $0.source === member }) { return known }
+        let publisher = publishers.act { publishers in
+            if let known = publishers.first(where: { $0.source === member }) { return known }
             let running = host.members
-            outlets = outlets.filter { old in running.contains { $0 === old.source } }
-            outlets.append(Outlet(over: member, access.follower, Cluster.Options(timeout: Self.patience)))
-            return outlets[outlets.count - 1]
+            publishers = publishers.filter { old in running.contains { $0 === old.source } }
+            publishers.append(Publisher(over: member, access.follower, Cluster.Options(timeout: Self.patience)))
+            return publishers[publishers.count - 1]
         }
-        try? await outlet.learnState(of: kind)
-        outlet.known.act { _ = $0.insert(kind) }
-        return outlet
+        try? await publisher.learnState(of: kind)
+        publisher.known.act { _ = $0.insert(kind) }
+        return publisher
     }
 
     /// Returns the failure of writing to the own server, which gets three seconds.
@@ -86,20 +86,20 @@ extension ProgramDesk {
     func publish(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
         try requirePermission()
         try request.allow("tables", "check", "skips-down", "domains", "origin")
-        let intent: Outlet.Intent = request.method == .DELETE ? .remove : .publish
+        let intent: Publisher.Intent = request.method == .DELETE ? .remove : .publish
         var contacts = try ProgramBody(of: request).contacts(isRemoval: intent == .remove)
-        let outlet = try await outlet(for: .contact)
+        let publisher = try await publisher(for: .contact)
         let tables = request.value("tables") == nil ? ["location"] : request.list("tables")
         if intent == .publish, !isPassedOn {
             contacts = try forAllServers(contacts, of: request)
-            await outlet.learnReleases(for: contacts)
-            try outlet.check(contacts, tables: tables)
+            await publisher.learnReleases(for: contacts)
+            try publisher.check(contacts, tables: tables)
         }
         guard !request.isSet("check") else { return }
         let (peers, pieces) = isPassedOn ? ([], []) : (host.peers(sharing: .contact), try contacts.pieces())
         if !isPassedOn { await turns.take() }
         defer { if !isPassedOn { turns.pass() } }
-        let running = (outlet.source.epochs.isEmpty ? [] : [host.node]) + peers.filter { !$0.isDown }.map(\.id)
+        let running = (publisher.source.epochs.isEmpty ? [] : [host.node]) + peers.filter { !$0.isDown }.map(\.id)
         let origin = isPassedOn ? request.value("origin").flatMap { Int32($0) } : running.first ?? nil
         let requests = pieces.map { piece in
             var passed = AgentRequest(
@@ -107,11 +107,11 @@ extension ProgramDesk {
             (passed.body, passed.type) = (piece, ProgramRoute.frames)
             return passed
         }
-        let terms = Outlet.Terms(
+        let terms = Publisher.Terms(
             tables: tables, skipsDown: request.isSet("skips-down"),
-            keeper: host.keeper(for: outlet.source, isOrigin: origin == host.node))
-        let work: Work = { [contacts] in try await outlet.send(contacts, as: intent, terms) }
-        async let own = failure(of: work, through: outlet.source)
+            keeper: host.keeper(for: publisher.source, isOrigin: origin == host.node))
+        let work: Work = { [contacts] in try await publisher.send(contacts, as: intent, terms) }
+        async let own = failure(of: work, through: publisher.source)
         let others = await failures(passing: requests, to: peers)
         try judge([await own] + others, skipsDown: terms.skipsDown)
     }
@@ -125,7 +125,7 @@ extension ProgramDesk {
         {
             throw ClusterError(.stale, "it has just started, and does not know yet how the servers name phones")
         }
-        return contacts.flatMap { $0.fixed(at: Outlet.now).spellings(usesDomains: usesDomains) }
+        return contacts.flatMap { $0.fixed(at: Publisher.now).spellings(usesDomains: usesDomains) }
     }
 
     // MARK: Counts
@@ -138,9 +138,9 @@ extension ProgramDesk {
             throw ClusterError(.refused, "agents take at most \(ProgramRoute.pieceLimit) bytes of counts at a time")
         }
         for (kind, given) in Dictionary(grouping: all, by: \.kind) {
-            let outlet = try await outlet(for: kind)
+            let publisher = try await publisher(for: kind)
             let own = await failure(
-                of: { try await self.set(given, of: program, through: outlet) }, through: outlet.source)
+                of: { try await self.set(given, of: program, through: publisher) }, through: publisher.source)
             if let own, own.kind == .refused || own.kind == .stale { throw own }
             var passed = AgentRequest(.PUT, request.path, ["program": program])
             passed.body = Array(JSONValue.array(given.map(\.json)).text.utf8)
@@ -149,14 +149,14 @@ extension ProgramDesk {
         }
     }
 
-    private func set(_ given: [OwnCount], of program: String, through outlet: Outlet) async throws {
+    private func set(_ given: [OwnCount], of program: String, through publisher: Publisher) async throws {
         var refusal: (any Error)?
         for count in given {
             guard let sum = counts.act({ $0.set(count, of: program, at: uptime) }) else {
                 throw ClusterError(.refused, "the programs have too many counts; set unused ones to 0")
             }
-            guard outlet.counts.act({ $0[sum.key] }) != sum else { continue }
-            do { try await outlet.set(sum) } catch {
+            guard publisher.counts.act({ $0[sum.key] }) != sum else { continue }
+            do { try await publisher.set(sum) } catch {
                 guard error.kind == .refused else { throw error }
                 counts.act { _ = $0.set(count.with(count: 0), of: program, at: uptime) }
                 refusal = error
@@ -168,9 +168,9 @@ extension ProgramDesk {
     /// Takes back the counts of programs that have fallen silent, and repeats the others.
     func repeatCounts() async {
         let lowered = counts.act { $0.expire(at: uptime) }
-        for outlet in outlets.act({ $0 }) {
-            outlet.counts.act { counts in for sum in lowered where counts[sum.key] != nil { _ = counts.set(sum) } }
-            await outlet.sendRound(on: outlet.node)
+        for publisher in publishers.act({ $0 }) {
+            publisher.counts.act { counts in for sum in lowered where counts[sum.key] != nil { _ = counts.set(sum) } }
+            await publisher.sendRound(on: publisher.node)
         }
     }
 

@@ -6,7 +6,7 @@ import BINTransport
 import ClusterProtocol
 import Scheduling
 
-extension Outlet {
+extension Publisher {
     private var linkedServers: [Roster.Peer] { source.roster.servers(of: CapabilityName.contacts).filter(\.isLinked) }
 
     /// Renews the held contacts until the task is cancelled.

@@ -8,30 +8,51 @@ import BINTransport
 import NIOPosix
 import Scheduling
 
-// The log of a healer in the agent's folder.
+/// Keeps the log of a healer in the agent's folder.
+struct LedgerSaver: Sendable {
+    private let run: HealingRun
+    private let file: LedgerFile
 
-extension HealingService {
-    /// Creates the healer, with the log of an earlier process. Returns nil if the log stays in memory.
-    func start(at place: Place, _ packets: RecordPackets, _ output: any EventOutput) async throws -> LedgerFile? {
+    /// The shortest time between two writes.
+    private static let pause = Duration.milliseconds(200)
+
+    private var thread: HealerThread { run.thread }
+    private var journal: SharedValue<RepairJournal> { run.service.journal }
+
+    /// Creates the healer of a run, with the log of an earlier process. Returns nil if the log stays in memory.
+    init?(starting run: HealingRun) async throws {
+        let service = run.service
+        let place = run.place
         var settings = Healer.Settings(node: place.node)
-        (settings.kinds, settings.writes) = (place.kinds.map(\.healed) + [.gateway], self.settings.mode == .on)
-        settings.removalShare = Int(self.settings.removalLimit)
-        settings.restore = self.settings.restore
+        settings.kinds = place.kinds.map(\.healed) + [.gateway]
+        settings.writes = service.settings.mode == .on
+        settings.removalShare = Int(service.settings.removalLimit)
+        settings.restore = service.settings.restore
         let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
-        try await thread.replace { [settings, folder, journal] now in
-            var healer = Healer(settings, packets, run: .random(in: 1 ... .max), at: now)
-            guard let path = folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else { return healer }
+        try await run.thread.replace { [settings] now in
+            var healer = Healer(settings, run.packets, run: .random(in: 1 ... .max), at: now)
+            guard let path = service.folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else {
+                return healer
+            }
             let result = Result { () throws(StoreFailure) -> LedgerFile? in
-                let (file, repairs) = try Self.open(path, for: &healer) { output.complain($0) }
-                journal.act { $0.restore(repairs) }
+                let (file, repairs) = try Self.open(path, for: &healer) { run.output.complain($0) }
+                service.journal.act { $0.restore(repairs) }
                 return file
             }
             opened.act { $0 = result }
             return healer
         }
-        state.act { ($0.place, $0.serverStart.text, $0.fileFailure) = (place, nil, nil) }
-        do { return try opened.act { $0 }.get() } catch {
-            note(error, output)
+        service.state.act { state in
+            state.place = place
+            state.fileFailure = nil
+        }
+        service.serverStart.update { $0.text = nil }
+        do {
+            guard let file = try opened.act({ $0 }).get() else { return nil }
+            self.file = file
+            self.run = run
+        } catch {
+            Self.note(error, in: run)
             return nil
         }
     }
@@ -69,33 +90,36 @@ extension HealingService {
     }
 
     /// - Parameter failure: nil if the file is written again.
-    private func note(_ failure: StoreFailure?, _ output: any EventOutput) {
-        let former = state.act { exchange(&$0.fileFailure, with: failure?.description) }
+    private static func note(_ failure: StoreFailure?, in run: HealingRun) {
+        let former = run.service.state.act { exchange(&$0.fileFailure, with: failure?.description) }
         guard former != failure?.description else { return }
-        output.complain(
+        run.output.complain(
             failure.map { "the log of changes stays in memory: \($0)" } ?? "the log of changes is saved again")
     }
 
-    /// Writes the changes five times a second, until the task is cancelled. After a failure, it writes the whole log.
-    func save(to file: LedgerFile, _ release: Release, _ own: OwnHost, _ output: any EventOutput) async throws {
+    /// Writes the changes after the ticks of the healer, until the task is cancelled. After a failure, it writes the whole log.
+    func save() async throws {
+        let ticks = run.alarmAfterTicks()
         var saved: HealerMemory?
+        var start = TimePoint.now
         var isLast = false
         while !isLast {
-            isLast = (try? await Task.wait(for: .milliseconds(200))) == nil
-            let start = TimePoint.now
+            isLast = (try? await ticks.wait()) == nil
+            if .now < start + Self.pause { isLast = (try? await Task.wait(until: start + Self.pause)) == nil }
+            start = .now
             // A task of its own is not cancelled, so no batch is lost between the healer and the file.
-            let writing = Task(executorPreference: Current.executor) { [self, saved, isLast] in
-                if isLast, (try? await own.server?.client.start(within: .milliseconds(500))) != nil {
+            let writing = Task(executorPreference: Current.executor) { [saved, isLast] in
+                if isLast, (try? await run.local.server?.client.start(within: .milliseconds(500))) != nil {
                     try await thread.act { healer, _ in healer.noteExit() }
                 }
-                return try await write(to: file, release, after: saved)
+                return try await write(after: saved)
             }
             do {
                 saved = try await writing.value
-                note(nil, output)
+                Self.note(nil, in: run)
             } catch let failure as StoreFailure {
-                // The file keeps an earlier state. The next process takes the rest for a gap.
-                note(failure, output)
+                // The file keeps an earlier state. After a restart, the agent treats the unsaved changes as missed.
+                Self.note(failure, in: run)
                 try await thread.act { healer, _ in healer.markAllUnsaved() }
                 try await Task.wait(for: max(.seconds(2), (.now - start) * 10))
             }
@@ -104,15 +128,15 @@ extension HealingService {
     }
 
     /// Writes what the file lacks, and returns the values that it has then.
-    private func write(to file: LedgerFile, _ release: Release, after saved: HealerMemory?) async throws
+    private func write(after saved: HealerMemory?) async throws
         -> HealerMemory?
     {
         let taken = try await thread.act { healer, _ in (healer.takeUnsaved(), BootClock.now) }
         guard let ((memory, batch), moment) = taken else { return saved }
         let repairs = journal.act { $0.unsavedLines }
         guard !batch.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { return saved }
-        let values = memory.values.merging(["release": "\(release)", "boot": moment]) { $1 }
-        try await Self.worker.offload {
+        let values = memory.values.merging(["release": "\(run.place.release)", "boot": moment]) { $1 }
+        try await HealingService.worker.offload { [file] in
             try file.write(values, batch: batch.isEmpty ? nil : (batch.forgotten, batch.entries), keeps: batch.keeps)
             if !repairs.isEmpty { try file.append(repairs: repairs, keeping: RepairJournal.limit) }
         }

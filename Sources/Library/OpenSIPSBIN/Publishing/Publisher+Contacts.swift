@@ -5,7 +5,7 @@ import BINSources
 import BINWire
 import ClusterProtocol
 
-extension Outlet {
+extension Publisher {
     private typealias Step = (action: ContactPublisher.Action, contact: Contact)
 
     enum Intent {

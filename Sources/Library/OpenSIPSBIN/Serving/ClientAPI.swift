@@ -11,19 +11,19 @@ import NIOHTTP1
 import Scheduling
 
 /// The API with which an agent serves programs (Spec/extensions/programs.md).
-package final class ProgramDesk: Sendable {
+package final class ClientAPI: Sendable {
     let host: any ProgramHost
     let access: LocalAccess
     let publishes: Bool
     let hub: ChangeHub
     let board = SignalBoard()
-    let outlets = SharedValue<[Outlet]>([])
+    let publishers = SharedValue<[Publisher]>([])
     let counts = SharedValue(ProgramCounts())
     let claims = SharedValue(LeaseClaims())
     /// Gives all servers the changes of contacts in the same order.
     let turns = Turns()
-    /// Ends with the first request.
-    private let firstRequest = AsyncStream.makeStream(of: Never.self)
+    /// Rings with each request that may set a count or claim a lease.
+    private let writes = Alarm()
     private let start = TimePoint.now
 
     /// How long a request waits for a copy. The library then asks the next agent.
@@ -43,20 +43,21 @@ package final class ProgramDesk: Sendable {
 
     var uptime: Duration { .now - start }
 
-    /// Does the work between requests, from the first one until the task is cancelled.
-    /// - Parameter upkeep: the host's part of that work.
-    package func run(beside upkeep: @escaping @Sendable () async -> Void = {}) async {
-        for await _ in firstRequest.stream {}
+    /// Does the work between requests, until the task is cancelled.
+    package func run() async {
         await withDiscardingTaskGroup { tasks in
-            tasks.addTask(operation: upkeep)
             tasks.addTask { await self.hub.run() }
             tasks.addTask {
                 var places: [Int32: SignalLog.Place] = [:]
                 await self.board.run(members: { self.host.members }, fetch: { await self.fetchSignals(&places) })
             }
-            while (try? await Task.wait(for: .milliseconds(500))) != nil {
-                await repeatCounts()
-                for name in claims.act({ $0.expire(at: uptime) }) { _ = await host.lease(name, isWanted: false) }
+            // Servers forget counts that are not repeated, and this agent forgets such claims.
+            while (try? await writes.wait()) != nil {
+                while (try? await Task.wait(for: .milliseconds(500))) != nil {
+                    await repeatCounts()
+                    for name in claims.act({ $0.expire(at: uptime) }) { _ = await host.lease(name, isWanted: false) }
+                    if publishers.act({ $0.isEmpty }), claims.act({ $0.isEmpty }) { break }
+                }
             }
         }
     }
@@ -78,7 +79,7 @@ package final class ProgramDesk: Sendable {
     }
 
     private func respond(_ request: HTTPRequest, isPassedOn: Bool) async -> HTTPResponse {
-        firstRequest.continuation.finish()
+        defer { if request.method == .PUT { writes.ring() } }
         do throws(ClusterError) {
             switch (request.method, request.path) {
             case (.GET, ProgramRoute.cluster): return try await status(request, isPassedOn)

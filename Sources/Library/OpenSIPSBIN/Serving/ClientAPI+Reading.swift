@@ -13,7 +13,7 @@ import NIOCore
 import NIOHTTP1
 import Scheduling
 
-extension ProgramDesk {
+extension ClientAPI {
     private static let lines = "application/x-ndjson"
 
     private func kinds(in request: HTTPRequest, _ name: String) throws(ClusterError) -> [ClusterRecord.Kind] {
@@ -141,6 +141,7 @@ extension ProgramDesk {
     // MARK: The signals of other servers
 
     func signalLog(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
+        board.observe(host.members)
         // A server that does not answer its agent sends no signals.
         let isDown = !host.members.isEmpty && !host.members.flatMap(\.roster.peers).contains(where: \.isNeighbour)
         if !isDown, let obstacle = SignalBoard.obstacle(to: host.members) { throw ClusterError(.unavailable, obstacle) }

@@ -17,26 +17,41 @@ import OpenSIPSBIN
 import Scheduling
 
 /// What an agent knows at first hand, and its answers to the other agents.
-final class OwnHost: SourceObserver {
+final class LocalServer: SourceObserver {
     private typealias Kind = ClusterRecord.Kind
 
     let node: Int32
     let console: LiveConsole
+    let replica: ServerReplica
     let logs: LogFeed
     let healing: HealingService?
     /// The observers of the server's other clusters. The console shows only their findings.
     let otherDoctors: [ClusterDoctor]
     /// Answers the requests of programs that other agents pass on.
-    let desk = SharedValue<ProgramDesk?>(nil)
+    let clientAPI = SharedValue<ClientAPI?>(nil)
     private let latest = SharedValue<(server: Server, time: TimePoint)?>(nil)
     private let guests = SharedValue<Set<Int32>>([])
     private let known: SharedValue<HostReport>
+    /// The report as the other agents get it. It is replaced once a second, if it has changed.
+    private let published = Published(PublishedReport())
     private let callDigest = SharedValue<
         (digest: RecordDigest, time: TimePoint, readAt: TimePoint)?
     >(nil)
 
+    /// Learn when another agent has found a difference from this one.
+    let differences = Subscribers()
+
+    private struct PublishedReport: Equatable {
+        var report = HostReport()
+        var readAt: TimePoint?
+        var serial = Int32.random(in: 0 ... .max)
+    }
+
     /// How long a digest of the calls serves all agents that ask. What changes meanwhile is a difference that does not last.
     private static let digestLifetime = Duration.seconds(2)
+
+    /// The number of calls whose digest takes too little time for another thread.
+    private static let fewCalls = 50
 
     /// The name of this machine.
     static let name: String = {
@@ -45,16 +60,24 @@ final class OwnHost: SourceObserver {
         return String(validating: name.prefix { $0 != 0 }, as: UTF8.self) ?? ""
     }()
 
-    init(_ node: Int32, site: String, _ console: LiveConsole, _ logs: LogFeed, healing: HealingService? = nil) {
+    init(
+        _ node: Int32, site: String, _ console: LiveConsole, _ replica: ServerReplica, _ logs: LogFeed,
+        healing: HealingService?
+    ) {
         let source = console.doctor.source
         otherDoctors = source.clusters.filter { $0 != console.doctor.id }.map {
-            ClusterDoctor(of: $0, in: source, release: nil)
+            ClusterDoctor(of: $0, in: source, release: nil, readsData: false)
         }
-        (self.logs, self.healing) = (logs, healing)
         var report = HostReport()
-        (report.host, report.site) = (Self.name, site)
+        report.host = Self.name
+        report.site = site
         report.comparesRoutes = true
-        (self.node, self.console, known) = (node, console, SharedValue(report))
+        known = SharedValue(report)
+        self.node = node
+        self.console = console
+        self.replica = replica
+        self.logs = logs
+        self.healing = healing
     }
 
     var interests: Interests { healing == nil ? .health : [.health, .traffic] }
@@ -73,7 +96,7 @@ final class OwnHost: SourceObserver {
     static let busyReason = "its management interface has given no answer for \(busySeconds) s, as during a long list"
 
     /// Whether changes arrive faster than this agent can process them.
-    var isBehind: Bool { console.doctor.copies.isBehind || healing?.thread.isBehind == true }
+    var isBehind: Bool { replica.isBehind || healing?.thread.isBehind == true }
 
     /// The nodes that the server lists in any cluster, without known guests; nil while it is silent.
     var listedPeers: [Int32: ClusterListing.Peer]? {
@@ -95,7 +118,7 @@ final class OwnHost: SourceObserver {
     func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         // SYNC_END has one of these types in all releases, and is short.
         guard header.type == 11 || header.type == 12, header.length < 100 else { return }
-        healing?.thread.receive(.syncEnd(bytes.array))
+        healing?.thread.receive(.syncEnd(bytes.array), isRoutine: false)
     }
 
     func note(_ event: SourceEvent) {
@@ -106,15 +129,19 @@ final class OwnHost: SourceObserver {
         known.act { report in
             switch event {
             case .server(let server, _):
-                (report.release, report.listing) = (server.release, server.clusters[console.doctor.id])
+                report.release = server.release
+                report.listing = server.clusters[console.doctor.id]
                 report.isStopped = false
                 report.otherListings = server.clusters.filter { $0.key != console.doctor.id }
                 report.failure =
                     report.listing == nil ? Server.absence(from: console.doctor.id, in: server.clusters.keys) : ""
             case .examined(_, let examination): report.examination = examination
             case .silent(let interface, let error):
-                (report.examination, report.isStopped) = (nil, error.isDown)
-                (report.listing, report.otherListings, report.failure) = (nil, [:], "\(interface.client): \(error)")
+                report.examination = nil
+                report.isStopped = error.isDown
+                report.listing = nil
+                report.otherListings = [:]
+                report.failure = "\(interface.client): \(error)"
             default: break
             }
         }
@@ -123,46 +150,68 @@ final class OwnHost: SourceObserver {
     /// Notes the findings that this agent has made itself. Passing on those of others would keep them alive for ever.
     /// - Parameter reached: the peers to which the packets of the server get through.
     func note(_ findings: [Finding], reached: Set<Int32>) {
-        let (objects, records, now) = (findings.map(\.json), records, CaptureTime.now.secondsSinceEpoch)
-        let contacts = doubt(about: .contact) == nil ? records?.contacts.registeredCount(at: now) : nil
-        let dialogs = doubt(about: .dialog) == nil ? records?.dialogs.count : nil
-        known.act { ($0.findings, $0.contacts, $0.dialogs, $0.reached) = (objects, contacts, dialogs, reached) }
+        let objects = findings.map(\.json)
+        let records = replica.latest.nodes.first
+        let now = CaptureTime.now.secondsSinceEpoch
+        let contacts = replica.gap(in: .contact) == nil ? records?.contacts.registeredCount(at: now) : nil
+        let dialogs = replica.gap(in: .dialog) == nil ? records?.dialogs.count : nil
+        known.act { report in
+            report.findings = objects
+            report.contacts = contacts
+            report.dialogs = dialogs
+            report.reached = reached
+        }
+        publish()
+    }
+
+    private func publish() {
+        let report = known.act { $0 }
+        let readAt = logs.isUsed ? replica.readAt : nil
+        published.update { former in
+            guard former.report != report || former.readAt != readAt else { return }
+            former = PublishedReport(report: report, readAt: readAt, serial: former.serial &+ 1)
+        }
     }
 
     var report: HostReport {
         var report = known.act { $0 }
-        report.readingAge = logs.isUsed ? .now - console.readAt : nil
+        report.readingAge = logs.isUsed ? .now - replica.readAt : nil
         return report
     }
 
-    private var records: ClusterData.Node? { console.latest.nodes.first { $0.id == node } }
+    /// Answers a request for the report (AG-8).
+    /// - Parameter known: the serial number of the report that the caller has.
+    private func report(after known: Int32?, wait: Duration) async throws -> AgentMessage.Content {
+        let deadline = TimePoint.now + wait
+        let news = Alarm()
+        published.subscribers.add(news)
+        publish()
+        while published.value.serial == known, .now < deadline { try await news.wait(until: deadline) }
+        guard !isBusy else { return .refusal(Self.busyReason) }
+        let latest = published.value
+        guard latest.serial != known else { return .sameReport }
+        var report = latest.report
+        report.serial = latest.serial
+        report.readingAge = latest.readAt.map { .now - $0 }
+        return .report(report)
+    }
 
     /// Returns why the copy of a kind is not known to be right, as a phrase after "because"; nil if it is current.
     func doubt(about kind: ClusterRecord.Kind) -> String? {
-        doubt(about: kind, in: records)
-    }
-
-    private func doubt(about kind: Kind, in records: @autoclosure () -> ClusterData.Node?) -> String? {
-        let reason = console.doctor.copies.staleness(of: kind) ?? (records() == nil ? "it has not been read" : nil)
-        return reason.map { "the copy of node \(node) may be stale: \($0)" }
+        replica.gap(in: kind).map { "the copy of node \(node) may be stale: \($0.reason)" }
     }
 
     /// Returns the digest of the server's records. Throws an error unless the copy is current.
     /// Do not keep it while you wait.
     func digest(of kind: ClusterRecord.Kind) async throws -> RecordDigest {
-        let readAt = console.readAt
-        // The records are fetched after the check, because a reading may end between the two.
-        var records: ClusterData.Node?
-        func fetch() -> ClusterData.Node? {
-            records = self.records
-            return records
-        }
-        if let reason = doubt(about: kind, in: fetch()) {
+        let readAt = replica.readAt
+        if let reason = doubt(about: kind) {
             if kind != .contact { callDigest.act { $0 = nil } }
-            throw AgentLink.Failure(description: reason)
+            throw ServerFailure(reason)
         }
-        guard let records else { return RecordDigest([]) }
-        guard kind != .contact else { return records.digest(of: kind) }
+        // The records are fetched after the check, because a snapshot may end between the two.
+        guard let records = replica.latest.nodes.first else { return RecordDigest([]) }
+        guard kind != .contact, records.dialogs.count > Self.fewCalls else { return records.digest(of: kind) }
         if let last = callDigest.act({ $0 }), .now - last.time < Self.digestLifetime, last.readAt == readAt {
             return last.digest
         }
@@ -176,7 +225,7 @@ final class OwnHost: SourceObserver {
         // A search that waits holds no copy, and finds the latest records.
         try await NIOThreadPool.searches.offload { [self] in
             let isCurrent = doubt(about: search.kind) == nil
-            var found = try console.latest.only([node]).page(search, of: server?.release)
+            var found = try replica.latest.page(search, of: server?.release)
             found.isComplete = found.isComplete && isCurrent
             return found
         }
@@ -185,22 +234,24 @@ final class OwnHost: SourceObserver {
     @Sendable func answer(_ request: AgentMessage.Content) async -> AgentMessage.Content {
         do {
             switch request {
-            case .askReport where isBusy: return .refusal(Self.busyReason)
-            case .askReport: return .report(report)
+            case .askReport(let known, _): return try await report(after: known, wait: request.wait)
             case .askReading:
-                if logs.isUsed { console.requestCheck() }
+                if logs.isUsed { replica.requestCheck() }
                 return .report(report)
             case .compare(let kind, let questions, let routes):
-                return .compared(try await digest(of: kind).covering(routes: routes).answers(to: questions))
+                let answers = try await digest(of: kind).covering(routes: routes).answers(to: questions)
+                if answers.contains(where: { $0 != .equal }) { differences.ring() }
+                return .compared(answers)
             case .search(let question): return .found(try await search(question))
-            case .askChanges(let reader, let next): return logs.changes(for: reader, from: next)
+            case .askChanges(let reader, let next, _):
+                return try await logs.changes(for: reader, from: next, wait: request.wait)
             case .askLedger(let request):
                 return try await healing?.page(for: request) ?? .refusal("its agent does not heal")
             case .askSnapshot(let request):
                 return try await healing?.operatorRepair.act { $0 }?.answer(request)
                     ?? .refusal("its agent does not heal")
             case .askSite(let method, let target, let type, let body):
-                return await desk.act { $0 }?.answer(method: method, target: target, type: type, body: body)
+                return await clientAPI.act { $0 }?.answer(method: method, target: target, type: type, body: body)
                     ?? .refusal("its agent has just started")
             default: return .refusal("the agent of node \(node) has an earlier version")
             }

@@ -10,20 +10,30 @@ import BINNode
 import BINQuestions
 import BINReplica
 import BINSources
+import BINTransport
 import BINWire
 import ManagementProtocol
 import Scheduling
+import ServiceLifecycle
 
 /// Keeps a ``HostTable`` up to date: asks the other agents for their reports, and compares the records with theirs.
-final class OtherHosts: Sendable {
+final class PeerAgents: Sendable {
     let table: SharedValue<HostTable>
-    private let own: OwnHost
+    /// The thread of the reports, the comparisons and the findings.
+    let thread = EventThread.start()
+    private let own: LocalServer
     private let link = SharedValue<AgentLink?>(nil)
+    /// The members of the gossip whose reports are followed.
+    private let members = Published<Set<AgentLink.Peer>>([])
+    /// Rings when a comparison may have another result than the latest one.
+    private let comparisonNeeds = Alarm()
     private let start = TimePoint.now
 
     /// - Parameter absence: why no other agent is known until ``jobs(over:port:)`` is called.
-    init(beside own: OwnHost, absence: String) {
-        (self.own, table) = (own, SharedValue(HostTable(absence: absence)))
+    init(beside own: LocalServer, absence: PeerFailure) {
+        self.own = own
+        table = SharedValue(HostTable(absence: absence))
+        own.differences.add(comparisonNeeds)
         for doctor in own.doctors { doctor.note(lasting: []) }
     }
 
@@ -32,24 +42,17 @@ final class OtherHosts: Sendable {
 
     /// Returns the work with other agents, apart from the gossip itself.
     /// - Parameter port: the port at which the agents of the listed nodes are expected.
-    func jobs(over link: AgentLink, port: Int) -> [Job] {
+    func jobs(over link: AgentLink, port: Int) -> [any Service] {
         self.link.act { $0 = link }
-        table.act { $0.absence = "no agent with this key is found at port \(port) there" }
-        return [
-            Job { [own] in await link.serve(own.answer) },
-            Job {
-                while true {
-                    try await self.askForReports(over: link, port: port)
-                    try await Task.wait(for: .seconds(2))
-                }
-            },
-            Job {
-                while true {
-                    let duration = try await self.compare(over: link)
-                    try await Task.wait(for: min(max(.seconds(3), duration * 4), .seconds(30)))
-                }
-            },
+        table.act { $0.absence = .notFound(port: port) }
+        var threads: [AgentLink.Lane: any Runtime] = [.reports: thread, .comparisons: thread]
+        threads[.ledgers] = own.healing?.thread.runtime
+        let reports = [
+            Job { await forEachTask(in: self.members) { await self.followReports(of: $0, over: link) } },
+            Job { try await self.watchMembers(over: link, port: port) },
+            Job { try await self.keepComparing(over: link) },
         ]
+        return [Job { [own, threads] in await link.serve(on: threads, own.answer) }] + thread.hosting(reports)
     }
 
     /// Returns the answers of all agents in reach to a search.
@@ -66,7 +69,9 @@ final class OtherHosts: Sendable {
     /// Adds the findings in the other clusters and those of the other agents, and what no agent has checked.
     /// - Parameter observed: the cluster that the picture shows.
     func complete(_ picture: inout ClusterPicture, of observed: ObservedCluster) {
-        var (further, reached) = (Set<Int32>(), observed.reachedFromHere)
+        var further: Set<Int32> = []
+        var reached = observed.reachedFromHere
+        picture.blindSpots += own.replica.blindSpots
         for doctor in own.otherDoctors {
             let cluster = doctor.cluster
             var findings = cluster.findings()
@@ -102,80 +107,133 @@ final class OtherHosts: Sendable {
         }
         if own.isBusy {
             picture.blindSpots.append(
-                "the links and tags of node \(own.node), because \(OwnHost.busyReason)")
+                "the links and tags of node \(own.node), because \(LocalServer.busyReason)")
         }
         if uptime < .seconds(LocalLinks.silenceLimit + 5) {
             picture.blindSpots.append("silent nodes, because the agent has just started")
         }
     }
 
-    /// Returns the answer of another agent, or a refusal that says why it is missing.
-    @Sendable func pass(_ request: AgentMessage.Content, to node: Int32) async -> AgentMessage.Content {
-        let known = table.act { $0 }
-        guard let link = link.act({ $0 }), let peer = known.peers.first(where: { $0.node == node }) else {
-            return .refusal(known.hosts[node]?.failure ?? known.absence)
-        }
-        do { return try await link.ask(peer, request, within: .seconds(4)) } catch { return .refusal("\(error)") }
+    /// Returns the answer of another agent whose report counts.
+    @Sendable func pass(_ request: AgentMessage.Content, to node: Int32) async -> Result<
+        AgentMessage.Content, PeerFailure
+    > {
+        if let absence = table.act({ $0.absence(of: node) }) { return .failure(absence) }
+        return await ask(request, of: node, within: .seconds(4))
     }
 
     /// Like ``pass(_:to:)``, but an agent is also asked while it has no report.
-    func ask(_ request: AgentMessage.Content, of node: Int32, within timeout: Duration) async -> AgentMessage.Content {
+    func ask(_ request: AgentMessage.Content, of node: Int32, within timeout: Duration) async -> Result<
+        AgentMessage.Content, PeerFailure
+    > {
         let (url, absence) = table.act { ($0.hosts[node]?.url, $0.absence) }
-        guard let link = link.act({ $0 }), let url else { return .refusal(absence) }
-        do { return try await link.ask(AgentLink.Peer(node: node, url: url), request, within: timeout) } catch {
-            return .refusal("\(error)")
+        guard let link = link.act({ $0 }), let url else { return .failure(absence) }
+        do { return .success(try await link.ask(AgentLink.Peer(node: node, url: url), request, within: timeout)) } catch
+        {
+            return .failure(error)
         }
     }
 
     // MARK: Reports
 
-    private func askForReports(over link: AgentLink, port: Int) async throws {
-        let listed = own.listedPeers
-        for (id, peer) in listed ?? [:] {
-            if let url = peer.url { await link.gossip.suggest(id, at: BINEndpoint(host: url.host, port: port)) }
+    /// Finds the other agents, and forgets the reports that have ceased to count.
+    private func watchMembers(over link: AgentLink, port: Int) async throws {
+        while true {
+            let listed = own.listedPeers
+            let urls = (listed ?? [:]).compactMapValues { $0.url.map { BINEndpoint(host: $0.host, port: port) } }
+            var running: Set<AgentLink.Peer> = []
+            for member in await link.agents(besides: own.node, suggesting: urls) {
+                guard let peer = member.url.map({ AgentLink.Peer(node: member.node, url: $0) }) else { continue }
+                if member.status == .left {
+                    table.act { $0.noteFailure(.stopped, of: peer) }
+                } else {
+                    running.insert(peer)
+                }
+            }
+            members.update { $0 = running }
+            for id in table.act({ [uptime] in $0.expire(at: uptime) }) {
+                for doctor in own.doctors { doctor.forget(id) }
+            }
+            noteStoppedServers()
+            if let listed { table.act { $0.keep(Set(listed.keys)) } }
+            // A new member of the gossip shows within moments of a suggestion.
+            let isIncomplete = uptime < .seconds(10) && running.count < urls.count
+            try await Task.wait(for: isIncomplete ? Polling.tick : Polling.report)
         }
-        let members = await link.agents(besides: own.node)
-        _ = try await members.concurrentMap { member in
-            guard let url = member.url else { return }
-            await self.ask(AgentLink.Peer(node: member.node, url: url), hasLeft: member.status == .left, over: link)
-        }
-        for id in table.act({ [uptime] in $0.expire(at: uptime) }) { for doctor in own.doctors { doctor.forget(id) } }
-        own.logs.note(stopped: Set(table.act { $0.hosts }.filter { $1.isKnown && $1.report.isStopped }.keys))
-        if let listed { table.act { $0.keep(Set(listed.keys)) } }
     }
 
-    private func ask(_ peer: AgentLink.Peer, hasLeft: Bool, over link: AgentLink) async {
-        guard !hasLeft else { return table.act { $0.noteFailure("its agent was stopped", of: peer) } }
-        do {
-            guard case .report(let report) = try await link.ask(peer, .askReport, within: .seconds(2)) else {
-                throw AgentFault.malformed
-            }
-            table.act { [uptime] table in
-                table.note(report, of: peer, at: uptime)
-                // Until the first comparison, the records count as not checked.
-                for kind in LiveCopies.kinds where own.report.shares(kind, with: report) {
-                    table.compare(kind, with: peer.node) { _ in }
+    private func noteStoppedServers() {
+        own.logs.note(stopped: Set(table.act { $0.hosts }.filter { $1.isKnown && $1.report.isStopped }.keys))
+    }
+
+    /// Asks an agent for each new report, until the task is cancelled (AG-8).
+    private func followReports(of peer: AgentLink.Peer, over link: AgentLink) async {
+        var latest: HostReport?
+        while !Task.isCancelled {
+            let start = TimePoint.now
+            let request = AgentMessage.Content.askReport(
+                known: latest?.serial, wait: latest?.serial == nil ? 0 : AgentMessage.longestWait)
+            do throws(PeerFailure) {
+                switch (try await link.ask(peer, request, within: .seconds(2)), latest) {
+                case (.report(let report), _):
+                    latest = report
+                    note(report, of: peer, isNew: true)
+                case (.sameReport, let report?): note(report, of: peer, isNew: false)
+                default: throw .fault(.malformed)
                 }
+            } catch {
+                latest = nil
+                if !Task.isCancelled { table.act { $0.noteFailure(error, of: peer) } }
             }
-            if let listing = report.listing {
-                doctor.note(listing, release: report.release, of: peer.node)
-            } else {
-                doctor.noteSilence(of: peer.node, reason: report.failure)
-            }
-            for doctor in own.otherDoctors {
-                guard let listing = report.otherListings[doctor.id] else {
-                    doctor.forget(peer.node)
-                    continue
-                }
-                doctor.note(listing, release: report.release, of: peer.node)
-            }
-            for doctor in own.doctors { doctor.note(report.examination, reached: report.reached, of: peer.node) }
-        } catch {
-            table.act { $0.noteFailure("\(error)", of: peer) }
+            try? await Task.wait(until: start + Polling.report)
         }
+    }
+
+    private func note(_ report: HostReport, of peer: AgentLink.Peer, isNew: Bool) {
+        let ownReport = own.report
+        let isSettled = table.act { [uptime] table in
+            let former = table.hosts[peer.node]
+            table.note(isNew || former == nil ? report : nil, of: peer, at: uptime)
+            // Until the first comparison, the records count as not checked.
+            for kind in LiveCopies.kinds where ownReport.shares(kind, with: report) {
+                table.compare(kind, with: peer.node) { _ in }
+            }
+            return former?.isKnown == true && table.areAllEqual
+        }
+        if !isSettled { comparisonNeeds.ring() }
+        noteStoppedServers()
+        if let listing = report.listing {
+            doctor.note(listing, release: report.release, of: peer.node)
+        } else {
+            doctor.noteSilence(of: peer.node, reason: report.failure)
+        }
+        for doctor in own.otherDoctors {
+            guard let listing = report.otherListings[doctor.id] else {
+                doctor.forget(peer.node)
+                continue
+            }
+            doctor.note(listing, release: report.release, of: peer.node)
+        }
+        for doctor in own.doctors { doctor.note(report.examination, reached: report.reached, of: peer.node) }
     }
 
     // MARK: Comparisons
+
+    /// Compares often while records change or differ, and rarely otherwise. A peer whose records change compares them itself.
+    private func keepComparing(over link: AgentLink) async throws {
+        while true {
+            let version = own.replica.version
+            let start = TimePoint.now
+            let duration = try await compare(over: link)
+            try await Task.wait(for: min(max(Polling.comparison.busy, duration * 4), .seconds(30)))
+            while table.act({ $0.areAllEqual }), own.replica.version == version, .now - start < Polling.comparison.idle
+            {
+                let deadline = TimePoint.now + Polling.comparison.busy
+                try await comparisonNeeds.wait(until: deadline)
+                if .now < deadline { break }
+            }
+        }
+    }
 
     /// Compares all records with all hosts, and returns how long that took. Waiting for a silent agent does not count.
     private func compare(over link: AgentLink) async throws -> Duration {
@@ -190,7 +248,8 @@ final class OtherHosts: Sendable {
             }
             duration += durations.max() ?? .zero
         }
-        let (known, report) = (table.act { $0 }, own.report)
+        let known = table.act { $0 }
+        let report = own.report
         let lasting =
             known.differences(of: .contact, from: (own.node, report.contacts ?? 0), at: .now)
             + known.differences(of: .dialog, from: (own.node, report.dialogs ?? 0), at: .now)
@@ -205,10 +264,10 @@ final class OtherHosts: Sendable {
         let start = uptime
         var duration = Duration.zero
         do {
-            guard host.isKnown else { throw AgentLink.Failure(description: host.failure) }
+            guard host.isKnown else { throw host.failure }
             let peer = AgentLink.Peer(node: id, url: host.url)
             let ownReading = own.report.readingAge.map { uptime - $0 }
-            let otherReading = host.report.readingAge.flatMap { age in host.heard.map { $0 - age } }
+            let otherReading = host.readAt
             let routes = kind == .contact && host.report.comparesRoutes
             var walk = DigestWalk(try await own.digest(of: kind).covering(routes: routes))
             duration = uptime - start
@@ -224,7 +283,7 @@ final class OtherHosts: Sendable {
             table.act { [uptime] in $0.compare(kind, with: id) { $0.note(walk.differences, readAt: readAt, at: uptime) }
             }
             guard let since = table.act({ $0.hosts[id]?.comparisons[kind]?.unconfirmedSince }) else { return duration }
-            if ownReading ?? since < since { own.console.requestCheck() }
+            if ownReading ?? since < since { own.replica.requestCheck() }
             if otherReading ?? since < since { _ = try? await link.ask(peer, .askReading, within: .seconds(2)) }
         } catch {
             table.act { [uptime] in $0.compare(kind, with: id) { $0.noteFailure("\(error)", at: uptime) } }

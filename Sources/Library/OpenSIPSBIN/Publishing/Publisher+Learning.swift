@@ -10,7 +10,7 @@ import Scheduling
 
 // What a program must know of the servers before it sends a contact.
 
-extension Outlet {
+extension Publisher {
     /// The newest release whose layout has branch flags as bits. Later ones read it.
     static let bitsRelease = Release(3, 5, 0)
 

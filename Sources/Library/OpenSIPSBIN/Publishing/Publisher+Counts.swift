@@ -6,7 +6,7 @@ import BINWire
 import ClusterProtocol
 import Scheduling
 
-extension Outlet {
+extension Publisher {
     func set(_ count: OwnCount) async throws(ClusterError) {
         let receivers = receivers(of: count.kind)
         try requireServer(of: count.kind, among: receivers)

@@ -8,7 +8,7 @@ import ClusterProtocol
 import Scheduling
 
 /// The member through which a program publishes, and the nodes that it sends to.
-final class Outlet: Sendable {
+final class Publisher: Sendable {
     /// A node that gets published values.
     struct Receiver: Sendable {
         let peer: Roster.Peer
@@ -30,7 +30,7 @@ final class Outlet: Sendable {
     /// Gives all servers the changes of contacts in the same order.
     let turns = Turns()
 
-    /// Creates an outlet over a member that another part runs.
+    /// Creates a publisher over a member that another part runs.
     init(over source: MemberSource, _ follower: LiveFollower, _ options: Cluster.Options) {
         (self.source, node, self.follower, self.options) = (source, source.node, follower, options)
         let (cluster, id) = (source.member?.cluster ?? 1, source.member?.node ?? 0)

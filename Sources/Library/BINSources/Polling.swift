@@ -1,0 +1,23 @@
+/// The periods of everything that an agent asks for again and again, because nothing tells it of a change.
+///
+/// All other tasks sleep until an event, or until a deadline of their own state.
+package enum Polling {
+    /// The nodes, links and tags of the local server, and the addresses of its machine.
+    package static let server = Duration.seconds(1)
+    /// The same for other servers, and the tests of nodes that give no sign of life.
+    package static let otherServer = Duration.seconds(2)
+    /// The memory, lists and settings of a server.
+    package static let examination = Duration.seconds(10)
+    /// The socket table. Healing must know soon of a stalled connection.
+    package static let sockets = (usual: Duration.seconds(2), healing: Duration.milliseconds(500))
+    /// The tick of a source. A longer pause shows that the process was suspended.
+    package static let tick = Duration.milliseconds(250)
+    /// The rules of the doctor, many of which depend on how long something has lasted.
+    package static let findings = Duration.seconds(1)
+    /// The shortest time between two requests for the log of a peer. Its answer waits for news.
+    package static let log = Duration.milliseconds(200)
+    /// The same for its report, and the time between two looks at the members of the gossip.
+    package static let report = Duration.seconds(2)
+    /// The digests of the peers, after a change and without one.
+    package static let comparison = (busy: Duration.seconds(3), idle: Duration.seconds(15))
+}

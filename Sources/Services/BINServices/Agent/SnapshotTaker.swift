@@ -1,0 +1,171 @@
+import BINHealing
+import BINManagement
+import BINMember
+import BINMessages
+import BINQuestions
+import BINReplica
+import BINSources
+import BINTransport
+import BINWire
+import ManagementProtocol
+import Scheduling
+
+/// The only part of an agent that reads all contacts or calls of its server. A `SyncScheduler` says when.
+///
+/// Each snapshot serves the replica, the healer and an operator's repair, whichever of them has asked for it.
+final class SnapshotTaker: Sendable {
+    typealias Kind = RecordVersion.Kind
+
+    /// The request of an operator, which waits for no other reader.
+    private struct Order {
+        let kinds: [Kind]
+        let result = SharedValue<Result<[[UInt8]], ServerFailure>?>(nil)
+        let alarm = Alarm()
+    }
+
+    private let source: ServerSource
+    private let local: LocalServer
+    private let report: @Sendable (DiagnosisReport) -> Void
+    private let orders = SharedValue<[Order]>([])
+    private let alarm = Alarm()
+    private let start = TimePoint.now
+
+    /// An agent gives way to its server, so it can need minutes for a large sync.
+    private static let syncLimit = Duration.seconds(600)
+
+    /// - Parameter report: gets the progress of a long snapshot.
+    init(of source: ServerSource, _ local: LocalServer, report: @escaping @Sendable (DiagnosisReport) -> Void) {
+        self.source = source
+        self.local = local
+        self.report = report
+        local.replica.needs.add(alarm)
+        local.healing?.snapshotNeeds.add(alarm)
+    }
+
+    private var milliseconds: Int64 { Int64((TimePoint.now - start) / .milliseconds(1)) }
+
+    /// Returns the packets of syncs that begin after this call.
+    func snapshot(of kinds: [Kind]) async throws -> [[UInt8]] {
+        let order = Order(kinds: kinds)
+        orders.act { $0.append(order) }
+        alarm.ring()
+        try await order.alarm.wait()
+        return try order.result.act { $0 }?.get() ?? []
+    }
+
+    /// Takes snapshots until the task is cancelled.
+    func run() async throws {
+        var scheduler = SyncScheduler()
+        var listed: Set<ClusterRecord.Kind> = []
+        while true {
+            if let order = orders.act({ $0.isEmpty ? nil : $0.removeFirst() }) {
+                let due = Dictionary(order.kinds.map { ($0, SyncReason.operator) }) { first, _ in first }
+                let result = try await take(due, keepsAll: true, &scheduler)
+                order.result.act { $0 = result }
+                order.alarm.ring()
+                continue
+            }
+            // The long pause after a list must not delay a sync.
+            let formerlyListed = listed
+            listed = Set(
+                LiveCopies.kinds.filter { local.replica.donor(of: $0)?.isListed ?? formerlyListed.contains($0) })
+            if !formerlyListed.isSubset(of: listed) { scheduler = SyncScheduler() }
+            let (requests, hasBrokenLink) = try await requests()
+            let plan = scheduler.plan(requests, hasBrokenLink: hasBrokenLink, at: milliseconds)
+            if plan.due.isEmpty {
+                try await alarm.wait(until: plan.next.map { start + .milliseconds($0) })
+            } else {
+                _ = try await take(plan.due, keepsAll: false, &scheduler)
+            }
+        }
+    }
+
+    private func requests() async throws -> ([SyncScheduler.Request], hasBrokenLink: Bool) {
+        guard !local.isBehind else { return ([], false) }
+        let healer = try await local.healing?.thread.act { healer, _ in (healer.snapshotRequests, healer.hasBrokenLink)
+        }
+        let possible = (healer?.0 ?? []).filter { request in
+            ClusterRecord.Kind(request.kind).map { local.replica.donor(of: $0)?.isListed == false } ?? true
+        }
+        for kind in possible.compactMap({ ClusterRecord.Kind($0.kind) }) { local.replica.prepare(for: kind) }
+        return (possible + local.replica.requests, healer?.1 ?? false)
+    }
+
+    /// Reads some kinds for all readers, and returns the packets that the healer or an operator has got.
+    /// - Parameter keepsAll: whether to return the packets of all kinds.
+    private func take(_ due: [Kind: SyncReason], keepsAll: Bool, _ scheduler: inout SyncScheduler) async throws
+        -> Result<[[UInt8]], ServerFailure>
+    {
+        let kinds = Kind.allCases.filter { due[$0] != nil }
+        let synced = kinds.filter {
+            ClusterRecord.Kind($0).map { local.replica.donor(of: $0)?.isListed == false } ?? true
+        }
+        let healed = try await local.healing?.beginSnapshot(of: synced) ?? []
+        var result = Result<[[UInt8]], ServerFailure>.success([])
+        for kind in kinds {
+            let isKept = keepsAll || healed.contains(kind)
+            let begin = milliseconds
+            let (outcome, packets) = await local.replica.progress.watch(of: local.replica, report) {
+                await read(kind, for: due[kind] ?? .routine, isKept: isKept)
+            }
+            try Task.checkCancellation()
+            scheduler.noteEnd(of: kind, outcome, cost: milliseconds - begin, at: milliseconds)
+            if isKept { result = result.flatMap { earlier in packets.map { earlier + $0 } } }
+        }
+        if !healed.isEmpty { try await local.healing?.endSnapshot(try? result.get()) }
+        return result
+    }
+
+    /// - Parameter isKept: whether a reader other than the replica needs the packets.
+    private func read(_ kind: Kind, for reason: SyncReason, isKept: Bool) async -> (
+        SyncScheduler.Outcome, Result<[[UInt8]], ServerFailure>
+    ) {
+        do {
+            guard let shared = ClusterRecord.Kind(kind) else {
+                return (.synced, .success(isKept ? try await gateways(for: reason) : []))
+            }
+            guard let donor = local.replica.donor(of: shared), !donor.isListed else {
+                let failure = ServerFailure(
+                    local.healing?.isLinked == true
+                        ? "it waits for a sync of its \(shared)s" : "its agent has no link to it")
+                guard let donor = local.replica.donor(of: shared) else { throw failure }
+                return (await local.replica.read(shared, from: donor, share: nil) ?? .synced, .failure(failure))
+            }
+            let late = ServerFailure("its sync takes more than ten minutes")
+            let packets = try await within(Self.syncLimit, orThrow: late) {
+                try await self.sync(shared, from: donor, for: reason, isKept: isKept)
+            }
+            return (.synced, .success(packets))
+        } catch {
+            return (.failedSync, .failure(ServerFailure("\(error)")))
+        }
+    }
+
+    private func sync(_ kind: ClusterRecord.Kind, from donor: SourceNode, for reason: SyncReason, isKept: Bool)
+        async throws -> [[UInt8]]
+    {
+        let packets = SharedValue<[[UInt8]]>([])
+        let keep: SyncReceiver = { bytes, _ in
+            guard isKept else { return }
+            let packet = bytes.array
+            packets.act { $0.append(packet) }
+        }
+        let outcome = await local.replica.read(kind, from: donor, share: keep)
+        if outcome != nil || isKept { reason.count(syncOf: kind.capability) }
+        switch outcome {
+        case nil: if isKept { try await source.sync(kind, from: donor, keep) }
+        case .synced?: if kind == .dialog { local.console.doctor.note(dialogsOf: local.replica.latest) }
+        default: throw ServerFailure(local.replica.gap(in: kind)?.reason ?? "its sync has failed")
+        }
+        return packets.act { $0 }
+    }
+
+    private func gateways(for reason: SyncReason) async throws -> [[UInt8]] {
+        guard let cluster = local.healing?.place?.cluster, local.healing?.isLinked == true,
+            let member = local.logs.members.source(in: cluster)
+        else { throw ServerFailure("its agent has no link to it") }
+        let capabilities = Gateway.capabilities.filter { local.server?.clusters[cluster]?.capabilities[$0] != nil }
+        for capability in capabilities { reason.count(syncOf: capability) }
+        return try await member.packets(of: capabilities, on: local.node)
+    }
+}

@@ -1,0 +1,87 @@
+import AgentProtocol
+import BINHealing
+import BINMember
+import BINSources
+import Scheduling
+
+/// Gives the other agents the pages of this one's log (HE-9).
+final class PageServer: Sendable {
+    private let thread: HealerThread
+    /// The latest page that each reader was sent.
+    private let sent = SharedValue<[Int32: LedgerPage]>([:])
+
+    private static let readerLimit = 256
+
+    init(_ thread: HealerThread) { self.thread = thread }
+
+    /// Returns the next page as soon as it has news, or when the request may wait no longer. Returns nil until a healer has started.
+    func page(for request: LedgerRequest) async throws -> LedgerPage? {
+        let start = TimePoint.now
+        let wait = Duration.milliseconds(min(request.wait, LedgerRequest.longestWait))
+        let ticks = Alarm()
+        if wait > .zero { thread.ticks.add(ticks) }
+        while true {
+            let waited = TimePoint.now - start
+            guard var page = try await thread.act({ $0.page(for: request, at: $1) }) else { return nil }
+            let earlier = sent.act { $0[request.reader] }.flatMap {
+                ($0.run, $0.next) == (request.run, request.next) ? $0 : nil
+            }
+            if waited < wait, let earlier, !page.hasNews(since: earlier) {
+                try await ticks.wait(until: start + wait)
+                continue
+            }
+            page.waited = Int32(min(waited, wait) / .milliseconds(1))
+            sent.act { [page] sent in
+                if sent.count >= Self.readerLimit { sent = [:] }
+                sent[request.reader] = page.timeless
+            }
+            return page
+        }
+    }
+}
+
+/// Reads the logs of the other agents.
+struct PageReader: Sendable {
+    let run: HealingRun
+
+    /// Reads until the task is cancelled.
+    func readLogs() async {
+        await forEachTask(in: run.sources) { node in
+            while !Task.isCancelled {
+                let start = TimePoint.now
+                if (try? await readPage(of: node)) != true { try? await Task.wait(until: start + pause) }
+            }
+        }
+    }
+
+    /// The time between two requests. Late packets undo repairs, so their arrival must show at once.
+    private var pause: Duration { expectsLatePackets.act { $0 } ? .milliseconds(50) : Polling.log }
+    private let expectsLatePackets = SharedValue(false)
+
+    init(run: HealingRun) { self.run = run }
+
+    /// Returns whether to ask again at once, because further entries or counts may wait, or the request was given up.
+    private func readPage(of node: Int32) async throws -> Bool {
+        guard let (request, askedAt) = try await run.thread.act({ ($0.request(to: node), $1) }) else { return false }
+        let answer = await interrupting(by: run.needsRecentPages) { [peers = run.peers] mayWait in
+            var request = request
+            if !mayWait { request.wait = 0 }
+            return await peers.ask(.askLedger(request), of: node, within: .seconds(2))
+        }
+        guard let answer else { return true }
+        guard case .success(.ledger(let page)) = answer else {
+            let failure = if case .failure(let failure) = answer { failure } else { PeerFailure.fault(.malformed) }
+            try await run.thread.act { healer, _ in healer.noteFailure("\(failure)", of: node) }
+            return false
+        }
+        let taken = try await run.thread.act { healer, now in
+            let passed = healer.take(page, of: node, askedAt: askedAt, at: now)
+            expectsLatePackets.act { $0 = healer.expectsLatePackets }
+            return (passed, healer.request(to: node), healer.needsRecentPages)
+        }
+        guard let (passed, next, needsRecentPages) = taken else { return false }
+        if !page.entries.isEmpty || needsRecentPages != run.needsRecentPages.value { run.thread.wake() }
+        await run.pass(passed)
+        return page.hasMore && (next.run, next.next) != (request.run, request.next) || !page.counts.isEmpty
+    }
+}

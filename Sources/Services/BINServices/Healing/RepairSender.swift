@@ -1,0 +1,76 @@
+import BINCapture
+import BINHealing
+import BINManagement
+import BINMember
+import BINMessages
+import BINProvisioning
+import BINReplica
+import BINSources
+import ClusterProtocol
+import ManagementProtocol
+import Scheduling
+
+/// Writes the repairs of a healer to its server, as fast as that confirms them.
+struct RepairSender: Sendable {
+    let run: HealingRun
+
+    private var writes: Bool { run.service.settings.mode == .on }
+
+    /// Sends until the task is cancelled.
+    func send() async throws {
+        let ticks = run.alarmAfterTicks()
+        var notices = RepairNotices(run.packets)
+        var isBulk = false
+        while true {
+            // A member that the server cannot reach reads the records again anyway.
+            let readers = run.service.settings.readers.filter {
+                run.local.server?.clusters[run.place.cluster]?.peers[$0]?.isReachable == true
+            }
+            await run.pass(notices.take(for: readers, at: run.thread.clock.now))
+            if isBulk, await !isSynced() {
+                // The pause limits the packets that the server gets until the healer knows the state of its sync (CL-92).
+                try await Task.wait(for: .milliseconds(25))
+                try await ServerWatch(run: run).noteSyncs()
+            }
+            let repairs = try await run.thread.act { $0.repairs(limit: Repair.batch, at: $1) } ?? []
+            isBulk = repairs.count >= Repair.batch
+            guard !repairs.isEmpty else {
+                try await ticks.wait()
+                continue
+            }
+            run.service.journal.act { $0.note(repairs, on: run.place.node, at: .now) }
+            // Without a write, the next batch follows at once, and the other tasks of this thread need their turn.
+            await Task.yield()
+            guard writes, let member = run.member else { continue }
+            if await !deliver(repairs, through: member) {
+                try await run.thread.act { healer, _ in healer.noteDifference(for: .repair) }
+            }
+            // Noting a repair costs the server a sync. Protected calls need none, because the copy has them.
+            if repairs.contains(where: { $0.reason != .protected }) { run.local.logs.noteRepairs() }
+            notices.note(repairs, at: run.thread.clock.now)
+        }
+    }
+
+    /// Returns whether the server has confirmed the packets.
+    private func deliver(_ repairs: [Repair], through member: MemberSource) async -> Bool {
+        await member.withNode { [server = run.place.node] node in
+            var packets = repairs.flatMap(\.packets)[...]
+            do {
+                try await node.sendPaced(&packets, to: server)
+                try await node.confirmAll(of: server)
+                return true
+            } catch {
+                await node.abandonTransfer(to: server)
+                return false
+            }
+        }
+    }
+
+    /// Returns whether the server had no sync of its own running when it confirmed the latest repairs.
+    private func isSynced() async -> Bool {
+        let nodes = await run.member?.withNode { await $0.snapshot.nodes }
+        let synced =
+            nodes?.first { $0.node == run.place.node }?.capabilities.filter(\.isSynced).map { "\($0.name)" } ?? []
+        return writes && run.place.kinds.allSatisfy { synced.contains($0.capability) }
+    }
+}
