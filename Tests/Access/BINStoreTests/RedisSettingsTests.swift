@@ -1,3 +1,5 @@
+import Scheduling
+
 #if Redis
     import BINMessages
     import BINReplica
@@ -89,7 +91,7 @@
 
         @Test func `a server that keeps evicting gets one rewrite per pause, and stays in doubt`() {
             var evictions = RedisEvictions()
-            let (server, start) = (HostAndPort("a", 1), ContinuousClock.now)
+            let (server, start) = (HostAndPort("a", 1), TimePoint.now)
             let steps: [(second: Int, count: Int, isDue: Bool, hasProblem: Bool)] = [
                 (0, 7, false, false), (1, 8, true, true), (2, 9, false, true), (10, 9, false, true),
                 (11, 9, true, true), (12, 9, false, false),

@@ -35,13 +35,13 @@ struct SyncSchedulerTests {
         #expect(sync == nil)
     }
 
-    @Test(arguments: [(SyncReason.link, 15_000), (.logGap, 200)])
+    @Test(arguments: [(SyncReason.link, Int64(1000)), (.logGap, Int64(200))])
     mutating func `in a partition, only a changed link waits`(reason: SyncReason, time: Int64) {
         let sync = next(hasBrokenLink: true) { now in [Request(.contact, reason, settlesIn: -now)] }
         #expect(sync?.time == time)
     }
 
-    @Test(arguments: [(SyncScheduler.Outcome.synced, 6000), (.listed, 60_000), (.failedList, 60_000)])
+    @Test(arguments: [(.synced, 6000), (.listed, 60_000), (.failedList, 60_000)] as [(SyncScheduler.Outcome, Int64)])
     mutating func `a server rests after a long reading`(outcome: SyncScheduler.Outcome, time: Int64) {
         scheduler.noteEnd(of: .contact, outcome, cost: 3000, at: 0)
         let sync = next { _ in [Request(.contact, .operator)] }

@@ -15,7 +15,7 @@ import Testing
     @Test func `the connection to a node that was removed ends`() async throws {
         let connections = PeerConnections(TCPClient.Configuration(), inbox: PacketInbox())
         let urls = [9, 10].map { BINEndpoint(host: "127.0.0.1", port: $0) }
-        let clients = Mutex<[TCPClient]>([])
+        let clients = Mutex<[any StreamClient]>([])
         for url in urls {
             connections.offer([], to: url) { client in clients.withLock { $0.append(client) } }
         }

@@ -30,7 +30,7 @@
             var settings = Healer.Settings(node: 1)
             settings.restore = .all
             var healer = Healer(settings, packets, run: 1, at: now)
-            _ = try HealingService.open(path, for: &healer) { warnings.append($0) }
+            _ = try LedgerSaver.open(path, for: &healer) { warnings.append($0) }
             return healer
         }
 

@@ -75,8 +75,8 @@ package struct SyncScheduler: Sendable {
 
     /// The time for further signs of the same fault, and the longest wait for them.
     private static let gathering: (usual: Int64, longest: Int64) = (200, 2000)
-    /// The same while a link is broken. Its return causes a sync anyway, and little can be repaired before.
-    private static let gatheringInPartition: (usual: Int64, longest: Int64) = (15_000, 45_000)
+    /// The same while a link is broken. It must stay short: if the peer is dead, only a later sync lets records outlast a restart.
+    private static let gatheringInPartition: (usual: Int64, longest: Int64) = (1000, 3000)
     /// The time for which earlier syncs make the next one wait longer.
     private static let memory: Int64 = 20_000
 
