@@ -49,7 +49,9 @@ extension MemberNode {
     package func batchEnded() {}
 
     private func nextDeadline(after now: Instant) -> Int64 {
-        min(member.nextTick ?? .max, now.nanoseconds + (hasChores ? NodeTimer.chorePause : NodeTimer.longestPause))
+        let latest = now.nanoseconds + (hasChores ? NodeTimer.chorePause : NodeTimer.longestPause)
+        // A member that must tick at once names the earliest possible time.
+        return min(max(member.nextTick ?? .max, now.nanoseconds), latest)
     }
 
     /// Ends a long sleep earlier if the member or a chore needs that. A short one is left alone, which spares busy nodes the work.
@@ -58,7 +60,7 @@ extension MemberNode {
             due < timer.due
         else { return }
         timer.due = due
-        timer.alarm.ring(at: clock.moment(max(due, 0)))
+        timer.alarm.ring(at: clock.moment(due))
     }
 
     package func stopTimer() { timer.alarm.ring() }
@@ -79,7 +81,7 @@ extension MemberNode {
         act { $0.start(at: $1) }
         while !isStopped {
             timer.due = nextDeadline(after: clock.now)
-            try? await timer.alarm.wait(until: clock.moment(max(timer.due, 0)))
+            try? await timer.alarm.wait(until: clock.moment(timer.due))
             guard !isStopped else { return }
             // Lets the node read received packets first. Otherwise the tick could report answered PINGs as unanswered.
             for _ in 0..<8 where inbox.unreadBytes > 0 { await Task.yield() }
