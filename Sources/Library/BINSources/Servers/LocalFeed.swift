@@ -131,14 +131,16 @@ final class LocalFeed: Sendable {
             try await answers.wait()
             let server = server
             let hasLink = server.clusters.values.contains(where: \.hasLink)
-            guard traffic.isOutdated(by: server) || hasLink && changes.act({ $0.lacksWitness }) else {
+            let lacksWitness = changes.act { $0.lacksWitness }
+            // A PONG returns on the connection of its PING, so a witness does not show that the own port is captured.
+            guard traffic.isOutdated(by: server) || hasLink && (lacksWitness || traffic.listening.isEmpty) else {
                 pause = .zero
                 continue
             }
             guard .now - looked >= pause else { continue }
             if let renewed = await traffic.renewed(for: server, within: timeout) { return renewed }
             looked = .now
-            pause = min(pause * 2 + .seconds(1), .seconds(traffic.listening.isEmpty ? 4 : 60))
+            pause = min(pause * 2 + .seconds(1), .seconds(traffic.listening.isEmpty && lacksWitness ? 4 : 60))
         }
     }
 

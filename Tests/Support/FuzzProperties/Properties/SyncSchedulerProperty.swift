@@ -1,4 +1,5 @@
 import BINHealing
+import BINWire
 
 extension FuzzProperty {
     /// Whatever readers request: a sync is wanted, follows a rest, and begins at the latest when the scheduler said so.
