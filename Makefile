@@ -8,6 +8,9 @@ DEBUGGING := -debug-info-format $(DEBUG_INFO)
 FLAGS := --traits TLS,SQLite,Redis,Sodium $(DEBUGGING)
 # Otherwise SwiftPM passes the traits in a random order, and compiles everything again after a file was added.
 export SWIFT_DETERMINISTIC_HASHING := 1
+# See Package.swift. A debugger, and the measurement of coverage, need code that is not optimised.
+export BIN_OPTIMISE_CORE := $(if $(filter none,$(DEBUG_INFO)),1)
+demo examples coverage sanitize: BIN_OPTIMISE_CORE :=
 CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
 SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo \
     Bindings/Sources \

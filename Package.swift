@@ -12,6 +12,19 @@ let commonSettings: [SwiftSetting] = [
 /// The modules with non-escapable cursors over borrowed bytes need lifetime annotations.
 let wireSettings: [SwiftSetting] = commonSettings + [.enableExperimentalFeature("Lifetimes"), .strictMemorySafety()]
 
+/// `make test` optimises the modules that only compute. That takes less time than the tests would spend in them otherwise.
+func optimisation(of path: String) -> [SwiftSetting] {
+    let computes = path.hasPrefix("Core/") || ["BINCapture", "BINFormats", "BINAnalysis"].contains(name(path))
+    guard computes, Context.environment["BIN_OPTIMISE_CORE"] == "1" else { return [] }
+    return [
+        .unsafeFlags(
+            [
+                "-O", "-whole-module-optimization", "-num-threads", "2", "-disable-batch-mode", "-assert-config",
+                "Debug",
+            ], .when(configuration: .debug))
+    ]
+}
+
 /// Returns the module in a folder of `Sources`, such as `Core/BINWire`. ARCHITECTURE.md explains the floors.
 func module(
     _ path: String, _ dependencies: [Target.Dependency] = [], embeds files: [String] = [],
@@ -19,7 +32,8 @@ func module(
 ) -> Target {
     .target(
         name: name(path), dependencies: dependencies, path: "Sources/\(path)",
-        resources: files.isEmpty ? nil : files.map(Resource.embedInCode), swiftSettings: settings,
+        resources: files.isEmpty ? nil : files.map(Resource.embedInCode),
+        swiftSettings: settings + optimisation(of: path),
         linkerSettings: linker)
 }
 
