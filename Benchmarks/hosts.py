@@ -60,8 +60,9 @@ class Program:
             self.process = subprocess.Popen(command, stdout=output, stderr=output, start_new_session=True)
 
     def stop(self) -> None:
-        os.killpg(self.process.pid, signal.SIGKILL)
-        self.process.wait()
+        if self.process.returncode is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
+            self.process.wait()
 
     def texts(self, name: str) -> list[str]:
         own = self.process.pid
@@ -165,11 +166,12 @@ class Host:
 
     # The agent
 
-    def start_agent(self, cores: list[int]) -> None:
+    def start_agent(self, cores: list[int], has_mirror: bool = False) -> None:
         agent = {"http": f"{address(self.node)}:5580", "key-file": "../key", "token-file": "../key"}
         agent["row"] = f"{ROW}=bin:127.0.0.1:5566"
         file = self.folder / "config.yaml"
-        file.write_text(json.dumps({"mi": self.interface, "heal": "on", "agent": agent}))
+        mirror = {"mirror": f"{self.folder}/mirror.db"} if has_mirror else {}
+        file.write_text(json.dumps({"mi": self.interface, "heal": "on", "agent": agent, **mirror}))
         command = [self.tool, "agent", "--config", str(file), "--state", f"{self.folder}/state"]
         # This is the CPUWeight of the packaged service. Linux may share the time among sessions first.
         self.agent = self.start("agent", ["taskset", "-c", ",".join(map(str, cores)), "nice", "-n", "6", *command])
@@ -182,6 +184,10 @@ class Host:
 
     def metric(self, name: str) -> float:
         return float(self.get("/metrics").decode().partition(f"\nbin_agent_{name} ")[2].partition("\n")[0] or "nan")
+
+    def syncs(self) -> int:
+        lines = self.get("/metrics").decode().splitlines()
+        return sum(int(line.split()[-1]) for line in lines if line.startswith("bin_agent_syncs") and "usrloc" in line)
 
     def is_settled(self) -> bool:
         """Returns whether the agent heals, and has found the phones of all servers equal."""
