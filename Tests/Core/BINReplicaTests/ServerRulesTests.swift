@@ -10,6 +10,7 @@ import Testing
 
     init() {
         follower.advance(to: ReplicaTime(seconds: Self.now), uptime: .zero)
+        follower.follow([.contact])
         follower.keep(.contact)
     }
 

@@ -6,6 +6,7 @@ import Testing
 struct DevelopmentBranchTests {
     @Test func `a follower that was told no release keeps the calls of the development branch`() throws {
         var follower = Follower(release: nil, seed: 1)
+        follower.follow([.dialog])
         follower.keep(.dialog)
         var most = 0
         for packet in try Corpus.contents(of: "master/dialog-socktag").packets
