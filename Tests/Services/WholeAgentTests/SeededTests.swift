@@ -4,7 +4,7 @@ import Testing
 
 /// Plays scripts that a seed writes: two to five agents, several faults in a row, and phones and calls on both sides of each.
 @Suite(.timeLimit(.minutes(30))) struct SeededTests {
-    @Test(arguments: 1...UInt64(TestEffort.isLong ? 100 : 4))
+    @Test(arguments: 1...UInt64(TestEffort.isLong ? 100 : 2))
     func `all copies agree, and are right, after random faults`(seed: UInt64) async throws {
         var writer = ScriptWriter(seed: seed)
         let script = writer.script()
@@ -26,7 +26,8 @@ private struct ScriptWriter {
 
     init(seed: UInt64) {
         random = SeededRandom(seed: seed)
-        options.nodes = 1...Int32(2 + seed % 4)
+        // Larger clusters take minutes.
+        options.nodes = 1...Int32(2 + seed % (TestEffort.isLong ? 4 : 2))
         options.keepsTwins = random.happens(1, of: 2)
         options.showsConfiguration = random.happens(2, of: 3)
         options.allowsCapture = random.happens(2, of: 3)
