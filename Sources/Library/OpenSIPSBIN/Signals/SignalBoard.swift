@@ -151,6 +151,8 @@ final class SignalBoard: SourceObserver {
         }
         let subscribers = state.act { state in
             state.isEnded = true
+            // The members keep their observers alive.
+            state.observed = []
             return Array(state.subscribers.values)
         }
         for subscriber in subscribers { subscriber.inlet.end() }
