@@ -233,7 +233,7 @@ extension JSONValue {
     /// Returns a hash as hexadecimal digits, because many readers of JSON round large numbers.
     fileprivate static func of(hash: UInt64?) -> JSONValue { hash.map { .string(String($0, radix: 16)) } ?? .null }
 
-    /// Returns the member for the time of a wait; none for no wait.
+    /// Returns a JSON member with a waiting time, or no member if the time is 0.
     static func member(_ name: String, milliseconds: Int32) -> [(name: String, value: JSONValue)] {
         milliseconds == 0 ? [] : [(name, .of(milliseconds))]
     }

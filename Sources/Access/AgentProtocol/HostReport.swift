@@ -6,7 +6,7 @@ package import ManagementProtocol
 
 /// What an agent knows at first hand (AG-7).
 package struct HostReport: Equatable, Sendable {
-    /// A number that changes with the other members, apart from the passing of time; nil for an earlier version.
+    /// Changes whenever another field does, apart from `readingAge`. It is nil in reports of earlier versions.
     package var serial: Int32?
     /// The name of the machine.
     package var host = ""

@@ -2,7 +2,7 @@
 package struct PeerSockets: Hashable, Sendable {
     /// The port of the side that has opened it, for each connection.
     package var ports: Set<UInt16> = []
-    /// Those of connections that the servers do not use. A new link often has some, which end after two minutes.
+    /// The ports of connections that the servers do not use. A new link often has some, which end after two minutes.
     package var sparePorts: Set<UInt16> = []
     /// The number of bytes that TCP cannot deliver to the peer.
     package var blockedBytes = 0

@@ -71,7 +71,7 @@ actor AgentSite {
         try? FileManager.default.removeItem(at: folder)
     }
 
-    /// What has happened, for the report of a failure.
+    /// The latest lines of the script and of the agents. A failing test prints them.
     var story: String { journal.act { $0 }.suffix(200).joined(separator: "\n") }
 
     nonisolated func note(_ line: String) {

@@ -15,7 +15,7 @@ package struct LedgerRequest: Hashable, Sendable {
     /// The milliseconds for which the answer may wait for news.
     package var wait: Int32 = 0
 
-    /// Readers take a log for cut off after one and a half seconds without a page.
+    /// After one and a half seconds without a page, a reader assumes that it was cut off.
     package static let longestWait: Int32 = 1000
 
     package init(reader: Int32) { self.reader = reader }

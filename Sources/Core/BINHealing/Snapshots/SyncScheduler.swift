@@ -35,7 +35,7 @@ package enum SyncReason: Int, CaseIterable, Comparable, Sendable {
 package struct SyncScheduler: Sendable {
     package typealias Kind = RecordVersion.Kind
 
-    /// The wish of one reader for a snapshot.
+    /// One reader's request for a snapshot.
     package struct Request: Hashable, Sendable {
         package let kind: Kind
         package let reason: SyncReason
@@ -75,7 +75,8 @@ package struct SyncScheduler: Sendable {
 
     /// The time for further signs of the same fault, and the longest wait for them.
     private static let gathering: (usual: Int64, longest: Int64) = (200, 2000)
-    /// The same while a link is broken. It must stay short: if the peer is dead, only a later sync lets records outlast a restart.
+    /// The same while a link is broken. Keep it short: if the peer is dead and this server restarts, the agent restores
+    /// only records that a sync has confirmed since the break.
     private static let gatheringInPartition: (usual: Int64, longest: Int64) = (1000, 3000)
     /// The time for which earlier syncs make the next one wait longer.
     private static let memory: Int64 = 20_000

@@ -90,7 +90,7 @@ extension LiveFollower: SourceObserver {
         }
     }
 
-    /// Makes a due kind current that no server gives: counters, or records that the servers do not share.
+    /// Marks a due kind as current without reading it. No server syncs counters, or records that it does not share.
     package func readNothing(of kind: ClusterRecord.Kind) {
         act { follower in
             guard follower.due.contains(kind) else { return }

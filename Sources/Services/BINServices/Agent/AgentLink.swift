@@ -163,7 +163,7 @@ final class AgentLink: Sendable {
 }
 
 extension Result<AgentMessage.Content, PeerFailure> {
-    /// The answer, or a refusal that says why there is none.
+    /// The peer's answer. A failure becomes a refusal with its reason.
     var answer: AgentMessage.Content {
         switch self {
         case .success(let answer): answer

@@ -18,7 +18,7 @@ import Scheduling
 final class ServerReplica: SourceObserver, LiveRecords {
     typealias Kind = ClusterRecord.Kind
 
-    /// What is known of the snapshots of one kind.
+    /// The times and results of the snapshots of one kind.
     private struct Snapshots {
         /// The start of the latest complete one.
         var completeAt: TimePoint?
