@@ -83,7 +83,7 @@ public final class TCPServer: Service {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
-                    try channel.watchFailedAccepts(counters, configuration.logger)
+                    try channel.throttleAccepts(counters, configuration.logger)
                 }
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -56,8 +56,11 @@ final class PlainSockets {
 }
 
 extension OpenFiles {
-    /// Whether the test that exhausts the limit may run. It would disturb tests that run at the same time.
-    static var mayBeRestricted: Bool { getenv("BIN_TESTS_ALONE") != nil }
+    static func canOpen(_ count: Int) -> Bool {
+        let opened = (0..<count).map { _ in dup(0) }.filter { $0 >= 0 }
+        for descriptor in opened { close(descriptor) }
+        return opened.count == count
+    }
 
     /// Lowers the limit so that only `count` more files can be opened.
     static func restrict(toFurther count: Int32) -> Bool {
