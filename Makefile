@@ -15,13 +15,9 @@ CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
 SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo \
     Bindings/Sources \
     Fuzz/Package.swift Fuzz/Sources
-# Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time. Those with
-# much traffic run before those of whole clusters, for the same reason.
-TRAFFIC := BINTransportTests|BINStoreTests
-CLUSTERS := BINSourcesTests|OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests
-# Nine processes whose elections must end within a fifth of a second.
-ELECTIONS := killed and partitioned gossip members
-# How many tests of commands or clusters run at once. All together would keep a small machine so busy that leases and links end.
+# Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time.
+TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests|CommandLineTests
+# How many of them run at once. All together would keep a small machine so busy that leases and links end.
 WIDTH := --experimental-maximum-parallelization-width 12
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
 CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceRule|RateLimit|Membership|Operation|Restart|SharingTag|Sync)|BINGossipTests\.(Membership|Ownership|GossipAddress|GossipClock|GossipKey|GossipPure|GossipWire|State)|BINNodeTests
@@ -74,12 +70,8 @@ test: setup ## run all tests, or those that FILTER= selects
 ifdef FILTER
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(FILTER)'
 else
-	$(SWIFT) test --skip-build $(FLAGS) --skip '$(TRAFFIC)|$(CLUSTERS)|CommandLineTests'
-	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter CommandLineTests --skip '$(CLUSTERS)|$(ELECTIONS)'
-	$(SWIFT) test --skip-build $(FLAGS) --filter '$(ELECTIONS)'
-	$(SWIFT) test --skip-build $(FLAGS) --filter '$(TRAFFIC)' --skip 'listener that runs out of file descriptors'
-	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter '$(CLUSTERS)'
-	BIN_TESTS_ALONE=1 $(SWIFT) test --skip-build $(FLAGS) --filter 'BINTransportTests.*listener that runs out of file descriptors'
+	$(SWIFT) test --skip-build $(FLAGS) --skip '$(TIMED)'
+	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter '$(TIMED)'
 endif
 
 test-released: ## after 'make test': check that released programs, scripts and files still work

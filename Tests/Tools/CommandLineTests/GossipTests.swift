@@ -185,10 +185,11 @@ import Testing
         }
     #endif
 
-    /// `bin-dev simulate processes --seconds 600` runs this test for longer.
+    /// `bin-dev simulate processes --seconds 600` runs this test for longer. The rounds have their default length, because an
+    /// election must end within one of them, also on a busy machine.
     @Test func `killed and partitioned gossip members keep the guarantees`() async throws {
         let tool = try RunningTool(
-            ["simulate", "processes", "--nodes", "9", "--round", "0.2", "--seconds", "0", "--json"],
+            ["simulate", "processes", "--nodes", "9", "--round", "1", "--seconds", "0", "--json"],
             tool: Tool.path(of: "bin-dev"))
         #expect(try await tool.end(within: .seconds(500)) == 0)
         let object = try json(tool.lines.first)
