@@ -59,6 +59,15 @@ final class VirtualTime: @unchecked Sendable {
         condition.signal()
     }
 
+    /// Waits until the concurrency pool has begun its queued tasks. Other tests can keep it busy for a minute. The caller has the lock.
+    private func awaitPool() {
+        condition.unlock()
+        defer { condition.lock() }
+        let turn = DispatchSemaphore(value: 0)
+        Task.detached(priority: .medium) { turn.signal() }
+        turn.wait()
+    }
+
     /// Waits for the next work. Returns nil after ``stop()``.
     private func next() -> [@Sendable () -> Void]? {
         condition.lock()
@@ -68,8 +77,10 @@ final class VirtualTime: @unchecked Sendable {
                 condition.wait()
                 continue
             }
-            if holds > 0, condition.wait(until: Date(timeIntervalSinceNow: (deadline - present) / .seconds(1))) {
-                continue
+            if holds > 0 {
+                awaitPool()
+                let end = Date(timeIntervalSinceNow: (deadline - present) / .seconds(1))
+                if !jobs.isEmpty || isStopped || condition.wait(until: end) { continue }
             }
             guard jobs.isEmpty, let timer = timers.popLast() else { continue }
             present = max(present, timer.deadline)

@@ -59,8 +59,22 @@ struct Stages<Value: Sendable>: Service {
     let then: @Sendable (Value) async throws -> Void
 
     func run() async throws {
-        let value: Value? = try await cancelWhenGracefulShutdown {
-            do { return try await wait() } catch  where Task.isCancelled { return nil }
+        // `cancelWhenGracefulShutdown` returns only after a task of the concurrency pool has run, for which virtual time does not wait.
+        let shutdown = Published(false)
+        let value: Value? = try await withGracefulShutdownHandler {
+            do {
+                return try await race([
+                    { try await wait() },
+                    {
+                        try await shutdown.wait { $0 }
+                        return nil
+                    },
+                ])
+            } catch  where Task.isCancelled {
+                return nil
+            }
+        } onGracefulShutdown: {
+            shutdown.update { $0 = true }
         }
         if let value { try await then(value) }
     }
