@@ -3,6 +3,7 @@ public import BINWire
 package import NIOCore
 public import NIOHTTP1
 import NIOPosix
+import Scheduling
 import Synchronization
 
 /// The reason why an HTTP request failed.
@@ -111,26 +112,6 @@ public struct HTTPCall: Sendable {
         _ method: HTTPMethod, _ path: String, _ body: [UInt8]?, _ type: String,
         _ take: (HTTPClientResponsePart) async throws -> Bool
     ) async throws {
-        let connection: Connection
-        do {
-            connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-                .connectTimeout(TimeAmount(timeout))
-                .connect(host: server.host, port: server.port) { channel in
-                    channel.eventLoop.makeCompletedFuture {
-                        try channel.closeOnExec()
-                        if let encryption {
-                            try channel.pipeline.syncOperations.addHandlers(encryption(channel), WriteJoiner())
-                        }
-                        try channel.pipeline.syncOperations.addHTTPClientHandlers()
-                        return try Connection(wrappingChannelSynchronously: channel)
-                    }
-                }
-        } catch let error as CancellationError {
-            throw error
-        } catch {
-            let failure = SocketFailure(error)
-            throw failure.isRefused ? HTTPCallError.refused : .notReached(failure.description)
-        }
         var headers = HTTPHeaders([
             ("host", "\(server)"), ("connection", "close"),
             ("content-length", "\(body?.count ?? 0)"),
@@ -138,11 +119,45 @@ public struct HTTPCall: Sendable {
         if body != nil { headers.add(name: "content-type", value: type) }
         if let authorization { headers.add(name: "authorization", value: authorization) }
         let head = HTTPRequestHead(version: .http1_1, method: method, uri: path, headers: headers)
+        if let network = Current.runtime as? any HTTPNetwork {
+            return try await network.exchange(head, body: body ?? [], with: server, take)
+        }
+        let connection: Connection
+        do {
+            connection = try await connect()
+        } catch let error as CancellationError {
+            throw error
+        } catch {
+            let failure = SocketFailure(error)
+            throw failure.isRefused ? HTTPCallError.refused : .notReached(failure.description)
+        }
         try await connection.executeThenClose { inbound, outbound in
             let content = body.map { [HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: $0)))] } ?? []
             try await outbound.write(contentsOf: [.head(head)] + content + [.end(nil)])
             for try await part in inbound where try await !take(part) { return }
         }
+    }
+
+    private func connect() async throws -> Connection {
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(
+            TimeAmount(timeout))
+        @Sendable func prepare(_ channel: any Channel) -> EventLoopFuture<Connection> {
+            channel.eventLoop.makeCompletedFuture {
+                try channel.closeOnExec()
+                if let encryption {
+                    try channel.pipeline.syncOperations.addHandlers(encryption(channel), WriteJoiner())
+                }
+                try channel.pipeline.syncOperations.addHTTPClientHandlers()
+                return try Connection(wrappingChannelSynchronously: channel)
+            }
+        }
+        // The resolver would use another thread, even for an IP address.
+        if (0...65535).contains(server.port),
+            let address = try? SocketAddress(ipAddress: server.host, port: server.port)
+        {
+            return try await bootstrap.connect(to: address, channelInitializer: prepare)
+        }
+        return try await bootstrap.connect(host: server.host, port: server.port, channelInitializer: prepare)
     }
 
     /// Returns why TLS has failed; nil for other errors.

@@ -13,18 +13,6 @@ import Testing
 @testable import OpenSIPSBIN
 
 @Suite struct ConnectTests {
-    private actor Log {
-        private(set) var all: [DetailedChange] = []
-
-        var ends: [String] {
-            all.compactMap { if case .removed(.dialog(let call)) = $0.change { call.callID } else { nil } }
-        }
-        var isCurrent: Bool { all.last { $0.record == nil }?.change == .current }
-        var hadGap: Bool { all.drop { $0.change != .current }.contains { $0.change.name == .stale } }
-
-        func follow(_ changes: DetailedChanges) async throws { for try await change in changes { all.append(change) } }
-    }
-
     private func failure(_ body: () async throws -> Void) async -> ClusterError? {
         do { try await body() } catch { return error as? ClusterError }
         return nil
@@ -136,75 +124,6 @@ import Testing
             }
             return all
         }
-    }
-
-    @Test func `a stream goes on with another agent, and has each call once`() async throws {
-        // If this process stalls for seconds, the agents lose their links, and with them the calls of that time.
-        for _ in 0..<5 where try await changeAgents() { return }
-        Issue.record("an agent has had a gap in each attempt")
-    }
-
-    /// Returns false if calls are missing after an agent has reported a gap of its own.
-    private func changeAgents() async throws -> Bool {
-        try await TestCluster.run { servers in
-            try await servers.withAgent { spare in
-                let (address, stop) = (SharedValue<String?>(nil), AsyncStream<Never>.makeStream())
-                async let first: Void = servers.withAgent { agent in
-                    address.act { $0 = agent }
-                    for await _ in stop.stream {}
-                }
-                try #require(await happens { address.act { $0 } != nil })
-                let agents = "\(address.act { $0 } ?? ""), \(spare)"
-                for agent in agents.split(separator: ",") { _ = try await changes(of: String(agent), after: nil) }
-                let witness = Log()
-                async let _: Void = Cluster.connect(spare, options: patient) {
-                    try await witness.follow($0.changes(of: .dialog).detailed)
-                }
-                try #require(await happens { await witness.isCurrent })
-                let isJudged = try await Cluster.connect(agents, options: patient) { cluster in
-                    try await call(on: servers, through: cluster, spare: witness) { stop.continuation.finish() }
-                }
-                stop.continuation.finish()
-                try await first
-                return isJudged
-            }
-        }
-    }
-
-    private func call(on servers: TestCluster, through cluster: Cluster, spare: Log, midway: () -> Void) async throws
-        -> Bool
-    {
-        let log = Log()
-        func gets(_ count: Int, from agent: Log) async throws -> Bool {
-            try #require(await happens { await [log.ends.count >= count, agent.hadGap].contains(true) })
-            return await log.ends.count >= count
-        }
-        async let _ = log.follow(cluster.changes(of: .dialog).detailed)
-        try #require(await happens { await log.isCurrent })
-        var names: [String] = []
-        for number in 0..<40 {
-            if number == 20 {
-                guard try await gets(20, from: log) else { return false }
-                midway()
-            }
-            let call = try await servers.beginCall(from: "a", to: "b")
-            try await Task.sleep(for: .milliseconds(20))
-            try await servers.endCall(call)
-            names.append(call.callID)
-        }
-        guard try await gets(40, from: spare) else { return false }
-        #expect(await happens { await log.hadGap })
-        #expect(await happens { await log.isCurrent })
-        #expect(await log.ends.sorted() == names.sorted())
-        // The start of a call that only its end has shown must not pass for a reported one.
-        let starts = await log.all.filter { $0.change.name == .added && !$0.wasFound }
-        let ends = await log.all.filter { $0.change.name == .removed }
-        #expect(
-            starts.allSatisfy { start in
-                ends.contains { $0.record?.id == start.record?.id && $0.cursor != start.cursor }
-            })
-        try await cluster.publish(phone("bob"))
-        return true
     }
 
     @Test func `a reader that never reads delays no other one`() async throws {

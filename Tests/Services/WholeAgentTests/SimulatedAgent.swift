@@ -1,5 +1,6 @@
 import BINFormats
 import BINGossip
+import BINHTTPClient
 import BINManagement
 import BINMember
 import BINNode
@@ -7,9 +8,9 @@ import BINProvisioning
 import BINReports
 import BINStore
 import BINWeb
+import BINWire
 import Foundation
 import Logging
-import NIOCore
 import NIOHTTP1
 import Scheduling
 import SimulatedHosts
@@ -27,7 +28,7 @@ final class SimulatedAgent: Sendable {
     }
 
     let process: SimulatedProcess
-    private let site: SharedValue<ServicePart.Site?>
+    private let call: HTTPCall
     private let store: StoreLocation
 
     /// - Parameter note: gets what the agent prints.
@@ -45,7 +46,7 @@ final class SimulatedAgent: Sendable {
             configuration.keys = try GossipKeys(parsing: String(repeating: "07", count: 32))
         }
         let site = SharedValue<ServicePart.Site?>(nil)
-        self.site = site
+        call = HTTPCall(HostAndPort("\(host.address)", 5580), timeout: .seconds(60))
         process = host.launch { [service] in
             let runner = ServiceRunner(http: nil, logger: .silent, complain: note)
             do {
@@ -58,22 +59,13 @@ final class SimulatedAgent: Sendable {
                 if !Task.isCancelled { Issue.record(error, "an agent has ended") }
             }
         }
+        process.serve { request in await site.act { $0 }?(request) ?? .text(.serviceUnavailable, "it starts") }
     }
 
     /// Returns the JSON values in the lines of an answer; nil if the request fails.
     func get(_ target: String) async throws -> [JSONValue]? {
-        var request = try #require(HTTPRequest(.GET, target: target, body: []))
-        request.headers["host"] = "127.0.0.1:5580"
-        let body = SharedValue<[UInt8]>([])
-        let isRight = try await process.run { [request] in
-            guard let response = await site.act({ $0 })?(request), response.status == .ok else { return false }
-            switch response.body {
-            case .bytes(let bytes): body.act { $0 = bytes }
-            case .stream(let write): try await write { part in body.act { $0 += part.readableBytesView } }
-            }
-            return true
-        }
-        return try isRight ? body.act { $0 }.split(separator: 10).map { try JSONParser.parse(Array($0)) } : nil
+        let (status, body) = try await call.ask(.GET, target)
+        return try status == .ok ? body.split(separator: 10).map { try JSONParser.parse(Array($0)) } : nil
     }
 
     /// Returns what keeps `status` from saying `healthy`.

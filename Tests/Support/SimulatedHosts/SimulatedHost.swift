@@ -1,4 +1,5 @@
 package import BINFormats
+import BINHTTPClient
 package import BINWire
 import Scheduling
 
@@ -17,6 +18,7 @@ package final class SimulatedHost: @unchecked Sendable {
     var sockets: [SimulatedSocket] = []
     var listeners: [IPEndpoint: (SimulatedSocket) -> Void] = [:]
     var datagramPorts: [IPEndpoint: ([UInt8], IPEndpoint) -> Void] = [:]
+    var website: (process: SimulatedProcess, respond: @Sendable (HTTPRequest) async -> HTTPResponse)?
     private var lastPort: UInt16 = 32_000
 
     init(_ address: IPAddress, in site: SimulatedSite) {

@@ -4,7 +4,7 @@ package import BINManagement
 package import BINTransport
 package import BINWire
 import Foundation
-package import ManagementProtocol
+import ManagementProtocol
 import NIOCore
 package import Scheduling
 
@@ -44,8 +44,8 @@ package final class SimulatedProcess: @unchecked Sendable {
 
     private func closeSockets() {
         isAlive = false
-        for port in exchange(&ports, with: []) { port.close() }
-        for socket in exchange(&sockets, with: []) { socket.close() }
+        for port in Swift.exchange(&ports, with: []) { port.close() }
+        for socket in Swift.exchange(&sockets, with: []) { socket.close() }
     }
 
     func adopt(_ socket: SimulatedSocket) {

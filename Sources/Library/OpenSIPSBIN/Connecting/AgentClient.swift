@@ -207,7 +207,7 @@ final class AgentClient: Sendable {
     /// The task is unstructured, because it lasts from one step of a loop to the next.
     func feed<Batch>(_ work: @escaping @Sendable (Feed<Batch>.Inlet) async throws -> Void) -> Feed<Batch> {
         let feed = Feed<Batch>()
-        let task = Task { [inlet = feed.inlet] in
+        let task = Task(executorPreference: Current.executor) { [inlet = feed.inlet] in
             do { try await work(inlet) } catch let error as ClusterError where error.kind != .ended {
                 inlet.end(with: error)
             } catch {}
