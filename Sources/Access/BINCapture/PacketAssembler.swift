@@ -1,4 +1,4 @@
-import BINWire
+package import BINWire
 
 /// Extracts BIN packets from captured frames, even if IP packets are fragmented, or TCP segments are lost, repeated or
 /// reordered. It looks into tunnels, and ignores the copies of a frame that was captured at several places.
@@ -59,6 +59,11 @@ public struct PacketAssembler: Sendable {
         case .tooShort: context.counters.damagedFrames += 1
         case .unknownLinkType: context.counters.framesOfUnknownLinkType += 1
         }
+    }
+
+    /// Returns the stream whose receiver has just acknowledged repeated bytes. Call this after each frame.
+    package mutating func takeResumedStream() -> (source: IPEndpoint, destination: IPEndpoint)? {
+        context.resumedStream.take().map { ($0.source, $0.destination) }
     }
 
     /// Ends the capture: reports incomplete packets and lost bytes of all streams.

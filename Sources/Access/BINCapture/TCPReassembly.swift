@@ -25,6 +25,7 @@ struct TCPReassembly {
         /// Whether a frame of the opposite direction was seen.
         var isAcknowledged = false
         var loss = SegmentLoss()
+        var stall = StreamStall()
     }
 
     /// A stream whose receiver has acknowledged bytes that the capture does not have yet.
@@ -77,6 +78,7 @@ struct TCPReassembly {
             slots[opposite].isAcknowledged = true
             if segment.isACK, !segment.isSYN {
                 slots[opposite].loss.note(answer: segment, sent: slots[opposite].stream.nextSequence)
+                if slots[opposite].stall.takes(segment.acknowledgement) { context.resumedStream = slots[opposite].key }
                 acknowledge(segment.acknowledgement, at: opposite, &context, &sink)
             }
             carriesBIN = slots[opposite].carriesBIN
@@ -86,6 +88,7 @@ struct TCPReassembly {
         if let own {
             carriesBIN = carriesBIN || slots[own].carriesBIN
             if slots[own].stream.isRepeated(segment, at: time) {
+                slots[own].stall.note(repetition: segment, sent: slots[own].stream.nextSequence)
                 context.origin.lostSegmentSize = slots[own].loss.note(repetition: segment)
                 report(.repeated, carriesBIN: carriesBIN, context, &sink)
                 context.origin.lostSegmentSize = 0

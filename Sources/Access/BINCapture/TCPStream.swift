@@ -274,6 +274,7 @@ struct StreamContext {
     let limits: CaptureLimits
     var recent = RecentFrames()
     var services: ServiceFilter?
+    var resumedStream: TCPReassembly.Key?
 }
 
 extension RawSpan {

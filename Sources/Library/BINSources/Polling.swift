@@ -8,7 +8,9 @@ package enum Polling {
     package static let otherServer = Duration.seconds(2)
     /// The memory, lists and settings of a server.
     package static let examination = Duration.seconds(10)
-    /// The socket table. Healing must know soon of a stalled connection.
+    /// The whole socket table, while the known connections work.
+    package static let socketTable = Duration.seconds(5)
+    /// The connections of the local server. Healing must know soon of a stalled connection.
     package static let sockets = (usual: Duration.seconds(2), healing: Duration.milliseconds(500))
     /// The tick of a source. A longer pause shows that the process was suspended.
     package static let tick = Duration.milliseconds(250)

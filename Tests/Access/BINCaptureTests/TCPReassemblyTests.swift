@@ -53,6 +53,28 @@ struct Conversation {
         #expect(talk.assembler.followedStreams == 0)
     }
 
+    @Test(arguments: [1000, UInt32.max - 50]) func `a stream resumes with each acknowledgement of stalled bytes`(
+        start: UInt32
+    ) {
+        var traffic = Traffic()
+        traffic.add(first + second, at: 0, sequence: start)
+        for time: Int64 in [200, 600] { traffic.add(first, at: time, sequence: start) }
+        traffic.acknowledge(start, at: 700)
+        traffic.acknowledge(end(start, first), at: 800)
+        traffic.acknowledge(end(start, first, second), at: 900)
+        traffic.add(third, at: 1000, sequence: end(start, first, second))
+        traffic.acknowledge(end(start, first, second, third), at: 1100)
+        var assembler = PacketAssembler()
+        var sink = Collector()
+        let resumptions = traffic.frames.filter { time, bytes in
+            assembler.receive(
+                frame: bytes.span.bytes, linkType: .rawIP, originalLength: bytes.count,
+                at: CaptureTime(nanosecondsSinceEpoch: time * 1_000_000), into: &sink)
+            return assembler.takeResumedStream()?.source == Sample.alice
+        }
+        #expect(resumptions.map(\.milliseconds) == [800, 900])
+    }
+
     @Test func `reordered, repeated and overlapping segments deliver each byte once`() {
         var talk = Conversation()
         talk.send([], at: 999, flags: Self.syn)

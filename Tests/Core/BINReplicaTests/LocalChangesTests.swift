@@ -50,7 +50,7 @@ import Testing
         traffic.changes.gaps = []
         traffic.changes.connectionRefused(by: 2)
         #expect(traffic.changes.gaps.isEmpty)
-        traffic.changes.segmentRepeated(by: 2)
+        traffic.changes.noteLateness(of: 2)
         traffic.changes.connectionEnded(with: 2)
         #expect(traffic.changes.gaps.map(\.kinds) == [[.contact], [.contact]])
     }
@@ -131,6 +131,21 @@ import Testing
         #expect(traffic.staleKinds() == [.contact])
         traffic.changes.connectionEnded(with: 2)
         #expect(traffic.staleKinds() == [.contact] && traffic.staleKinds().isEmpty)
+    }
+
+    @Test func `stalled changes are a gap when they stall and when they arrive, but not in between`() throws {
+        var traffic = Traffic()
+        for peer: Int32 in [2, 3] { try traffic.link(peer) }
+        for _ in 0..<2 {
+            try traffic.pass(2, 1, contact: true)
+            #expect(traffic.staleKinds().isEmpty)
+            for _ in 0..<2 { traffic.changes.segmentRepeated(by: 2) }
+            #expect(traffic.staleKinds() == [.contact])
+            for _ in 0..<5 { traffic.changes.segmentRepeated(by: 2) }
+            #expect(traffic.staleKinds().isEmpty)
+        }
+        traffic.changes.noteLateness(of: 2)
+        #expect(traffic.staleKinds() == [.contact])
     }
 
     @Test func `changes are in doubt while TCP holds them back from all peers`() throws {

@@ -57,7 +57,7 @@ final class SimulatedSocket: @unchecked Sendable {
             isDue: retryAt.map { $0 - time.now < .seconds(1) } ?? true)
     }
 
-    var idleTime: Duration { time.now - usedAt }
+    var idleTime: Duration? { isOpen && timeouts == 0 ? time.now - usedAt : nil }
 
     // MARK: Opening
 

@@ -16,7 +16,8 @@ package protocol LocalMachine: Sendable {
     /// Returns the TCP sockets; nil if the system does not tell. This blocks.
     func sockets(withIPv6: Bool) -> SocketTable?
 
-    /// Returns the time since a connection has sent or received bytes; nil if the system does not tell.
+    /// Returns the time since a connection has sent or received bytes; nil if it has ended, waits for its peer after a timeout,
+    /// or the system does not tell.
     func idleTime(of socket: SocketTable.Socket) -> Duration?
 
     /// Passes on the frames that match a filter, until the task is cancelled or frames are lost.

@@ -2,7 +2,7 @@ package import BINCapture
 import BINMessages
 import BINTransport
 package import BINWire
-package import ManagementProtocol
+import ManagementProtocol
 import NIOCore
 import Scheduling
 
@@ -18,6 +18,8 @@ package struct LocalTraffic: Sendable {
         case repeatedToPeer
         /// The server has not acknowledged a segment.
         case repeatedByPeer
+        /// The server has acknowledged a segment that the peer had to repeat.
+        case acknowledgedLate
     }
 
     /// Something in the traffic that is not a packet of the server's clusters.
@@ -111,8 +113,8 @@ package struct LocalTraffic: Sendable {
         get async { await BlockingWork.run { [machine = Current.machine] _ in machine.addresses } }
     }
 
-    private static func sockets(withIPv6: Bool = true) async -> SocketTable? {
-        await BlockingWork.run { [machine = Current.machine] _ in machine.sockets(withIPv6: withIPv6) }
+    private static func sockets() async -> SocketTable? {
+        await BlockingWork.run { [machine = Current.machine] _ in machine.sockets(withIPv6: true) }
     }
 
     /// Returns the endpoints at which other nodes reach the server; none if nothing shows them. Without a link, only the
@@ -154,45 +156,12 @@ package struct LocalTraffic: Sendable {
             && listings.allSatisfy { $0.peers.values.contains { $0.isReachable && $0.url?.transport == .bins } }
     }
 
-    /// Returns the server's connections with each peer to which it can send, or has sent late packets; nil if the system does not tell.
-    package func connections() async -> [Int32: PeerSockets]? {
-        let withIPv6 = peers.contains(where: \.endpoint.address.isIPv6) || listening.contains { $0.host.contains(":") }
-        guard let table = await Self.sockets(withIPv6: withIPv6) else { return nil }
-        var (found, ports) = ([Int32: PeerSockets](), Set(listening.map(\.port)))
-        if ports.isEmpty { ports = Set(urls.map(\.port)) }
-        // Other servers and agents of this machine connect to the same peers, but from other addresses.
-        let bound = Set(table.sockets.filter(\.isListening).map(\.local.address))
-        let own = listening.compactMap { IPAddress($0.host) }.filter(bound.contains)
-        let all = table.sockets.filter { own.isEmpty || own.contains($0.local.address) }
-        let sockets = all.filter(\.isEstablished)
-        var connections: [Int32: [(port: UInt16, socket: SocketTable.Socket)]] = [:]
-        for socket in sockets {
-            if let peer = peers.first(where: { $0.endpoint == socket.remote }) {
-                connections[peer.id, default: []].append((socket.local.port, socket))
-                found[peer.id, default: PeerSockets()].ports.insert(socket.local.port)
-                found[peer.id]?.blockedBytes += socket.blockedBytes
-            } else if ports.contains(Int(socket.local.port)) {
-                for peer in peers where peer.endpoint.address == socket.remote.address {
-                    connections[peer.id, default: []].append((socket.remote.port, socket))
-                    found[peer.id, default: PeerSockets()].ports.insert(socket.remote.port)
-                }
-            }
-        }
-        // A link needs one connection in each direction.
-        for (id, all) in connections where all.count > 2 {
-            let used = all.filter { Current.machine.idleTime(of: $0.socket) ?? .zero < PeerSockets.spareTime }
-            found[id]?.sparePorts = Set(all.map(\.port)).subtracting(used.map(\.port))
-        }
-        // A server sends only on connections that it has opened (TR-1). An accepted one can outlast a cut unnoticed.
-        let remotes = Set(sockets.map(\.remote))
-        found = found.filter { id, _ in peers.contains { $0.id == id && remotes.contains($0.endpoint) } }
-        for socket in all where socket.blockedBytes > 0 {
-            guard let peer = peers.first(where: { $0.endpoint == socket.remote }) else { continue }
-            found[peer.id, default: PeerSockets()].latePorts.insert(socket.local.port)
-            found[peer.id]?.lateBytes += socket.blockedBytes
-            if socket.isDue { found[peer.id]?.isDue = true }
-        }
-        return found
+    /// The addresses by which a ``ConnectionSurvey`` finds the server's connections.
+    package var ends: ConnectionSurvey.Ends {
+        ConnectionSurvey.Ends(
+            ownAddresses: listening.compactMap { IPAddress($0.host) },
+            ownPorts: Set((listening.isEmpty ? urls : listening).map(\.port)),
+            peers: peers.map { .init(id: $0.id, endpoint: $0.endpoint) })
     }
 
     /// Throws the reason why the traffic cannot be read, if there is one.
@@ -224,6 +193,9 @@ package struct LocalTraffic: Sendable {
                     assembler.receive(
                         frame: bytes, linkType: frame.linkType, originalLength: frame.originalLength, at: frame.time,
                         into: &sink)
+                    if let (source, destination) = assembler.takeResumedStream() {
+                        sink.note(.acknowledgedLate, from: source, to: destination)
+                    }
                 }
             }
             guard !Task.isCancelled else { return }
@@ -268,7 +240,13 @@ package struct LocalTraffic: Sendable {
             }
             guard event == .repeated else { return }
             if let peer = addressee(origin) { return broke(peer, .repeatedToPeer) }
-            for peer in peers where peer.endpoint.address == origin.source.address { broke(peer.id, .repeatedByPeer) }
+            note(.repeatedByPeer, from: origin.source, to: origin.destination)
+        }
+
+        /// Reports a fault of a stream, if that goes from a peer to the server.
+        func note(_ fault: Fault, from source: IPEndpoint, to destination: IPEndpoint) {
+            guard !peers.contains(where: { $0.endpoint == destination }) else { return }
+            for peer in peers where peer.endpoint.address == source.address { broke(peer.id, fault) }
         }
 
         private func addressee(_ origin: PacketOrigin) -> Int32? {

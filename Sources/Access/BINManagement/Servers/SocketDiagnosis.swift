@@ -10,7 +10,7 @@ enum SocketDiagnosis {
     /// The attribute `INET_DIAG_INFO`, and the offsets of `tcpi_last_data_sent` and `tcpi_last_data_recv` in it.
     private static let info: (type: UInt16, offsets: [Int]) = (2, [48, 56])
 
-    /// Returns the time since a connection has sent or received bytes; nil if the system does not tell.
+    /// Implements ``LocalMachine/idleTime(of:)``.
     static func idleTime(of connection: SocketTable.Socket) -> Duration? {
         #if os(Linux)
             // The type 2 is SOCK_DGRAM, and the protocol 4 is NETLINK_SOCK_DIAG.
@@ -49,6 +49,8 @@ enum SocketDiagnosis {
             answer[start..<start + width].reversed().reduce(0) { $0 << 8 | Int($1) }
         }
         guard answer.count > answerLength, number(at: 4, width: 2) == 20 else { return nil }
+        // The state must be ESTABLISHED, without the timer for a closed window, and without retransmissions.
+        guard answer[17] == 1, answer[18] != 4, answer[19] == 0 else { return nil }
         var start = answerLength
         while start + 4 <= answer.count, case let length = number(at: start, width: 2), length >= 4 {
             if number(at: start + 2, width: 2) == info.type, start + length <= answer.count, length >= 60 {

@@ -24,6 +24,8 @@ package struct LocalChanges: Sendable {
         var repeatsOfPeer = 0
         /// The latest changes of the peer. A firewall can drop packets that the capture has seen.
         var changedAt: [Kind: Duration] = [:]
+        /// The latest time at which repetitions have put those changes in doubt.
+        var doubtedAt: Duration?
 
         /// The first tick at which it was a witness.
         var since: Duration?
@@ -167,7 +169,7 @@ package struct LocalChanges: Sendable {
 
     package mutating func connectionRefused(by peer: Int32) {
         let before = Kind.allCases.filter { !witnesses(of: $0).isEmpty }
-        doubtChanges(of: peer, within: .seconds(2))
+        doubtChanges(of: peer, since: now - .seconds(2))
         links = links.filter { $0.key.peer != peer }
         noteInterruption(of: before.filter { witnesses(of: $0).isEmpty })
     }
@@ -178,24 +180,32 @@ package struct LocalChanges: Sendable {
     }
 
     /// Notes that a peer sends bytes again, because the server has not acknowledged them. One repetition is normal.
+    ///
+    /// The changes in those bytes are a gap now, and again when they arrive. Repetitions in between change neither server nor copy.
     package mutating func segmentRepeated(by peer: Int32) {
-        for link in links.keys where link.peer == peer { links[link]?.repeatsOfPeer += 1 }
-        guard links.contains(where: { $0.peer == peer && $1.repeatsOfPeer > 1 }) else { return noteLateness(of: peer) }
+        let own = links.keys.filter { $0.peer == peer }
+        for link in own { links[link]?.repeatsOfPeer += 1 }
+        guard own.contains(where: { links[$0]?.repeatsOfPeer ?? 0 > 1 }) else { return }
         // TCP gives up after about a quarter of an hour.
-        undelivered[peer] = doubtChanges(of: peer, within: .seconds(1000))
+        let earliest = now - .seconds(1000)
+        undelivered[peer] = kinds(changedBy: peer, since: earliest)
+        doubtChanges(of: peer, since: own.compactMap { links[$0]?.doubtedAt }.reduce(earliest, max))
+        for link in own { links[link]?.doubtedAt = now }
     }
 
-    private mutating func noteLateness(of peer: Int32) {
+    /// Notes that bytes which a peer has repeated may have reached the server now.
+    package mutating func noteLateness(of peer: Int32) {
         note("changes of node \(peer) may have reached node \(id) late", in: undelivered[peer] ?? [])
     }
 
-    @discardableResult
-    private mutating func doubtChanges(of peer: Int32, within time: Duration) -> [Kind] {
-        let kinds = Kind.allCases.filter { kind in
-            links.contains { $0.peer == peer && $1.changedAt[kind].map { now - $0 <= time } == true }
+    private mutating func doubtChanges(of peer: Int32, since time: Duration) {
+        note("changes of node \(peer) may not have reached node \(id)", in: kinds(changedBy: peer, since: time))
+    }
+
+    private func kinds(changedBy peer: Int32, since time: Duration) -> [Kind] {
+        Kind.allCases.filter { kind in
+            links.contains { $0.peer == peer && $1.changedAt[kind].map { $0 >= time } == true }
         }
-        note("changes of node \(peer) may not have reached node \(id)", in: kinds)
-        return kinds
     }
 
     /// Notes a loss. The frames may have shown the end of any link.

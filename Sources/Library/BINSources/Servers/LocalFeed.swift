@@ -52,9 +52,10 @@ final class LocalFeed: Sendable {
     func watchSockets(_ pause: ([Int32: PeerSockets]?, Duration) -> Duration) async {
         await withBlockingThread {
             var next = Duration.zero
+            var survey = ConnectionSurvey(longestPause: Polling.socketTable)
             repeat {
                 let began = TimePoint.now
-                let sockets = await traffic.act { $0 }.connections()
+                let sockets = await survey.read(traffic.act { $0.ends })
                 next = pause(sockets, .now - began)
                 if let sockets { observers.note(.sockets(sockets)) }
             } while (try? await Task.wait(for: next)) != nil
@@ -91,6 +92,7 @@ final class LocalFeed: Sendable {
                         case .incomplete: $0.framesLost()
                         case .repeatedToPeer: $0.segmentRepeated(to: peer)
                         case .repeatedByPeer: $0.segmentRepeated(by: peer)
+                        case .acknowledgedLate: $0.noteLateness(of: peer)
                         }
                     }
                 } other: { [observers] event, origin in
