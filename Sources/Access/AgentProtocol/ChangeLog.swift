@@ -59,6 +59,13 @@ package struct ChangeLog: Sendable {
         bytes += packet.count + 64
     }
 
+    /// Counts a change without keeping it, and forgets the earlier ones. A reader then finds a gap.
+    package mutating func skip() {
+        first += Int64(changes.count) + 1
+        changes = []
+        bytes = 0
+    }
+
     /// Notes that the log lacks changes.
     package mutating func interrupt() { run &+= 1 }
 

@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// New memory costs more than copying packets into it: the C library gives freed buffers back to the system, which must
 /// clear each page before the next use.
-final class BufferPool: Sendable {
+package final class BufferPool: Sendable {
     /// Buffers for received packets. With 64 KiB, a fast sender would cause four times as many wake-ups.
     static let received = BufferPool(bufferSize: 1 << 18, capacity: 16)
     /// Buffers for packets to send. With larger ones, the bytes would leave the processor's cache before they are sent.
@@ -20,6 +20,9 @@ final class BufferPool: Sendable {
         self.bufferSize = bufferSize
         self.capacity = capacity
     }
+
+    /// Frees the unused buffers. A process that runs for good needs them only during a burst, such as a sync.
+    package static func drain() { for pool in [received, sent] { pool.buffers.withLock { $0 = [] } } }
 
     func take() -> ByteBuffer {
         buffers.withLock { $0.popLast() } ?? ByteBufferAllocator().buffer(capacity: bufferSize)

@@ -284,7 +284,8 @@
         fileprivate mutating func begin(_ statement: OpaquePointer) {
             self.statement = statement
             count = 0
-            texts.removeAll(keepingCapacity: true)
+            // One large blob must not hold its memory for good.
+            texts.removeAll(keepingCapacity: texts.capacity <= 1 << 20)
             places.removeAll(keepingCapacity: true)
             failure = SQLITE_OK
         }

@@ -40,6 +40,13 @@ import Testing
         #expect(release(at: 1100) == [1, 2, 3] && merge.obstacle(at: .seconds(2)) == nil)
     }
 
+    @Test mutating func `a skipped change is one gap`() throws {
+        change(1, on: 1, at: 100)
+        logs[1]?.skip()
+        let areWhole = try [read(1, at: 200), read(1, at: 300)]
+        #expect(areWhole == [false, true])
+    }
+
     @Test mutating func `a silent log is an obstacle, and holds up no other`() throws {
         change(1, on: 1, at: 3400)
         try read(1, at: 3500)

@@ -30,7 +30,8 @@ package final class LedgerFile: Sendable {
                 // Otherwise a power cut could take the removals and the gaps of the last half minute.
                 try file.use { try $0.execute("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL") }
                 lock = try WriterLock(file, against: "agent")
-                try file.use { try $0.execute("PRAGMA journal_size_limit = \(8 << 20)") }
+                // The file only grows at its end, so a cache of 256 KiB is enough.
+                try file.use { try $0.execute("PRAGMA journal_size_limit = \(8 << 20); PRAGMA cache_size = -256") }
                 guard found == 0 else { return }
                 try file.write { database in
                     try database.execute(

@@ -141,6 +141,12 @@
             }
         }
 
+        /// Frees the pages that SQLite has cached. They speed up a large write, but would otherwise be a second copy of the records.
+        public func maintain(_ replica: @Sendable () -> Replica) async throws(StoreFailure) -> [RecordChange] {
+            try withFailure { try file.use { try $0.execute("PRAGMA shrink_memory") } }
+            return []
+        }
+
         // MARK: Reading
 
         public func contacts(at time: UInt64) throws(StoreFailure) -> [Contact] {

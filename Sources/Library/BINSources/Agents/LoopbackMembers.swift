@@ -54,6 +54,8 @@ package final class LoopbackMembers: SourceObserver {
         var size = SyncSize()
         var seats: [Int32: Membership] = [:]
         var log = ChangeLog(run: .random(in: .min ... .max))
+        /// The time until which the log has readers. Agents that capture the traffic do not read it.
+        var logIsReadUntil = Duration.zero
     }
 
     private let choice: LoopbackRow.Choice
@@ -124,7 +126,12 @@ package final class LoopbackMembers: SourceObserver {
         return Set(Kind.allCases.compactMap(server.cluster(sharing:))).sorted().compactMap(obstacle(in:)).first
     }
 
-    func page(from next: Int64?) -> ChangePage { state.act { $0.log.page(from: next, at: uptime) } }
+    func page(from next: Int64?) -> ChangePage {
+        state.act { state in
+            state.logIsReadUntil = uptime + .seconds(10)
+            return state.log.page(from: next, at: uptime)
+        }
+    }
 
     // MARK: Syncs
 
@@ -295,7 +302,10 @@ package final class LoopbackMembers: SourceObserver {
         func change(_ bytes: RawSpan, _: PacketHeader, of kind: Kind?, by _: Int32, at _: IPAddress) {
             let packet = bytes.array
             members.tap?.receive(packet, in: cluster, isRoutine: kind?.subject == nil)
-            members.state.act { $0.log.append(packet, at: members.uptime) }
+            members.state.act { state in
+                let now = members.uptime
+                if now < state.logIsReadUntil { state.log.append(packet, at: now) } else { state.log.skip() }
+            }
         }
 
         func note(_ event: SourceEvent) {

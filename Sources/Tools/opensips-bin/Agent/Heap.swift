@@ -1,4 +1,5 @@
 import BINManagement
+import BINTransport
 import CMalloc
 
 /// Makes the allocator give freed memory back to the system, for a process that runs for good beside a server.
@@ -16,6 +17,9 @@ func keepHeapSmall() {
 /// Gives the free pages inside the heaps back to the system, until the task is cancelled. A sync leaves many of them.
 func trimHeap() async {
     #if canImport(Glibc)
-        while (try? await Task.sleep(for: .seconds(5))) != nil { _ = await BlockingWork.run { _ in malloc_trim(0) } }
+        while (try? await Task.sleep(for: .seconds(5))) != nil {
+            BufferPool.drain()
+            _ = await BlockingWork.run { _ in malloc_trim(0) }
+        }
     #endif
 }
