@@ -4,7 +4,7 @@ package import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
-import BINReplica
+package import BINReplica
 import BINWire
 package import ManagementProtocol
 import Scheduling
@@ -13,7 +13,7 @@ import Scheduling
 ///
 /// The server gets what its peers send as long as its links are undisturbed. So the logs of their agents stand in for its traffic.
 package final class LogFeed: Sendable {
-    typealias Kind = ClusterRecord.Kind
+    package typealias Kind = ClusterRecord.Kind
     /// Returns the answer of the agent of a node.
     package typealias Asking =
         @Sendable (AgentMessage.Content, Int32) async -> Result<AgentMessage.Content, PeerFailure>
@@ -32,7 +32,8 @@ package final class LogFeed: Sendable {
         /// The time since which the traffic has a gap, and the latest one at which it could not be read at all.
         var blind: (since: Duration?, unread: Duration?)
         var gaps: [ClusterGap] = []
-        var hasRepairs = false
+        /// The kinds of records that the agent has written since the latest tick.
+        var repaired: Set<Kind> = []
         /// The peers whose agents say that they do not run.
         var stopped: Set<Int32> = []
 
@@ -121,8 +122,8 @@ package final class LogFeed: Sendable {
     package func note(stopped: Set<Int32>) { state.act { $0.stopped = stopped } }
 
     /// Notes that the agent has changed records of its server, which neither the traffic nor the logs show.
-    package func noteRepairs() {
-        state.act { $0.hasRepairs = true }
+    package func noteRepairs(of kind: Kind) {
+        state.act { _ = $0.repaired.insert(kind) }
         alarm.ring()
     }
 
@@ -206,7 +207,6 @@ package final class LogFeed: Sendable {
             var gaps = exchange(&state.gaps, with: [])
             gaps += changed.map { ClusterGap("the link between the nodes \(own) and \($0) has changed", node: $0) }
             if !isUsed { gaps = [] }
-            if exchange(&state.hasRepairs, with: false) { gaps.append(ClusterGap("the agent has repaired records")) }
             if exchange(&state.isUsed, with: isUsed) != isUsed {
                 gaps.append(ClusterGap("the source of the changes has switched"))
             }
@@ -216,6 +216,9 @@ package final class LogFeed: Sendable {
         if hasLinkChanged { members.logReaders.ring() }
         needed.update { $0 = Set(state.act { $0.merge.nodes }).subtracting([own]) }
         for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
+        for kind in state.act({ exchange(&$0.repaired, with: []) }) {
+            observers.note(.gap(ClusterGap("the agent has repaired records"), [kind]))
+        }
         let waits = Kind.allCases.compactMap { kind -> SourceEvent? in
             if case .wait(let gap) = members.reading(of: kind) { .gap(gap, [kind]) } else { nil }
         }

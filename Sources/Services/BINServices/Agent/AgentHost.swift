@@ -85,7 +85,7 @@ final class AgentHost: ProgramHost {
                 await member.node.pass(packet + route, to: own.node)
             }
         } doubt: { [own] in
-            own.logs.noteRepairs()
+            own.logs.noteRepairs(of: .contact)
         }
     }
 

@@ -128,6 +128,14 @@ final class ServerReplica: SourceObserver, LiveRecords {
         past.record(bytes, header, from: address)
     }
 
+    /// Applies a peer's change of a contact, which the agent has carried to the server past a broken link.
+    func apply(carried packet: [UInt8], by origin: Int32, at address: IPAddress) {
+        guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { return }
+        follower.change(packet.span.bytes, header, of: .contact, by: origin, at: address)
+        follower.note(.pause)
+        change(packet.span.bytes, header, of: .contact, by: origin, at: address)
+    }
+
     func note(_ event: SourceEvent) {
         switch event {
         case .tick: tick()

@@ -6,6 +6,7 @@ import BINMessages
 import BINProvisioning
 import BINReplica
 import BINSources
+import BINWire
 import ClusterProtocol
 import ManagementProtocol
 import Scheduling
@@ -42,12 +43,29 @@ struct RepairSender: Sendable {
             // Without a write, the next batch follows at once, and the other tasks of this thread need their turn.
             await Task.yield()
             guard writes, let member = run.member else { continue }
-            if await !deliver(repairs, through: member) {
-                try await run.thread.act { healer, _ in healer.noteDifference(for: .repair) }
-            }
-            // Noting a repair costs the server a sync. Protected calls need none, because the copy has them.
-            if repairs.contains(where: { $0.reason != .protected }) { run.local.logs.noteRepairs() }
+            let isConfirmed = await deliver(repairs, through: member)
+            if !isConfirmed { try await run.thread.act { healer, _ in healer.noteDifference(for: .repair) } }
+            for repair in repairs { tellReplica(of: repair, isConfirmed: isConfirmed) }
             notices.note(repairs, at: run.thread.clock.now)
+        }
+    }
+
+    /// Lets the replica follow a write, which neither the traffic nor the logs show (AG-24).
+    private func tellReplica(of repair: Repair, isConfirmed: Bool) {
+        switch (repair.subject.kind, repair.reason, repair.origin) {
+        case (.contact, .carried, let origin?) where isConfirmed:
+            let url = run.local.server?.clusters[run.place.cluster]?.peers[origin]?.url
+            let route = [UInt8](littleEndian: origin) + [UInt8](littleEndian: run.place.node)
+            for packet in repair.packets {
+                run.local.replica.apply(
+                    carried: packet.dropLast(route.count) + route, by: origin,
+                    at: url.flatMap { IPAddress($0.host) } ?? .unspecified)
+            }
+        // The replica already has protected calls.
+        case (.dialog, .protected, _), (.gateway, _, _), (.tag, _, _), (.link, _, _): break
+        case (.contact, _, _): run.local.logs.noteRepairs(of: .contact)
+        case (.dialog, _, _): run.local.logs.noteRepairs(of: .dialog)
+        case (.sync, _, _): for kind in run.place.kinds { run.local.logs.noteRepairs(of: kind) }
         }
     }
 
