@@ -8,8 +8,8 @@ package struct PeerComparison: Sendable {
     /// How long differences outlive the latest comparison. Phones register again or expire meanwhile.
     private static let memory = Duration.seconds(600)
 
-    /// Why the result is not proved at present, as a phrase after "because"; nil if it is.
-    package private(set) var obstacle: String? = PeerComparison.unsettled
+    /// Why the result is not proved at present; nil if it is.
+    package private(set) var obstacle: ComparisonObstacle? = .unsettled
     /// The time of the latest comparison; nil if there was none, or its result is forgotten.
     package private(set) var latest: Duration?
     /// The differences of the latest comparison, each with the time of the first one that showed it.
@@ -18,9 +18,6 @@ package struct PeerComparison: Sendable {
     private var confirmedUntil: Duration?
     /// The time of the first comparison since the latest failure.
     private var start: Duration?
-
-    /// The ``obstacle`` until enough comparisons have been made.
-    package static let unsettled = "their comparison has just begun"
 
     package init() {}
 
@@ -51,15 +48,15 @@ package struct PeerComparison: Sendable {
         latest = now
         start = start ?? now
         if let since = unconfirmedSince, now - since >= Self.settling {
-            obstacle = "a sync has yet to confirm a difference"
+            obstacle = .unconfirmed
         } else if differences.isEmpty || now - (start ?? now) >= Self.settling {
             obstacle = nil
         } else if obstacle != nil {
-            obstacle = Self.unsettled
+            obstacle = .unsettled
         }
     }
 
-    package mutating func noteFailure(_ reason: String, at now: Duration) {
+    package mutating func noteFailure(_ reason: ComparisonObstacle, at now: Duration) {
         obstacle = reason
         start = nil
         let kept = now - (latest ?? now) < Self.memory ? Set(lasting) : []

@@ -91,11 +91,11 @@ func digest(_ names: some Sequence<String>) -> RecordDigest {
         var comparison = PeerComparison()
         comparison.note([lost, new], at: .seconds(0))
         comparison.note([lost], at: .seconds(4))
-        #expect(comparison.lasting == [] && comparison.obstacle == PeerComparison.unsettled)
+        #expect(comparison.lasting == [] && comparison.obstacle == .unsettled)
         comparison.note([lost, new], at: .seconds(8))
         #expect(comparison.lasting == [lost] && comparison.obstacle == nil)
-        comparison.noteFailure("it is stale", at: .seconds(100))
-        #expect(comparison.lasting == [lost] && comparison.obstacle == "it is stale")
+        comparison.noteFailure(.peer(.late), at: .seconds(100))
+        #expect(comparison.lasting == [lost] && comparison.obstacle == .peer(.late))
         // The time without comparisons does not count for a difference that had not lasted.
         comparison.note([lost, new], at: .seconds(104))
         #expect(comparison.lasting == [lost])
@@ -106,7 +106,7 @@ func digest(_ names: some Sequence<String>) -> RecordDigest {
     @Test func `a result that cannot be renewed is forgotten`() {
         var comparison = PeerComparison()
         for second in [0, 10] { comparison.note([lost], at: .seconds(second)) }
-        comparison.noteFailure("it is gone", at: .seconds(611))
-        #expect(comparison.lasting == [] && comparison.latest == nil && comparison.obstacle == "it is gone")
+        comparison.noteFailure(.peer(.stopped), at: .seconds(611))
+        #expect(comparison.lasting == [] && comparison.latest == nil && comparison.obstacle == .peer(.stopped))
     }
 }

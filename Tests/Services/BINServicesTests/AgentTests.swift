@@ -87,7 +87,7 @@ import Testing
 
     @Test func `a stale copy is a blind spot before the next comparison`() {
         var (table, report) = (HostTable(absence: .noKey), HostReport())
-        func spots(ownDoubt: String? = nil) -> [String] {
+        func spots(ownDoubt: ComparisonObstacle? = nil) -> [String] {
             table.note(report, of: peer(2), at: .zero)
             var picture = ClusterPicture(at: .now)
             picture.nodes = [.init(id: 2, name: "2", releases: .all, isRunning: true)]
@@ -97,7 +97,10 @@ import Testing
         (report.listing, report.contacts) = (ClusterListing(), 0)
         table.note(report, of: peer(2), at: .zero)
         table.compare(.contact, with: 2) { $0.note([], at: .zero) }
-        #expect(spots() == [] && spots(ownDoubt: "of a gap") == ["the phones of node 2, because of a gap"])
+        #expect(spots() == [])
+        #expect(
+            spots(ownDoubt: .staleReplica(node: 1, ClusterGap("a gap")))
+                == ["the phones of node 2, because the copy of node 1 may be stale: a gap"])
         report.contacts = nil
         #expect(spots() == ["the phones of node 2, because the copy of node 2 may be stale"])
     }

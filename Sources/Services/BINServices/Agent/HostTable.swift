@@ -61,7 +61,7 @@ struct HostTable: Sendable {
         var host = hosts[peer.node] ?? Host(url: peer.url)
         // A suspension of this agent outdates its comparisons without making them fail.
         if now - (host.heard ?? now) > Self.reportLifetime {
-            for kind in host.comparisons.keys { host.comparisons[kind]?.noteFailure(PeerComparison.unsettled, at: now) }
+            for kind in host.comparisons.keys { host.comparisons[kind]?.noteFailure(.unsettled, at: now) }
         }
         if let report {
             host.report = report
@@ -158,7 +158,7 @@ struct HostTable: Sendable {
     ///   - doubt: why this agent's copy of a kind may be wrong at present.
     func complete(
         _ picture: inout ClusterPicture, seenFrom own: Int32, further: Set<Int32> = [],
-        doubt: (ClusterRecord.Kind) -> String?
+        doubt: (ClusterRecord.Kind) -> ComparisonObstacle?
     ) {
         for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown {
             for finding in host.findings
@@ -187,20 +187,20 @@ struct HostTable: Sendable {
         let reason: String
     }
 
-    private func gaps(at id: Int32, _ doubt: (ClusterRecord.Kind) -> String?) -> [Gap] {
+    private func gaps(at id: Int32, _ doubt: (ClusterRecord.Kind) -> ComparisonObstacle?) -> [Gap] {
         guard let host = hosts[id], host.isKnown else {
             return [Gap(subject: "data and sharing tags", reason: "\(hosts[id]?.failure ?? absence)")]
         }
         // A copy that has become stale counts at once, and not only at the next comparison.
-        func obstacle(to kind: ClusterRecord.Kind) -> String? {
+        func obstacle(to kind: ClusterRecord.Kind) -> ComparisonObstacle? {
             guard let comparison = host.comparisons[kind] else { return nil }
             let isCurrent = host.report.count(of: kind) != nil
-            return comparison.obstacle ?? doubt(kind) ?? (isCurrent ? nil : "the copy of node \(id) may be stale")
+            return comparison.obstacle ?? doubt(kind) ?? (isCurrent ? nil : .staleReplica(node: id, nil))
         }
         let phones = obstacle(to: .contact)
         let calls = obstacle(to: .dialog)
         let reasons = phones == calls ? [("phones and calls", phones)] : [("phones", phones), ("calls", calls)]
-        return reasons.compactMap { subject, reason in reason.map { Gap(subject: subject, reason: $0) } }
+        return reasons.compactMap { subject, reason in reason.map { Gap(subject: subject, reason: "\($0)") } }
     }
 
     /// Returns the state of the agent of each node, for the API.

@@ -196,9 +196,9 @@ final class LocalServer: SourceObserver {
         return .report(report)
     }
 
-    /// Returns why the copy of a kind is not known to be right, as a phrase after "because"; nil if it is current.
-    func doubt(about kind: ClusterRecord.Kind) -> String? {
-        replica.gap(in: kind).map { "the copy of node \(node) may be stale: \($0.reason)" }
+    /// Returns why the copy of a kind is not known to be right; nil if it is current.
+    func doubt(about kind: ClusterRecord.Kind) -> ComparisonObstacle? {
+        replica.gap(in: kind).map { .staleReplica(node: node, $0) }
     }
 
     /// Returns the digest of the server's records. Throws an error unless the copy is current.
@@ -207,7 +207,7 @@ final class LocalServer: SourceObserver {
         let readAt = replica.readAt
         if let reason = doubt(about: kind) {
             if kind != .contact { callDigest.act { $0 = nil } }
-            throw ServerFailure(reason)
+            throw reason
         }
         // The records are fetched after the check, because a snapshot may end between the two.
         guard let records = replica.latest.nodes.first else { return RecordDigest([]) }

@@ -286,7 +286,8 @@ final class PeerAgents: Sendable {
             if ownReading ?? since < since { own.replica.requestCheck() }
             if otherReading ?? since < since { _ = try? await link.ask(peer, .askReading, within: .seconds(2)) }
         } catch {
-            table.act { [uptime] in $0.compare(kind, with: id) { $0.noteFailure("\(error)", at: uptime) } }
+            table.act { [uptime] in $0.compare(kind, with: id) { $0.noteFailure(ComparisonObstacle(error), at: uptime) }
+            }
         }
         return duration
     }
