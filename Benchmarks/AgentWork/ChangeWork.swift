@@ -96,7 +96,7 @@ struct ChangeWork {
         for _ in 0..<30 {
             now = now.advanced(by: .milliseconds(200))
             healer.tick(links: [:], serverStart: "start", at: now)
-            if !healer.beginReading(at: now).isEmpty {
+            if !healer.beginReading(of: healer.snapshotRequests.filter(\.isReady).map(\.kind), at: now).isEmpty {
                 healer.endReading(ServerRecords(syncs[count] ?? [], healer.packets, healer.ids), at: now)
             }
             if now.nanoseconds == 3_000_000_000 { healer.noteDifference() }

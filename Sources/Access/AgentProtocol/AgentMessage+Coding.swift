@@ -39,6 +39,7 @@ extension AgentMessage {
         case .askReport(let known, let wait):
             ("ask-report", (known.map { [("known", .of($0))] } ?? []) + JSONValue.member("wait", milliseconds: wait))
         case .sameReport: ("same-report", [])
+        case .sameLedger(let short): ("same-ledger", short.members)
         case .askReading: ("ask-reading", [])
         case .report(let report): ("report", report.members)
         case .compare(let kind, let questions, let routes):
@@ -105,6 +106,7 @@ extension AgentMessage {
         switch object.text(of: "type") {
         case "ask-report": return .askReport(known: object["known"]?.int32, wait: object.milliseconds(of: "wait"))
         case "same-report": return .sameReport
+        case "same-ledger": return .sameLedger(try LedgerPage.Repetition(object))
         case "ask-reading": return .askReading
         case "report": return .report(HostReport(object))
         case "compare":

@@ -22,6 +22,7 @@ package struct AgentMessage: Equatable, Sendable {
         case changes(ChangePage)
         case askLedger(LedgerRequest)
         case ledger(LedgerPage)
+        case sameLedger(LedgerPage.Repetition)
         case askSnapshot(SnapshotRequest)
         case snapshot([UInt8])
         /// The request of a program, which another agent passes on (PG-12), and its answer.
@@ -35,7 +36,8 @@ package struct AgentMessage: Equatable, Sendable {
         package var isAnswer: Bool {
             switch self {
             case .askReport, .askReading, .compare, .search, .askChanges, .askLedger, .askSnapshot, .askSite: false
-            case .report, .sameReport, .compared, .found, .changes, .ledger, .snapshot, .site, .refusal: true
+            case .report, .sameReport, .compared, .found, .changes, .ledger, .sameLedger, .snapshot, .site, .refusal:
+                true
             case .unknown(let isAnswer): isAnswer
             }
         }

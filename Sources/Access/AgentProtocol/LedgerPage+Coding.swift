@@ -3,15 +3,17 @@ import BINHealing
 import BINMessages
 import ManagementProtocol
 
-// The messages `ask-ledger` and `ledger` (HE-9).
+// The messages `ask-ledger`, `ledger` (HE-9) and `same-ledger` (HE-43).
 
 extension LedgerRequest {
     var members: [(name: String, value: JSONValue)] {
-        [
+        var members: [(name: String, value: JSONValue)] = [
             ("reader", .of(reader)), ("now", .of(now)), ("run", .of(run)), ("next", .of(next)),
             ("announcement", .of(announcement)), ("nextCount", .of(nextCount)),
-        ] + (heard.isEmpty ? [] : [("heard", .array(heard.sorted().map { .of($0) }))])
-            + JSONValue.member("wait", milliseconds: wait)
+        ]
+        if !heard.isEmpty { members.append(("heard", .array(heard.sorted().map { .of($0) }))) }
+        if let known { members.append(("known", .of(known))) }
+        return members + JSONValue.member("wait", milliseconds: wait)
     }
 
     init(_ object: JSONValue) throws(AgentFault) {
@@ -26,6 +28,18 @@ extension LedgerRequest {
         announcement = object["announcement"]?.int32 ?? 0
         heard = Set((object["heard"]?.array ?? []).prefix(Int(ClustererLimits.nodes)).compactMap(\.int32))
         wait = object.milliseconds(of: "wait")
+        known = object["known"]?.integer
+    }
+}
+
+extension LedgerPage.Repetition {
+    var members: [(name: String, value: JSONValue)] {
+        [("now", .of(now)), ("nextCount", .of(nextCount))] + JSONValue.member("waited", milliseconds: waited)
+    }
+
+    init(_ object: JSONValue) throws(AgentFault) {
+        guard let now = object["now"]?.integer, let nextCount = object["nextCount"]?.integer else { throw .malformed }
+        self.init(now: now, nextCount: nextCount, waited: object.milliseconds(of: "waited"))
     }
 }
 

@@ -70,9 +70,6 @@ package struct Healer: Sendable {
     /// Whether all snapshots are compared, and no repair is queued.
     package var isSettled: Bool { obstacle == nil && agenda.snapshots.isSettled(kinds) && agenda.queue.count == 0 }
 
-    /// Whether a link to a peer is not direct, at either end.
-    package var hasBrokenLink: Bool { evidence.peers.all.values.contains { $0.hasBrokenLink(at: uptime) } }
-
     /// Whether a write or a snapshot may become due. Each needs recent pages, so the peers must then answer at once (HE-9).
     package var needsRecentPages: Bool {
         guard isSettled, reconciler == nil, !agenda.queue.hasTransientHold, evidence.syncs.unfinished.isEmpty else {
@@ -88,7 +85,7 @@ package struct Healer: Sendable {
     /// The longest time until the next calls of ``tick(links:serverStart:at:)`` and ``repairs(limit:at:)``.
     package var longestPause: Duration {
         if awaitsDialogs || expectsLatePackets { return .milliseconds(25) }
-        let hasWork = needsRecentPages || triggers.hasTimers || removals.isWaiting || upkeep.isSweeping
+        let hasWork = needsRecentPages || triggers.hasTimers || removals.isWaiting
         return hasWork || !agenda.queue.urgent.isEmpty ? .milliseconds(100) : .seconds(1)
     }
 
@@ -284,7 +281,10 @@ package struct Healer: Sendable {
 
     /// The snapshots that the healer needs.
     package var snapshotRequests: [SyncScheduler.Request] {
-        agenda.snapshots.requests(among: kinds, readable: readableKinds, at: evidence.now)
+        // A log that falls silent needs a later snapshot, and so do the repairs after late packets.
+        let expectsMore = evidence.peers.hasOverduePage(at: uptime) || triggers.isRepeating
+        return agenda.snapshots.requests(
+            among: kinds, readable: readableKinds, expectsMore: expectsMore, at: evidence.now)
     }
 
     private var readableKinds: [Kind] {
@@ -295,12 +295,10 @@ package struct Healer: Sendable {
     }
 
     /// Returns the kinds of which the healer takes a snapshot now. If there are some, call ``endReading(_:at:)`` afterwards.
-    /// - Parameter offered: the kinds that the agent reads anyway; nil for those that are due.
-    package mutating func beginReading(of offered: [Kind]? = nil, at now: Instant) -> [Kind] {
+    /// - Parameter offered: the kinds that a ``SyncScheduler`` has planned.
+    package mutating func beginReading(of offered: [Kind], at now: Instant) -> [Kind] {
         advance(to: now)
-        let due =
-            offered.map { readableKinds.filter($0.contains) }
-            ?? agenda.snapshots.dueKinds(among: readableKinds, evidence.clock)
+        let due = readableKinds.filter(offered.contains)
         if !due.isEmpty { reconciler = Reconciler(reading: due, evidence.clock) }
         return due
     }
@@ -308,9 +306,7 @@ package struct Healer: Sendable {
     /// - Parameter records: nil if the snapshot has failed.
     package mutating func endReading(_ records: ServerRecords?, at now: Instant) {
         advance(to: now)
-        reconciler?.take(records, at: evidence.clock.uptime)
-        guard records == nil, let failed = reconciler.take() else { return }
-        agenda.snapshots.noteEnd(of: failed.kinds, horizon: nil, cost: failed.cost, at: uptime)
+        if let records { reconciler?.take(records, at: evidence.clock.uptime) } else { reconciler = nil }
     }
 
     private mutating func reconcile() {
@@ -358,11 +354,11 @@ package struct Healer: Sendable {
         let askedAt = min(Uptime(askedAt) + Int64(page.waited), max(uptime, Uptime(askedAt)))
         guard let former = evidence.peers[node].map(\.page), !upkeep.isFull else { return [] }
         guard packets.accepts(page.release) else {
-            noteFailure("it runs \(page.release), whose packets differ from those of \(packets.release)", of: node)
+            noteFailure(.otherRelease(page.release, own: packets.release), of: node)
             return []
         }
         guard let entries = LedgerEntry.list(in: page.entries, packets), !entries.contains(where: \.isFound) else {
-            noteFailure("its agent has sent a log that cannot be read", of: node)
+            noteFailure(.unreadable, of: node)
             return []
         }
         followClock(page.now)
@@ -389,8 +385,9 @@ package struct Healer: Sendable {
             + (isFresh ? page.counts.compactMap { packets.packet(passingCounts: $0, of: node) } : [])
     }
 
-    /// - Parameter reason: why an agent gives no log, as a phrase after "because".
-    package mutating func noteFailure(_ reason: String, of node: Int32) { evidence.peers.noteFailure(reason, of: node) }
+    package mutating func noteFailure(_ reason: LogFailure, of node: Int32) {
+        evidence.peers.noteFailure(reason, of: node)
+    }
 
     private mutating func followClock(_ time: ClusterTime) {
         guard let step = evidence.followClock(time) else { return }

@@ -6,8 +6,8 @@ package struct HealingStatus: Sendable {
         case deaf
         case midRegistrar
         case possibleFederation
-        /// The changes of a node reach the server, but not the log. The cause is a phrase after "because".
-        case unloggedPeer(Int32, cause: String)
+        /// The changes of a node reach the server, but not the log.
+        case unloggedPeer(Int32, cause: LogFailure)
 
         init?(_ evidence: Evidence, isFull: Bool) {
             let registrar = evidence.registrar
@@ -20,7 +20,7 @@ package struct HealingStatus: Sendable {
             } else if registrar.mayBeFederated, !registrar.sendsContacts, evidence.settings.kinds.contains(.contact) {
                 self = .possibleFederation
             } else if evidence.follows(.restraintInDoubt), let node = evidence.unheardPeer {
-                self = .unloggedPeer(node, cause: evidence.peers[node]?.failure ?? "")
+                self = .unloggedPeer(node, cause: evidence.peers[node]?.failure ?? .unanswered)
             } else {
                 return nil
             }

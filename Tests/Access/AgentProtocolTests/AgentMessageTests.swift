@@ -87,7 +87,10 @@ import Testing
             """
         #expect(try decode(text, then: "abc") == .ledger(page))
         #expect(throws: AgentFault.malformed) { try decode(text) }
-        for content in [AgentMessage.Content.askLedger(request), .ledger(page)] {
+        request.known = 8
+        let short = LedgerPage.Repetition(now: 9, nextCount: 2, waited: 1)
+        #expect(try decode(#""type":"same-ledger","now":9,"nextCount":2,"waited":1"#) == .sameLedger(short))
+        for content in [AgentMessage.Content.askLedger(request), .ledger(page), .sameLedger(short)] {
             #expect(try AgentMessage(decoding: AgentMessage(content, number: 7, node: 2).encoded()).content == content)
         }
     }

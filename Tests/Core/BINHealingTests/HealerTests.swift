@@ -162,7 +162,7 @@ import Testing
         let isRestored = pair.restartAgent(0) {
             for user in ["alice", "bob"] { $0.remove(user, at: 0) }
             $0.run(10)
-            #expect($0.agents[1]?.status.obstacle == .unloggedPeer(1, cause: "its agent answers late"))
+            #expect($0.agents[1]?.status.obstacle == .unloggedPeer(1, cause: .late))
         }
         pair.run(10)
         #expect(isRestored && pair.phones == [[], []] && pair.repairs.isEmpty)
@@ -304,7 +304,7 @@ import Testing
         #expect(
             passed == []
                 && pair.agents[0]?.status.obstacle
-                    == .unloggedPeer(2, cause: "it runs 3.4.18, whose packets differ from those of 3.6.8")
+                    == .unloggedPeer(2, cause: .otherRelease(Release(3, 4, 18), own: Release(3, 6, 8)))
         )
         #expect(RecordPackets(Release(3, 3, 10), routing: Routing(cluster: 1, source: 9, destination: 1)) == nil)
     }

@@ -19,7 +19,7 @@ import Testing
         #expect(HealingScenario(seed: seed).run().violations == [])
     }
 
-    @Test(arguments: zip(HealingRule.allCases, [23, 25, 5, 2, 31] as [UInt64]))
+    @Test(arguments: zip(HealingRule.allCases, [23, 25, 14, 2, 31] as [UInt64]))
     func `a history fails without each of the five rules`(rule: HealingRule, seed: UInt64) {
         var scenario = HealingScenario(seed: seed)
         #expect(scenario.run().violations == [])

@@ -32,6 +32,7 @@ struct Pair {
     var passed: [[UInt8]] = []
     var traits = [ServerTraits(), ServerTraits()]
     var now = Instant(nanoseconds: 0, unixSeconds: 0)
+    private var schedulers = [SyncScheduler(), SyncScheduler()]
     private var milliseconds: Int64 = 0
     private var settings = Healer.Settings(node: 0)
 
@@ -118,8 +119,7 @@ struct Pair {
                     if !sendsTestimony { page.testimony = nil }
                     passed += agent.take(page, of: other, askedAt: now, at: now)
                 }
-                if givesSyncs, case let kinds = agent.beginReading(at: now), !kinds.isEmpty {
-                    agent.endReading(servers[index].snapshot(of: kinds, for: agent), at: now)
+                if givesSyncs, !schedulers[index].serve(&agent, from: servers[index], at: now).isEmpty {
                     snapshots += 1
                 }
                 for repair in agent.repairs(limit: 200, at: now) {

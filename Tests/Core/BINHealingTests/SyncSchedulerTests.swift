@@ -6,11 +6,11 @@ struct SyncSchedulerTests {
     private var scheduler = SyncScheduler()
 
     /// Returns the time and the reason of the next sync of contacts. `requests` gets the time.
-    private mutating func next(from start: Int64 = 0, hasBrokenLink: Bool = false, _ requests: (Int64) -> [Request])
+    private mutating func next(from start: Int64 = 0, _ requests: (Int64) -> [Request])
         -> (time: Int64, reason: SyncReason)?
     {
         for now in stride(from: start, to: start + 100_000, by: 100) {
-            let due = scheduler.plan(requests(now), hasBrokenLink: hasBrokenLink, at: now).due
+            let due = scheduler.plan(requests(now), at: now).due
             if let reason = due[.contact] { return (now, reason) }
         }
         return nil
@@ -24,21 +24,16 @@ struct SyncSchedulerTests {
         #expect(try #require(sync) == (1500, .staleReplica))
     }
 
-    @Test(arguments: [true, false]) mutating func `no reader holds up another for long`(isReady: Bool) throws {
-        let sync = next { _ in [Request(.contact, .repair), Request(.contact, .link, settlesIn: 900, isReady: isReady)]
-        }
-        #expect(try #require(sync) == (2000, .repair))
+    @Test(arguments: [true, false], [(SyncReason.repair, Int64(3000)), (.lateChanges, 2000)])
+    mutating func `no reader holds up another for long`(isReady: Bool, wait: (reason: SyncReason, time: Int64)) throws {
+        let other = Request(.contact, .link, settlesIn: 900, isReady: isReady)
+        let sync = next { _ in [Request(.contact, wait.reason), other] }
+        #expect(try #require(sync) == (wait.time, wait.reason))
     }
 
     @Test mutating func `no sync is made while no reader can take it`() {
         let sync = next { _ in [Request(.contact, .start, isReady: false), Request(.dialog, .start)] }
         #expect(sync == nil)
-    }
-
-    @Test(arguments: [(SyncReason.link, Int64(1000)), (.logGap, Int64(200))])
-    mutating func `in a partition, only a changed link waits`(reason: SyncReason, time: Int64) {
-        let sync = next(hasBrokenLink: true) { now in [Request(.contact, reason, settlesIn: -now)] }
-        #expect(sync?.time == time)
     }
 
     @Test(arguments: [(.synced, 6000), (.listed, 60_000), (.failedList, 60_000)] as [(SyncScheduler.Outcome, Int64)])

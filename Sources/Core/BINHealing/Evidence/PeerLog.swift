@@ -5,8 +5,8 @@ struct PeerLog: Sendable {
     private(set) var page: LedgerPage?
     /// The time up to which its log has been read.
     private(set) var readUntil: Uptime?
-    /// Why its log is not current, as a phrase after "because".
-    var failure = "its agent has not answered yet"
+    /// Why its log is not current.
+    var failure = LogFailure.unanswered
     /// The latest period in which its log was current.
     private(set) var currentPeriod = Uptime.distantPast...Uptime.distantPast
     /// The latest time at which its server was in reach. Its changes of that time can have arrived here.
@@ -68,14 +68,10 @@ struct PeerLog: Sendable {
     /// Takes a page, and returns the gaps that it shows.
     mutating func take(_ new: LedgerPage, askedAt: Uptime, _ clock: ClusterClock) -> LogGaps {
         wasCurrent = isCurrent(at: clock.uptime)
-        let former = exchange(&page, with: new)
+        let former = exchange(&page, with: new.withoutPackets)
         nextPageDue = clock.uptime + (Periods.betweenPages + (clock.uptime - askedAt))
-        page?.entries = []
-        page?.announcements = []
-        page?.counts = []
         if !new.hasMore { readUntil = askedAt } else if new.run != former?.run { readUntil = nil }
-        let delay = new.hasMore ? "this agent is still reading its log" : "its agent answers late"
-        failure = new.isListening ? delay : "its agent gets no changes from it"
+        failure = !new.isListening ? .deaf : new.hasMore ? .partlyRead : .late
         noteFreshness(clock)
         var gaps = new.testimony?.gaps ?? LogGaps()
         // Late packets can have changes from a gap, whose effect then shows only now. The outage may have begun before its agent saw it.

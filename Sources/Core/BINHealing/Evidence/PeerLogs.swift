@@ -43,7 +43,7 @@ struct PeerLogs: Sendable {
         return hasChanged
     }
 
-    mutating func noteFailure(_ reason: String, of node: Int32) { all[node]?.failure = reason }
+    mutating func noteFailure(_ reason: LogFailure, of node: Int32) { all[node]?.failure = reason }
 
     /// Takes a page, and returns the gaps that it shows.
     mutating func take(_ page: LedgerPage, of node: Int32, askedAt: Uptime, _ clock: ClusterClock) -> LogGaps {

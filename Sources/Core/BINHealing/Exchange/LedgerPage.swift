@@ -14,6 +14,8 @@ package struct LedgerRequest: Hashable, Sendable {
     package var heard: Set<Int32> = []
     /// The milliseconds for which the answer may wait for news.
     package var wait: Int32 = 0
+    /// The time of the latest page, if the reader can take a ``LedgerPage/Repetition`` of it.
+    package var known: Int64?
 
     /// After one and a half seconds without a page, a reader assumes that it was cut off.
     package static let longestWait: Int32 = 1000
@@ -74,12 +76,51 @@ package struct LedgerPage: Hashable, Sendable {
         return timeless != earlier.timeless
     }
 
-    /// The page without its packets, and without the values that change by themselves.
-    package var timeless: LedgerPage {
+    /// The short form of a page that differs from the previous one only by the passing of time (HE-43).
+    package struct Repetition: Hashable, Sendable {
+        package var now: Int64
+        package var nextCount: Int64
+        package var waited: Int32
+
+        package init(now: Int64, nextCount: Int64, waited: Int32) {
+            self.now = now
+            self.nextCount = nextCount
+            self.waited = waited
+        }
+    }
+
+    /// Returns the short form of this page; nil unless a reader who has `earlier` can rebuild the page from it exactly.
+    package func repetition(of earlier: LedgerPage) -> Repetition? {
+        let short = Repetition(now: now, nextCount: nextCount, waited: waited)
+        return earlier.repeated(short) == self ? short : nil
+    }
+
+    /// Returns the page that a short form stands for; nil if its time is impossible.
+    package func repeated(_ short: Repetition) -> LedgerPage? {
+        guard Self.numbers.contains(short.now), short.now >= now else { return nil }
+        var page = withoutPackets
+        page.now = short.now
+        page.nextCount = short.nextCount
+        page.waited = short.waited
+        if isListening { page.listenedFor += short.now - now }
+        if testimony?.serverAge != 0 { page.testimony?.serverAge += short.now - now }
+        for (tag, tenure) in testimony?.tenures ?? [:] where tenure.upperBound == now {
+            page.testimony?.tenures[tag] = tenure.lowerBound...short.now
+        }
+        return page
+    }
+
+    package var withoutPackets: LedgerPage {
         var page = self
         page.entries = []
         page.announcements = []
         page.counts = []
+        return page
+    }
+
+    /// The page without its packets, and without the values that change by themselves.
+    private var timeless: LedgerPage {
+        var page = withoutPackets
         page.now = 0
         page.listenedFor = 0
         page.nextCount = 0

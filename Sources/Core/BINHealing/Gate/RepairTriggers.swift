@@ -12,7 +12,8 @@ struct RepairTriggers: Sendable {
     private var hasSynced = false
 
     /// Whether a tick has something to do soon.
-    var hasTimers: Bool { !repeatTimes.isEmpty || !unrestored.isEmpty }
+    var hasTimers: Bool { isRepeating || !unrestored.isEmpty }
+    var isRepeating: Bool { !repeatTimes.isEmpty }
 
     /// Merges a change into the ledger, and queues the records that it puts in doubt.
     /// - Parameter carries: whether the server probably gets the change in no other way.

@@ -5,13 +5,13 @@ struct LedgerUpkeep: Sendable {
     /// The end of the latest search for obsolete entries, and the hash of the group at which the running one goes on.
     private var sweptAt: Uptime
     private var sweepsFrom: UInt32 = 0
+    private var calledAt = Uptime.distantPast
     private var blockedSince: Uptime?
 
     private static let entryLimit = 3_000_000
+    private static let sweptPerMillisecond = 3
 
     init(at uptime: Uptime) { sweptAt = uptime }
-
-    var isSweeping: Bool { sweepsFrom != 0 }
 
     /// Forgets old removals and expired records. Returns false if the whole ledger must be forgotten.
     mutating func sweep(_ ledger: inout Ledger, _ evidence: Evidence) -> Bool {
@@ -23,8 +23,10 @@ struct LedgerUpkeep: Sendable {
             blockedSince = nil
             return false
         }
+        let elapsed = clock.uptime - exchange(&calledAt, with: clock.uptime)
         guard clock.uptime - sweptAt > 60_000 else { return true }
-        let rest = ledger.removeAll(from: sweepsFrom, among: 300) {
+        let rest = ledger.removeAll(from: sweepsFrom, among: Self.sweptPerMillisecond * Int(min(max(elapsed, 1), 1000)))
+        {
             clock.now - $0.latestTime > Periods.retention
                 && ($0.state != .live || $0.version.kind == .gateway || $0.version.hasExpired(at: clock.unixSeconds))
         }

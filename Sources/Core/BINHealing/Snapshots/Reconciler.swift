@@ -34,13 +34,11 @@ struct Reconciler: Sendable {
     }
 
     var kinds: [Kind] { result.kinds }
-    /// The milliseconds for which the snapshot kept the server busy.
-    var cost: Int64 { end - start }
 
     /// Returns whether the snapshot has waited for the logs too long to be of use.
     func isOutdated(at uptime: Uptime) -> Bool { records != nil && uptime - advancedAt >= 10_000 }
 
-    mutating func take(_ snapshot: ServerRecords?, at uptime: Uptime) {
+    mutating func take(_ snapshot: ServerRecords, at uptime: Uptime) {
         records = snapshot
         stage = .waiting
         end = uptime
@@ -70,7 +68,7 @@ struct Reconciler: Sendable {
         stage = .absent(absent)
         guard absent.isEmpty else { return nil }
         conclude(ledger, &evidence)
-        agenda.snapshots.noteEnd(of: kinds, horizon: horizon, cost: cost, at: advancedAt)
+        agenda.snapshots.noteSnapshot(of: kinds, horizon: horizon)
         return result
     }
 

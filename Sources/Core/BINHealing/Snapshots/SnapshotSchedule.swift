@@ -8,9 +8,6 @@ struct SnapshotSchedule: Sendable {
     private var due: [Kind: ClosedRange<ClusterTime>] = [:]
     /// For each kind, the most pressing reason of its requests, and the reason for the latest horizon.
     private var reasons: [Kind: (pressing: SyncReason, latest: SyncReason)] = [:]
-    private var pausedUntil = Uptime.distantPast
-    /// The number of snapshots in a row that have failed.
-    private var failures = 0
 
     func isSettled(_ kinds: [Kind]) -> Bool { kinds.allSatisfy { due[$0] == nil } }
 
@@ -35,30 +32,23 @@ struct SnapshotSchedule: Sendable {
     }
 
     /// Returns the open requests for the agent's scheduler.
-    /// - Parameter readable: the kinds of which the healer can take a snapshot at present.
-    func requests(among kinds: [Kind], readable: [Kind], at now: ClusterTime) -> [SyncScheduler.Request] {
+    /// - Parameters:
+    ///   - readable: the kinds of which the healer can take a snapshot at present.
+    ///   - expectsMore: whether a further request will probably follow soon.
+    func requests(among kinds: [Kind], readable: [Kind], expectsMore: Bool, at now: ClusterTime) -> [SyncScheduler
+        .Request]
+    {
         kinds.compactMap { kind in
             guard let horizons = due[kind], let reason = reasons[kind]?.pressing else { return nil }
             let isReady = readable.contains(kind) && horizons.lowerBound < now - LedgerEntry.tolerance
+            let horizon = expectsMore ? max(horizons.upperBound, now) : horizons.upperBound
             return SyncScheduler.Request(
-                kind, reason, settlesIn: horizons.upperBound + LedgerEntry.tolerance - now, isReady: isReady)
+                kind, reason, settlesIn: horizon + LedgerEntry.tolerance - now, isReady: isReady)
         }
     }
 
-    /// Returns the kinds to read now.
-    func dueKinds(among kinds: [Kind], _ clock: ClusterClock) -> [Kind] {
-        guard clock.uptime >= pausedUntil else { return [] }
-        return kinds.filter { due[$0].map { $0.lowerBound < clock.now - LedgerEntry.tolerance } == true }
-    }
-
-    /// - Parameters:
-    ///   - horizon: nil if the snapshot has failed.
-    ///   - cost: the milliseconds for which it kept the server busy.
-    mutating func noteEnd(of kinds: [Kind], horizon: ClusterTime?, cost: Int64, at uptime: Uptime) {
-        failures = horizon == nil ? failures + 1 : 0
-        // Snapshots may take a third of the server's time.
-        pausedUntil = uptime + max(2 * cost, 500 << min(max(failures - 3, 0), 9))
-        guard let horizon else { return }
+    /// Drops the requests that a compared snapshot has satisfied.
+    mutating func noteSnapshot(of kinds: [Kind], horizon: ClusterTime) {
         for kind in kinds {
             due[kind] = due[kind].flatMap { $0.upperBound < horizon ? nil : $0.upperBound...$0.upperBound }
             reasons[kind] = due[kind] == nil ? nil : reasons[kind].map { ($0.latest, $0.latest) }

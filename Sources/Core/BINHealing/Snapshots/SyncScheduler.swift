@@ -61,9 +61,8 @@ package struct SyncScheduler: Sendable {
     }
 
     private struct History {
-        /// The time since which a reader that was ready has asked for a sync, and the same for one that cannot wait long.
+        /// The time since which a reader that was ready has asked for a sync.
         var askedSince: Int64?
-        var pressedSince: Int64?
         /// The time before which the server must not be asked.
         var pausedUntil = Int64.min
         var failures = 0
@@ -73,11 +72,11 @@ package struct SyncScheduler: Sendable {
 
     private var histories: [Kind: History] = [:]
 
-    /// The time for further signs of the same fault, and the longest wait for them.
-    private static let gathering: (usual: Int64, longest: Int64) = (200, 2000)
-    /// The same while a link is broken. Keep it short: if the peer is dead and this server restarts, the agent restores
-    /// only records that a sync has confirmed since the break.
-    private static let gatheringInPartition: (usual: Int64, longest: Int64) = (1000, 3000)
+    /// The time for further signs of the same fault, and the longest wait for them. Keep both short: if a peer is dead and this
+    /// server restarts, the agent restores only records that a sync has confirmed since the link broke.
+    private static let gathering: (usual: Int64, longest: Int64) = (200, 3000)
+    /// The longest wait if repairs depend on the sync.
+    private static let urgentGathering: Int64 = 2000
     /// The time for which earlier syncs make the next one wait longer.
     private static let memory: Int64 = 20_000
 
@@ -88,14 +87,14 @@ package struct SyncScheduler: Sendable {
 
     /// Returns the kinds to read now with their reasons, and the time at which the next other one is due.
     /// - Parameter requests: all that are open. A reader repeats its request until a snapshot has satisfied it.
-    package mutating func plan(_ requests: [Request], hasBrokenLink: Bool, at now: Int64) -> (
+    package mutating func plan(_ requests: [Request], at now: Int64) -> (
         due: [Kind: SyncReason], next: Int64?
     ) {
         var due: [Kind: SyncReason] = [:]
         var next: Int64?
         for kind in Kind.allCases {
             let own = requests.filter { $0.kind == kind }
-            guard let start = Self.start(for: own, &histories[kind, default: History()], hasBrokenLink, at: now) else {
+            guard let start = Self.start(for: own, &histories[kind, default: History()], at: now) else {
                 continue
             }
             if start <= now {
@@ -113,7 +112,6 @@ package struct SyncScheduler: Sendable {
         var history = histories[kind] ?? History()
         history.failures = outcome == .failedSync ? history.failures + 1 : 0
         history.askedSince = nil
-        history.pressedSince = nil
         history.ends = history.ends.suffix(3) + [now]
         // Syncs may take a third of the time of one worker, and lists a twentieth of that of the management interface.
         let pause: Int64 =
@@ -127,22 +125,18 @@ package struct SyncScheduler: Sendable {
     }
 
     /// Returns the time at which a sync of one kind should begin; nil if no reader can take one.
-    private static func start(for requests: [Request], _ history: inout History, _ hasBrokenLink: Bool, at now: Int64)
+    private static func start(for requests: [Request], _ history: inout History, at now: Int64)
         -> Int64?
     {
-        let pressing = requests.filter { $0.reason != .link || !hasBrokenLink }
         history.askedSince = requests.contains(where: \.isReady) ? history.askedSince ?? now : nil
-        history.pressedSince = pressing.contains(where: \.isReady) ? history.pressedSince ?? now : nil
-        guard let since = history.pressedSince ?? history.askedSince else { return nil }
-        let isPressing = history.pressedSince != nil
-        let waiting = isPressing ? pressing : requests
-        let gathering = isPressing ? Self.gathering : Self.gatheringInPartition
-        var start = since + gathering.longest
-        if waiting.allSatisfy(\.isReady), let settled = waiting.map(\.settlesIn).max() {
+        guard let since = history.askedSince else { return nil }
+        let isUrgent = requests.contains { $0.isReady && $0.reason >= .logGap }
+        var start = since + (isUrgent ? urgentGathering : gathering.longest)
+        if requests.allSatisfy(\.isReady), let settled = requests.map(\.settlesIn).max() {
             start = min(start, now + min(max(settled, -gathering.longest), gathering.longest) + gathering.usual)
         }
         let recent = history.ends.filter { now - $0 < Self.memory }
-        if let latest = recent.last, !waiting.contains(where: { $0.isReady && $0.reason >= .logGap }) {
+        if let latest = recent.last, !isUrgent {
             start = max(start, latest + (500 << recent.count))
         }
         return max(start, history.pausedUntil)

@@ -2,7 +2,7 @@ public import BINGossip
 public import BINMessages
 public import BINWire
 import Logging
-package import Scheduling
+import Scheduling
 
 extension GossipNode {
     // MARK: Members

@@ -1,4 +1,4 @@
-package import BINMember
+import BINMember
 package import BINReplica
 package import Scheduling
 import Synchronization

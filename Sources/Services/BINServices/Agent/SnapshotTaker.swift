@@ -70,8 +70,8 @@ final class SnapshotTaker: Sendable {
             listed = Set(
                 LiveCopies.kinds.filter { local.replica.donor(of: $0)?.isListed ?? formerlyListed.contains($0) })
             if !formerlyListed.isSubset(of: listed) { scheduler = SyncScheduler() }
-            let (requests, hasBrokenLink) = try await requests()
-            let plan = scheduler.plan(requests, hasBrokenLink: hasBrokenLink, at: milliseconds)
+            let requests = try await requests()
+            let plan = scheduler.plan(requests, at: milliseconds)
             if plan.due.isEmpty {
                 try await alarm.wait(until: plan.next.map { start + .milliseconds($0) })
             } else {
@@ -80,15 +80,14 @@ final class SnapshotTaker: Sendable {
         }
     }
 
-    private func requests() async throws -> ([SyncScheduler.Request], hasBrokenLink: Bool) {
-        guard !local.isBehind else { return ([], false) }
-        let healer = try await local.healing?.thread.act { healer, _ in (healer.snapshotRequests, healer.hasBrokenLink)
-        }
-        let possible = (healer?.0 ?? []).filter { request in
+    private func requests() async throws -> [SyncScheduler.Request] {
+        guard !local.isBehind else { return [] }
+        let healer = try await local.healing?.thread.act { healer, _ in healer.snapshotRequests }
+        let possible = (healer ?? []).filter { request in
             ClusterRecord.Kind(request.kind).map { local.replica.donor(of: $0)?.isListed == false } ?? true
         }
         for kind in possible.compactMap({ ClusterRecord.Kind($0.kind) }) { local.replica.prepare(for: kind) }
-        return (possible + local.replica.requests, healer?.1 ?? false)
+        return possible + local.replica.requests
     }
 
     /// Reads some kinds for all readers, and returns the packets that the healer or an operator has got.

@@ -1,3 +1,4 @@
+import AgentProtocol
 import BINHealing
 import BINMessages
 import BINSources
@@ -13,7 +14,7 @@ enum HealingProblem: Error, Equatable, Sendable, CustomStringConvertible {
     case loopback(LoopbackObstacle)
     /// A sync would not fit into the buffers. The phrase says how to enlarge them.
     case smallBuffer(String)
-    case obstacle(HealingStatus.Obstacle)
+    case obstacle(HealingStatus.Obstacle, failures: [Int32: PeerFailure])
     case doubt(HealingStatus.Doubt)
 
     var description: String {
@@ -26,7 +27,7 @@ enum HealingProblem: Error, Equatable, Sendable, CustomStringConvertible {
         case .noRow: "the agent uses no row of its server"
         case .loopback(let obstacle): "\(obstacle)"
         case .smallBuffer(let phrase): phrase
-        case .obstacle(let obstacle): obstacle.phrase
+        case .obstacle(let obstacle, let failures): obstacle.phrase(after: failures)
         case .doubt(let doubt): doubt.phrase
         }
     }

@@ -1,3 +1,4 @@
+import AgentProtocol
 import BINCapture
 import BINFormats
 import BINHealing
@@ -23,6 +24,8 @@ struct HealingRun: Sendable {
     let needsRecentPages = Published(true)
     /// The traits of the server, under the start of the process that was examined.
     let traits = Published<[String: ServerTraits]>([:])
+    /// The latest failed request for the log of each peer.
+    let failures = SharedValue<[Int32: PeerFailure]>([:])
 
     var thread: HealerThread { service.thread }
     var member: MemberSource? { local.logs.members.source(in: place.cluster) }
@@ -96,9 +99,10 @@ struct HealingRun: Sendable {
 
     private func publish(_ healer: Healer, beside server: ServerState, isListening: Bool) {
         let status = healer.status
+        let failures = failures.act { $0 }
         let cause = isListening ? nil : server.loopbackObstacle.map(HealingProblem.loopback)
         service.state.act { state in
-            state.obstacle = cause ?? status.obstacle.map { server.syncProblem ?? .obstacle($0) }
+            state.obstacle = cause ?? status.obstacle.map { server.syncProblem ?? .obstacle($0, failures: failures) }
             state.doubt = server.syncProblem ?? status.doubt.map(HealingProblem.doubt)
             state.isStopped = status.isStopped
             state.stopOfPeer = status.stopOfPeer

@@ -98,7 +98,7 @@ final class HealingService: Sendable {
                 do {
                     let run = try HealingRun(of: self, at: place.get(), local, peers, output)
                     sharers.act { $0 = PingSharers(run.packets) }
-                    operatorRepair.act { $0 = OperatorRepair(at: run.place, snapshots, peers, thread) }
+                    operatorRepair.act { $0 = OperatorRepair(in: run, snapshots) }
                     defer { operatorRepair.act { $0 = nil } }
                     try await run.heal()
                 } catch let problem as HealingProblem {
@@ -115,7 +115,7 @@ final class HealingService: Sendable {
 
     /// Answers the agent of a peer.
     func page(for request: LedgerRequest) async throws -> AgentMessage.Content {
-        try await pages.page(for: request).map { .ledger($0) }
+        try await pages.answer(request)
             ?? .refusal(state.act { $0.obstacle?.description } ?? "its agent has just started")
     }
 

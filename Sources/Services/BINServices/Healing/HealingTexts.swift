@@ -1,17 +1,34 @@
+import AgentProtocol
 import BINHealing
+import BINMessages
 
 // The typed reasons of healing in words.
 
 extension HealingStatus.Obstacle {
-    /// A phrase after "because".
-    var phrase: String {
+    /// Returns a phrase after "because".
+    /// - Parameter failures: the latest failed request for the log of each peer.
+    func phrase(after failures: [Int32: PeerFailure]) -> String {
         switch self {
         case .full: "the servers have more records than its log can hold"
         case .deaf: "the agent gets no changes from its server"
         case .midRegistrar: "the servers use mid_registrar, which could pass a repair on to the main registrar"
         case .possibleFederation:
             "the server has a SIP address, and has sent no change of contacts yet: the contacts of a federation cannot be healed"
-        case .unloggedPeer(let node, let cause): "the changes of node \(node) are not logged: \(cause)"
+        case .unloggedPeer(let node, let cause):
+            "the changes of node \(node) are not logged: \(cause.phrase(after: failures[node]))"
+        }
+    }
+}
+
+extension LogFailure {
+    fileprivate func phrase(after request: PeerFailure?) -> String {
+        switch self {
+        case .unanswered: "\(request ?? .notAskedYet)"
+        case .late: "\(PeerFailure.late)"
+        case .partlyRead: "this agent is still reading its log"
+        case .unreadable: "its agent has sent a log that cannot be read"
+        case .deaf: "its agent gets no changes from it"
+        case .otherRelease(let release, let own): "it runs \(release), whose packets differ from those of \(own)"
         }
     }
 }

@@ -8,14 +8,14 @@ import Scheduling
 final class PageServer: Sendable {
     private let thread: HealerThread
     /// The latest page that each reader was sent.
-    private let sent = SharedValue<[Int32: LedgerPage]>([:])
+    private let sent = SharedValue<[Int32: (page: LedgerPage, isUnique: Bool)]>([:])
 
     private static let readerLimit = 256
 
     init(_ thread: HealerThread) { self.thread = thread }
 
     /// Returns the next page as soon as it has news, or when the request may wait no longer. Returns nil until a healer has started.
-    func page(for request: LedgerRequest) async throws -> LedgerPage? {
+    func answer(_ request: LedgerRequest) async throws -> AgentMessage.Content? {
         let start = TimePoint.now
         let wait = Duration.milliseconds(min(request.wait, LedgerRequest.longestWait))
         let ticks = Alarm()
@@ -24,18 +24,22 @@ final class PageServer: Sendable {
             let waited = TimePoint.now - start
             guard var page = try await thread.act({ $0.page(for: request, at: $1) }) else { return nil }
             let earlier = sent.act { $0[request.reader] }.flatMap {
-                ($0.run, $0.next) == (request.run, request.next) ? $0 : nil
+                ($0.page.run, $0.page.next) == (request.run, request.next) ? $0 : nil
             }
-            if waited < wait, let earlier, !page.hasNews(since: earlier) {
+            if waited < wait, let earlier, !page.hasNews(since: earlier.page) {
                 try await ticks.wait(until: start + wait)
                 continue
             }
             page.waited = Int32(min(waited, wait) / .milliseconds(1))
             sent.act { [page] sent in
                 if sent.count >= Self.readerLimit { sent = [:] }
-                sent[request.reader] = page.timeless
+                // A reader names its page by the time, so two pages of one millisecond cannot be repeated.
+                sent[request.reader] = (page.withoutPackets, isUnique: sent[request.reader]?.page.now != page.now)
             }
-            return page
+            guard let earlier, earlier.isUnique, earlier.page.now == request.known,
+                let short = page.repetition(of: earlier.page)
+            else { return .ledger(page) }
+            return .sameLedger(short)
         }
     }
 }
@@ -47,9 +51,12 @@ struct PageReader: Sendable {
     /// Reads until the task is cancelled.
     func readLogs() async {
         await forEachTask(in: run.sources) { node in
+            var latest: LedgerPage?
             while !Task.isCancelled {
                 let start = TimePoint.now
-                if (try? await readPage(of: node)) != true { try? await Task.wait(until: start + pause) }
+                if (try? await readPage(of: node, after: &latest)) != true {
+                    try? await Task.wait(until: start + pause)
+                }
             }
         }
     }
@@ -61,17 +68,26 @@ struct PageReader: Sendable {
     init(run: HealingRun) { self.run = run }
 
     /// Returns whether to ask again at once, because further entries or counts may wait, or the request was given up.
-    private func readPage(of node: Int32) async throws -> Bool {
+    private func readPage(of node: Int32, after latest: inout LedgerPage?) async throws -> Bool {
         guard let (request, askedAt) = try await run.thread.act({ ($0.request(to: node), $1) }) else { return false }
-        let answer = await interrupting(by: run.needsRecentPages) { [peers = run.peers] mayWait in
+        let answer = await interrupting(by: run.needsRecentPages) { [peers = run.peers, known = latest?.now] mayWait in
             var request = request
+            request.known = known
             if !mayWait { request.wait = 0 }
             return await peers.ask(.askLedger(request), of: node, within: .seconds(2))
         }
         guard let answer else { return true }
-        guard case .success(.ledger(let page)) = answer else {
+        let page: LedgerPage? =
+            switch answer {
+            case .success(.ledger(let page)): page
+            case .success(.sameLedger(let short)): latest?.repeated(short)
+            default: nil
+            }
+        latest = page?.withoutPackets
+        guard let page else {
             let failure = if case .failure(let failure) = answer { failure } else { PeerFailure.fault(.malformed) }
-            try await run.thread.act { healer, _ in healer.noteFailure("\(failure)", of: node) }
+            run.failures.act { $0[node] = failure }
+            try await run.thread.act { healer, _ in healer.noteFailure(.unanswered, of: node) }
             return false
         }
         let taken = try await run.thread.act { healer, now in

@@ -17,6 +17,7 @@ final class OperatorRepair: Sendable {
     private let snapshots: SnapshotTaker
     private let others: PeerAgents
     private let thread: HealerThread
+    private let failures: SharedValue<[Int32: PeerFailure]>
     /// The snapshot that another agent is fetching.
     private let offered = SharedValue<(ticket: Int32, packets: [[UInt8]], usedAt: TimePoint)?>(nil)
     private let isPlanning = SharedValue(false)
@@ -24,11 +25,12 @@ final class OperatorRepair: Sendable {
     private static let byteLimit = 1 << 30
     private static let timeout = Duration.seconds(120)
 
-    init(at place: ServerState.Place, _ snapshots: SnapshotTaker, _ others: PeerAgents, _ thread: HealerThread) {
-        self.place = place
+    init(in run: HealingRun, _ snapshots: SnapshotTaker) {
         self.snapshots = snapshots
-        self.others = others
-        self.thread = thread
+        place = run.place
+        others = run.peers
+        thread = run.thread
+        failures = run.failures
     }
 
     /// Returns the plan, and the nodes that it leaves out. With `applies`, the agents begin to write it.
@@ -85,9 +87,11 @@ final class OperatorRepair: Sendable {
     private func act<Value: Sendable>(_ body: @escaping @Sendable (inout Healer, Instant) -> Value) async throws
         -> Value
     {
+        let failures = failures.act { $0 }
         let result = try await thread.act { healer, now -> Result<Value, ServerFailure> in
             guard let obstacle = healer.status.obstacle else { return .success(body(&healer, now)) }
-            return .failure(ServerFailure("the agents cannot repair at present, because \(obstacle.phrase)"))
+            return .failure(
+                ServerFailure("the agents cannot repair at present, because \(obstacle.phrase(after: failures))"))
         }
         return try (result ?? .failure(ServerFailure("the agent has just started"))).get()
     }

@@ -23,6 +23,7 @@ package struct AgentScale {
     }
 
     private var servers: [ModelServer]
+    private var schedulers: [Int: SyncScheduler] = [:]
     private var agents: [Healer?] = []
     private var milliseconds: Int64 = 0
     /// Whether the last host is cut off from the others.
@@ -108,9 +109,7 @@ package struct AgentScale {
                 _ = agent.take(page, of: Int32(other + 1), askedAt: now, at: now)
                 if index == 0 || other == 0 { bytes += Self.length(of: [.askLedger(request), .ledger(page)]) }
             }
-            if case let kinds = agent.beginReading(at: now), !kinds.isEmpty {
-                agent.endReading(servers[index].snapshot(of: kinds, for: agent), at: now)
-            }
+            schedulers[index, default: SyncScheduler()].serve(&agent, from: servers[index], at: now)
             for packet in agent.repairs(limit: Repair.batch, at: now).flatMap(\.packets) {
                 servers[index].apply(packet)
             }

@@ -13,6 +13,7 @@ struct ModelAgents {
 
     private struct Host {
         var healer: Healer?
+        var scheduler = SyncScheduler()
         var file = File()
         var earlierFile = File()
         /// The links and tags as the agent sees them, up to a second late.
@@ -70,9 +71,8 @@ struct ModelAgents {
             else { continue }
             _ = healer.take(page, of: node, askedAt: now, at: now)
         }
-        if case let kinds = healer.beginReading(at: now), !kinds.isEmpty {
-            healer.endReading(cluster.servers[host].snapshot(of: kinds, for: healer), at: now)
-            if kinds.contains(.gateway) { hosts[host].gateways = cluster.servers[host].gateways }
+        if hosts[host].scheduler.serve(&healer, from: cluster.servers[host], at: now).contains(.gateway) {
+            hosts[host].gateways = cluster.servers[host].gateways
         }
         cluster.seenGateways[host] = healer.isSettled ? hosts[host].gateways : nil
         let repairs = healer.repairs(limit: 20, at: now)
@@ -108,6 +108,7 @@ struct ModelAgents {
         var settings = settings
         settings.node = Int32(host + 1)
         var healer = Healer(settings, packets, run: Int32(1 + random.below(1 << 30)), at: instant(of: host, site))
+        hosts[host].scheduler = SyncScheduler()
         let file = hosts[host].file
         if let memory = file.memory {
             _ = healer.restore(memory, batches: file.batches, downtime: file.savedAt.map { site.now - $0 })

@@ -41,7 +41,7 @@ extension FuzzProperty {
                 let subject = RepairNotices.subject(tag: Array("ext-repaired".utf8), message: bytes)
                 try require(subject?.capability.isEmpty != true, "a notice names no capability")
             case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
-            case 3 where !healers[own].beginReading(at: now).isEmpty:
+            case 3 where !healers[own].beginReading(of: Healer.Kind.allCases, at: now).isEmpty:
                 let records = ServerRecords([bytes], packets, healers[own].ids)
                 try require(
                     (records == nil) == (packets.versions(inSync: bytes) == nil), "two readers of a sync disagree")

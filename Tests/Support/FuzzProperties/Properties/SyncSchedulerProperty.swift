@@ -11,7 +11,6 @@ extension FuzzProperty {
         var requests: [SyncScheduler.Request] = []
         var now: Int64 = 0
         var restsUntil: Int64 = 0
-        var hasBrokenLink = false
         for byte in input.array {
             let amount = Int64(byte >> 2)
             switch byte & 3 {
@@ -20,14 +19,14 @@ extension FuzzProperty {
                 requests.append(.init(.contact, reason, settlesIn: 100 * amount - 2000, isReady: amount % 5 != 4))
             case 1: now += 10 * amount * amount
             case 2:
-                var plan = scheduler.plan(requests, hasBrokenLink: hasBrokenLink, at: now)
+                var plan = scheduler.plan(requests, at: now)
                 let isWanted = requests.contains(where: \.isReady)
                 try require((plan.next != nil || !plan.due.isEmpty) == isWanted, "a sync is unwanted or forgotten")
                 let limit = now + 260_000
                 while let next = plan.next {
                     try require(next > now && next <= limit, "a request starves")
                     now = next
-                    plan = scheduler.plan(requests, hasBrokenLink: hasBrokenLink, at: now)
+                    plan = scheduler.plan(requests, at: now)
                 }
                 guard isWanted else { continue }
                 try require(plan.due.keys.elementsEqual([.contact]) && now >= restsUntil, "a server gets no rest")
@@ -35,7 +34,7 @@ extension FuzzProperty {
                 scheduler.noteEnd(of: .contact, outcome, cost: 100 * amount, at: now)
                 restsUntil = now + 200 * amount
                 requests = []
-            default: hasBrokenLink.toggle()
+            default: requests = requests.dropLast()
             }
         }
     }
