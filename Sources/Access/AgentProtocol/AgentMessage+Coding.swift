@@ -23,7 +23,7 @@ extension AgentMessage {
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
         if case .ledger(let page) = content { bytes += page.bytes }
         if case .snapshot(let part) = content { bytes += part }
-        if case .askSite(_, _, _, let body) = content { bytes += body }
+        if case .askSite(_, _, _, let body, _) = content { bytes += body }
         if case .site(_, let body) = content { bytes += body }
         guard bytes.count > Self.sizeLimit else { return bytes }
         guard case .report(var report) = content, !report.findings.isEmpty || report.examination != nil else {
@@ -79,8 +79,12 @@ extension AgentMessage {
         case .ledger(let page): ("ledger", page.members)
         case .askSnapshot(let request): ("ask-snapshot", request.members)
         case .snapshot: ("snapshot", [])
-        case .askSite(let method, let target, let type, _):
-            ("ask-site", [("method", .string(method)), ("target", .string(target)), ("content", .string(type))])
+        case .askSite(let method, let target, let type, _, let wait):
+            (
+                "ask-site",
+                [("method", .string(method)), ("target", .string(target)), ("content", .string(type))]
+                    + JSONValue.member("wait", milliseconds: wait)
+            )
         case .site(let status, _): ("site", [("status", .of(status))])
         case .refusal(let reason): ("refusal", [("reason", .string(reason))])
         case .unknown: ("", [])
@@ -141,7 +145,7 @@ extension AgentMessage {
         case "ask-site":
             return .askSite(
                 method: object.text(of: "method"), target: object.text(of: "target"), type: object.text(of: "content"),
-                body: Array(rest))
+                body: Array(rest), wait: object.milliseconds(of: "wait"))
         case "site":
             guard let status = object["status"]?.int32, (100..<600).contains(status) else { throw .malformed }
             return .site(status: status, body: Array(rest))

@@ -26,7 +26,7 @@ package struct AgentMessage: Equatable, Sendable {
         case askSnapshot(SnapshotRequest)
         case snapshot([UInt8])
         /// The request of a program, which another agent passes on (PG-12), and its answer.
-        case askSite(method: String, target: String, type: String, body: [UInt8])
+        case askSite(method: String, target: String, type: String, body: [UInt8], wait: Int32)
         case site(status: Int32, body: [UInt8])
         /// The reason why a request is not answered, as a phrase after "because".
         case refusal(String)
@@ -45,7 +45,8 @@ package struct AgentMessage: Equatable, Sendable {
         /// The time for which the answer to a request may wait for news (AG-23).
         package var wait: Duration {
             switch self {
-            case .askReport(_, let wait), .askChanges(_, _, let wait): .milliseconds(wait)
+            case .askReport(_, let wait), .askChanges(_, _, let wait), .askSite(_, _, _, _, let wait):
+                .milliseconds(wait)
             case .askLedger(let request): .milliseconds(request.wait)
             default: .zero
             }

@@ -18,6 +18,8 @@ package enum Polling {
     package static let findings = Duration.seconds(1)
     /// The shortest time between two requests for the log of a peer. Its answer waits for news.
     package static let log = Duration.milliseconds(200)
+    /// The same for its signals, once a program has asked for some.
+    package static let signals = Duration.milliseconds(100)
     /// The same for its report, and the time between two looks at the members of the gossip.
     package static let report = Duration.seconds(2)
     /// The digests of the peers, after a change and without one.

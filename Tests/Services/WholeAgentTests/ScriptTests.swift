@@ -51,6 +51,11 @@ struct Player {
 
     init(site: AgentSite) { self.site = site }
 
+    static func play(_ lines: [String], at site: AgentSite) async throws {
+        var player = Player(site: site)
+        for line in lines { try await player.play(line.split(separator: " ").map(String.init)) }
+    }
+
     mutating func play(_ words: [String]) async throws {
         site.note("> \(words.joined(separator: " "))")
         let numbers = words.compactMap { Int32($0) }

@@ -8,10 +8,7 @@ import Testing
     func `all copies agree, and are right, after random faults`(seed: UInt64) async throws {
         var writer = ScriptWriter(seed: seed)
         let script = writer.script()
-        try await AgentSite.run(writer.options) { site in
-            var player = Player(site: site)
-            for line in script { try await player.play(line.split(separator: " ").map(String.init)) }
-        }
+        try await AgentSite.run(writer.options) { try await Player.play(script, at: $0) }
     }
 }
 

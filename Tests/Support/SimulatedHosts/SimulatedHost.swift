@@ -14,6 +14,8 @@ package final class SimulatedHost: @unchecked Sendable {
     package var management: Management?
     /// Whether programs may read the traffic.
     package var allowsCapture = true
+    /// The TCP ports at which a firewall refuses the new connections of other hosts.
+    package var closedPorts: Set<UInt16> = []
     unowned let site: SimulatedSite
     var sockets: [SimulatedSocket] = []
     var listeners: [IPEndpoint: (SimulatedSocket) -> Void] = [:]

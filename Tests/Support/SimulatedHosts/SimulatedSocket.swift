@@ -82,7 +82,7 @@ final class SimulatedSocket: @unchecked Sendable {
     private func meet(_ other: SimulatedHost) throws -> SimulatedSocket {
         let accepted = SimulatedSocket(on: other, remote, local)
         if other !== host { show(Segment(payload: [], sequence: 999, flags: Flag.syn), on: [other]) }
-        guard let accept = other.listeners[remote] else {
+        guard let accept = other.listeners[remote], other === host || !other.closedPorts.contains(remote.port) else {
             accepted.show(Segment(payload: [], sequence: 0, flags: Flag.reset), on: [other, host])
             throw IOError(errnoCode: ECONNREFUSED, reason: "connect")
         }

@@ -47,8 +47,11 @@ extension ClientAPI {
     }
 
     /// Returns the answer of a peer's agent; nil if it has none within a second.
-    private func briefly(_ request: AgentRequest, _ node: Int32) async -> JSONValue? {
-        try? await within(.seconds(1)) { try JSONParser.parse(try await self.pass(request, to: node)) }
+    /// - Parameter wait: the further milliseconds for which the answer may wait for news.
+    func briefly(_ request: AgentRequest, _ node: Int32, wait: Int32 = 0) async -> JSONValue? {
+        try? await within(.milliseconds(1000 + wait)) {
+            try JSONParser.parse(try await self.pass(request, to: node, wait: wait))
+        }
     }
 
     // MARK: Records
@@ -140,38 +143,17 @@ extension ClientAPI {
 
     // MARK: The signals of other servers
 
-    func signalLog(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
+    /// Returns the next signals of the own server as soon as there are some, or after `wait` (PG-15).
+    func signalLog(_ request: HTTPRequest, wait: Duration) async throws(ClusterError) -> HTTPResponse {
+        let numbers = ["run", "next"].compactMap { request.value($0).flatMap { Int64($0) } }
+        let place = numbers.count == 2 ? SignalLog.Place(run: numbers[0], next: numbers[1]) : nil
+        let news = Alarm()
+        board.logReaders.add(news)
         board.observe(host.members)
+        if wait > .zero, board.log.act({ $0.end }) == place { try? await news.wait(until: .now + wait) }
         // A server that does not answer its agent sends no signals.
         let isDown = !host.members.isEmpty && !host.members.flatMap(\.roster.peers).contains(where: \.isNeighbour)
         if !isDown, let obstacle = SignalBoard.obstacle(to: host.members) { throw ClusterError(.unavailable, obstacle) }
-        let numbers = ["run", "next"].compactMap { request.value($0).flatMap { Int64($0) } }
-        let place = numbers.count == 2 ? SignalLog.Place(run: numbers[0], next: numbers[1]) : nil
         return .json(board.log.act { $0.page(after: place) }.text)
-    }
-
-    /// Passes the new signals of the other agents to the board.
-    func fetchSignals(_ places: inout [Int32: SignalLog.Place]) async {
-        let peers = host.peers(sharing: nil).filter { !$0.isDown }.map(\.id)
-        let reached = try? await peers.concurrentMap { [places] node -> (Int32, SignalLog.Place?) in
-            var place = places[node]
-            for _ in 0..<100 {
-                let request = AgentRequest(
-                    .GET, ProgramRoute.signalLog,
-                    ["run": place.map { "\($0.run)" }, "next": place.map { "\($0.next)" }])
-                guard let page = await self.briefly(request, node), let run = page["run"]?.integer,
-                    let next = page["next"]?.integer
-                else {
-                    self.board.noteGap("the signals of node \(node) do not arrive; it needs an agent with the row")
-                    break
-                }
-                if page["whole"] != .bool(true) { self.board.noteGap("signals of node \(node) may be missing") }
-                self.board.take((page["signals"]?.array ?? []).compactMap(ClusterSignal.init(json:)))
-                place = SignalLog.Place(run: run, next: next)
-                if page["more"] != .bool(true) { break }
-            }
-            return (node, place)
-        }
-        for (node, place) in reached ?? [] { places[node] = place }
     }
 }

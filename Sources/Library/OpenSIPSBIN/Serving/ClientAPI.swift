@@ -36,7 +36,8 @@ package final class ClientAPI: Sendable {
         in host: any ProgramHost, _ follower: LiveFollower, of source: any ClusterSource, publishes: Bool,
         history: Int? = nil
     ) {
-        (self.host, self.publishes) = (host, publishes)
+        self.host = host
+        self.publishes = publishes
         access = LocalAccess(follower: follower, source: source, timeout: Self.patience)
         hub = ChangeHub(of: follower, limit: history ?? 64 << 20)
     }
@@ -47,10 +48,9 @@ package final class ClientAPI: Sendable {
     package func run() async {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.hub.run() }
-            tasks.addTask {
-                var places: [Int32: SignalLog.Place] = [:]
-                await self.board.run(members: { self.host.members }, fetch: { await self.fetchSignals(&places) })
-            }
+            let peers = PeerSignals(of: self)
+            tasks.addTask { await peers.run() }
+            tasks.addTask { await self.board.run(members: { self.host.members }, obstacle: peers.update) }
             // Servers forget counts that are not repeated, and this agent forgets such claims.
             while (try? await writes.wait()) != nil {
                 while (try? await Task.wait(for: .milliseconds(500))) != nil {
@@ -68,17 +68,20 @@ package final class ClientAPI: Sendable {
     package func respond(_ request: HTTPRequest) async -> HTTPResponse { await respond(request, isPassedOn: false) }
 
     /// Answers another agent, which passes on the request of a program.
-    package func answer(method: String, target: String, type: String, body: [UInt8]) async -> AgentMessage.Content {
+    /// - Parameter wait: how long the answer may wait for news.
+    package func answer(method: String, target: String, type: String, body: [UInt8], wait: Duration) async
+        -> AgentMessage.Content
+    {
         guard var request = HTTPRequest(HTTPMethod(rawValue: method), target: target, body: body),
             request.path != ProgramRoute.changes, request.path != ProgramRoute.signals
         else { return .refusal("\(AgentFault.malformed)") }
         request.headers["content-type"] = type
-        let response = await respond(request, isPassedOn: true)
+        let response = await respond(request, isPassedOn: true, wait: wait)
         guard case .bytes(let bytes) = response.body else { return .refusal("\(AgentFault.malformed)") }
         return .site(status: Int32(response.status.code), body: bytes)
     }
 
-    private func respond(_ request: HTTPRequest, isPassedOn: Bool) async -> HTTPResponse {
+    private func respond(_ request: HTTPRequest, isPassedOn: Bool, wait: Duration = .zero) async -> HTTPResponse {
         defer { if request.method == .PUT { writes.ring() } }
         do throws(ClusterError) {
             switch (request.method, request.path) {
@@ -86,7 +89,7 @@ package final class ClientAPI: Sendable {
             case (.GET, ProgramRoute.changes): return try changes(request)
             case (.GET, ProgramRoute.records): return try await records(request)
             case (.GET, ProgramRoute.signals): return try signals(request)
-            case (.GET, ProgramRoute.signalLog) where isPassedOn: return try signalLog(request)
+            case (.GET, ProgramRoute.signalLog) where isPassedOn: return try await signalLog(request, wait: wait)
             // Browsers do not let pages of other sites send PUT and DELETE requests.
             case (.PUT, ProgramRoute.published), (.DELETE, ProgramRoute.published):
                 try await publish(request, isPassedOn)
@@ -124,9 +127,11 @@ package final class ClientAPI: Sendable {
     }
 
     /// Passes a request to the agent of a peer, and returns the body of its answer.
-    func pass(_ request: AgentRequest, to node: Int32) async throws(ClusterError) -> [UInt8] {
+    /// - Parameter wait: the milliseconds for which the answer may wait for news.
+    func pass(_ request: AgentRequest, to node: Int32, wait: Int32 = 0) async throws(ClusterError) -> [UInt8] {
         let content = AgentMessage.Content.askSite(
-            method: request.method.rawValue, target: request.target, type: request.type, body: request.body ?? [])
+            method: request.method.rawValue, target: request.target, type: request.type, body: request.body ?? [],
+            wait: wait)
         var reason = "\(AgentFault.malformed)"
         switch await host.ask(content, of: node) {
         case .site(200, let body): return body

@@ -39,8 +39,15 @@ final class SignalBoard: SourceObserver {
         var isEnded = false
         var observed: [MemberSource] = []
 
+        /// Whether all states are read, and all subscribers know that.
+        var isSettled: Bool {
+            wanted.isSubset(of: read) && subscribers.values.allSatisfy { $0.mark?.kind == .current && !$0.isBehind }
+        }
+
         mutating func noteGap(_ reason: String) {
-            (gap, read, held) = ((reason, .now), [.message], nil)
+            gap = (reason, .now)
+            read = [.message]
+            held = nil
             gaps += 1
         }
 
@@ -68,8 +75,10 @@ final class SignalBoard: SourceObserver {
     /// The signals that begin at the members' own servers, for other agents.
     let log = SharedValue(SignalLog(run: .random(in: 0 ... .max)))
     private let state = SharedValue(State())
-    /// Rings with each new subscriber.
-    private let subscriptions = Alarm()
+    /// Learn when the log has grown or was interrupted.
+    let logReaders = Subscribers()
+    /// Rings with each new subscriber, and from then on with each gap.
+    private let alarm = Alarm()
 
     private static let entryLimit = 1_000_000
     private static let backlogLimit = 10_000
@@ -85,7 +94,7 @@ final class SignalBoard: SourceObserver {
             return state.lastNumber
         }
         guard let number else { return Feed(failing: .ended) }
-        subscriptions.ring()
+        alarm.ring()
         feed.inlet.onEnd { [state] in state.act { $0.subscribers[number] = nil } }
         return feed
     }
@@ -101,6 +110,7 @@ final class SignalBoard: SourceObserver {
             member.add(self)
             // An agent that has already asked may have missed signals of this member.
             log.act { $0.interrupt() }
+            logReaders.ring()
         }
     }
 
@@ -112,6 +122,7 @@ final class SignalBoard: SourceObserver {
             ClusterSignal(packet, of: capability, from: node).map(hear)
         case .gap(let gap, ClusterRecord.Kind.allCases):
             log.act { $0.interrupt() }
+            logReaders.ring()
             noteGap(gap.reason)
         default: break
         }
@@ -119,12 +130,16 @@ final class SignalBoard: SourceObserver {
 
     private func hear(_ signal: ClusterSignal) {
         log.act { $0.append(signal) }
+        logReaders.ring()
         take([signal])
     }
 
     func take(_ signals: [ClusterSignal]) { state.act { state in for signal in signals { state.take(signal) } } }
 
-    func noteGap(_ reason: String) { state.act { $0.noteGap(reason) } }
+    func noteGap(_ reason: String) {
+        state.act { $0.noteGap(reason) }
+        if state.act({ !$0.wanted.isEmpty }) { alarm.ring() }
+    }
 
     /// Returns why members would miss signals; nil if they hear each server that runs.
     static func obstacle(to members: [MemberSource]) -> String? {
@@ -136,18 +151,19 @@ final class SignalBoard: SourceObserver {
     // MARK: Running
 
     /// Reads states and tells the loops of gaps, until the task is cancelled.
-    /// - Parameter fetch: passes the signals of other agents to ``take(_:)``.
-    func run(members: () -> [MemberSource], fetch: () async -> Void = {}) async {
+    /// - Parameter obstacle: returns why the signals of other agents may be missing at present.
+    func run(members: () -> [MemberSource], obstacle: () -> String? = { nil }) async {
         observe(members())
-        try? await subscriptions.wait()
+        try? await alarm.wait()
         while !Task.isCancelled {
             let members = members()
             observe(members)
-            await fetch()
-            if let obstacle = Self.obstacle(to: members) { noteGap(obstacle) }
+            for case let reason? in [obstacle(), Self.obstacle(to: members)] { noteGap(reason) }
             tell()
             await readStates(from: members)
             try? await Task.wait(for: .milliseconds(100))
+            // Entries expire, and readers expect a sign of life.
+            if state.act({ $0.isSettled }) { try? await alarm.wait(until: .now + .seconds(1)) }
         }
         let subscribers = state.act { state in
             state.isEnded = true

@@ -19,6 +19,8 @@ struct SignalLog: Sendable {
 
     init(run: Int32) { self.run = Int64(run) }
 
+    var end: Place { Place(run: run, next: first + Int64(lines.count)) }
+
     mutating func append(_ signal: ClusterSignal) {
         guard isRead else { return }
         let line = signal.json.text
@@ -37,7 +39,7 @@ struct SignalLog: Sendable {
     /// Returns the signals after a place. If the log lacks that, the page is not `whole`, and begins at the end.
     mutating func page(after place: Place?) -> JSONValue {
         isRead = true
-        let end = first + Int64(lines.count)
+        let end = end.next
         let start = place.flatMap { $0.run == run && (first...end).contains($0.next) ? $0.next : nil }
         var size = 0
         let page = lines[Int((start ?? end) - first)...].prefix { line in

@@ -35,7 +35,7 @@ final class AgentLink: Sendable {
                 case .askLedger: .ledgers
                 case .compare, .search: .comparisons
                 case .askSnapshot: .snapshots
-                case .askSite(let method, _, _, _): method == "GET" ? .reads : .writes
+                case .askSite(let method, _, _, _, _): method == "GET" ? .reads : .writes
                 default: .reports
                 }
         }

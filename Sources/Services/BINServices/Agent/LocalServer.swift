@@ -250,8 +250,9 @@ final class LocalServer: SourceObserver {
             case .askSnapshot(let request):
                 return try await healing?.operatorRepair.act { $0 }?.answer(request)
                     ?? .refusal("its agent does not heal")
-            case .askSite(let method, let target, let type, let body):
-                return await clientAPI.act { $0 }?.answer(method: method, target: target, type: type, body: body)
+            case .askSite(let method, let target, let type, let body, _):
+                return await clientAPI.act { $0 }?.answer(
+                    method: method, target: target, type: type, body: body, wait: request.wait)
                     ?? .refusal("its agent has just started")
             default: return .refusal("the agent of node \(node) has an earlier version")
             }

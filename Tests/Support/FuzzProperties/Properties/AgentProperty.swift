@@ -49,6 +49,7 @@ extension FuzzProperty {
             + #""counts":[],"testimony":{"gap":2,"blind":1,"age":3,"tenures":[["a",[1,9]]],"checks":[[0,3,2,[[1,[1,2]]]]]}"#,
         #""type":"ask-ledger","reader":1,"now":3,"run":5,"next":7,"announcement":1"#,
         #""type":"ledger","release":"3.6.8","run":5,"next":8,"now":9,"gaps":0,"path":"none","breaks":1,"announcements":[0]"#,
+        #""type":"same-ledger","now":9,"nextCount":2,"waited":1"#,
         #""type":"ask-site","method":"PUT","target":"/v1/published","content":"a/b""#, #""type":"site","status":200"#,
         #""type":"search","kind":"dialog","text":"a","user":true,"after":"10","limit":5"#,
         #""type":"report","host":"h","release":"3.6.8","contacts":1,"findings":[{"rule":"r"}],"cluster":{"tags":{"v":true},"#
