@@ -50,6 +50,17 @@ import Testing
         }
     }
 
+    @Test func `searches are stale while the copy of a peer is`() {
+        var table = HostTable(absence: .noKey)
+        var report = HostReport()
+        report.dialogs = 0
+        table.note(report, of: peer(2), at: .zero)
+        #expect(table.staleReplica == .staleReplica(node: 2, nil))
+        report.contacts = 0
+        table.note(report, of: peer(2), at: .zero)
+        #expect(table.staleReplica == nil)
+    }
+
     @Test func `the findings of a host count only while it answers`() {
         var (table, report) = (HostTable(absence: .notAskedYet), HostReport())
         let stall = finding("stalled-link", .init(link: NodePair(2, 3)))

@@ -89,7 +89,7 @@ final class AgentConsole: ConsoleModel {
 
     var staleness: String? {
         guard case .running(let own, let others) = state.act({ $0 }) else { return absence }
-        return own.console.staleness ?? others.table.act { $0.omission }
+        return own.console.staleness ?? others.table.act { $0.omission ?? $0.staleReplica?.description }
     }
 
     /// Why the agent cannot do its work at present; nil if it can.

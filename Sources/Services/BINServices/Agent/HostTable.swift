@@ -49,6 +49,12 @@ struct HostTable: Sendable {
         return ids.isEmpty ? nil : "no agent answers for node\(ids.count > 1 ? "s" : "") \(ids.listed)"
     }
 
+    /// Why searches may have outdated records of other hosts; nil if all agents that answer have current copies.
+    var staleReplica: ComparisonObstacle? {
+        hosts.filter { $1.isKnown && ($1.report.contacts == nil || $1.report.dialogs == nil) }.keys.min()
+            .map { .staleReplica(node: $0, nil) }
+    }
+
     /// Returns why a host is unknown; nil if its agent answers.
     func absence(of node: Int32) -> PeerFailure? {
         hosts[node]?.isKnown == true ? nil : hosts[node]?.failure ?? absence
