@@ -36,7 +36,7 @@ private final class AcceptThrottle: ChannelDuplexHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if counters.add(.acceptsFailed).isWorthALine {
-            logger.error("cannot accept a connection", metadata: ["reason": "\(error)"])
+            logger.error("cannot accept a connection", metadata: ["reason": "\(SocketFailure(error))"])
         }
         // ECONNABORTED: the peer gave up its connection, so the listener needs no pause.
         guard let error = error as? IOError, error.errnoCode != ECONNABORTED, resumption == nil else { return }

@@ -17,7 +17,7 @@ import Testing
                 #expect(OpenFiles.restrict(toFurther: 50))
                 for index in 0..<60 { try sockets.connect(index, to: service.server.localAddress, sending: 0x50) }
                 #expect(await happens { service.server.counters.value(.acceptsFailed) > 0 })
-                #expect(await service.lines.show(["cannot accept a connection", "Too many open files"]))
+                #expect(await service.lines.show(["cannot accept a connection", "too many open files"]))
                 #expect(OpenFiles.canOpen(16), "the rest of the process needs descriptors")
                 #expect(await service.goesOn())
                 try await Task.sleep(for: .seconds(2))
@@ -44,7 +44,7 @@ import Testing
             for _ in 0..<60 { try sockets.open(from: SocketAddress(ipAddress: "127.0.0.1", port: 0)) }
             #expect(OpenFiles.restrict(toFurther: 50))
             for index in 0..<60 { try sockets.connect(index, to: listener.localAddress, sending: 0x47) }
-            #expect(await lines.show(["cannot accept a connection", "Too many open files"]))
+            #expect(await lines.show(["cannot accept a connection", "too many open files"]))
             #expect(OpenFiles.canOpen(16), "the rest of the process needs descriptors")
             let busy = PlainSockets.processorSeconds
             try await Task.sleep(for: .seconds(2))

@@ -68,9 +68,11 @@ package struct ServiceRunner: Sendable {
         var http = http
         http.logger = logger
         if let count = parts.compactMap(\.connections).max() {
-            (http.connections, http.connectionsPerAddress) = (count, count)
             // Many systems allow only 1,024 open files, unless a program asks for more.
-            OpenFiles.allow(2 * count)
+            let files = OpenFiles.allow(2 * count)
+            // At this limit, idle clients make room for new ones. At that of the files, they would keep them waiting.
+            http.connections = min(count, max(files - 256, files / 8, 1))
+            http.connectionsPerAddress = http.connections
         }
         let (sites, address) = (parts.compactMap(\.site), http.address)
         do {
