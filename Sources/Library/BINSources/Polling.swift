@@ -1,6 +1,4 @@
-/// The periods of everything that an agent asks for again and again, because nothing tells it of a change.
-///
-/// All other tasks sleep until an event, or until a deadline of their own state.
+/// The periods in which an agent looks at its server and its peers, because nothing tells it of a change.
 package enum Polling {
     /// The nodes, links and tags of the local server, and the addresses of its machine.
     package static let server = Duration.seconds(1)
@@ -10,8 +8,8 @@ package enum Polling {
     package static let examination = Duration.seconds(10)
     /// The whole socket table, while the known connections work.
     package static let socketTable = Duration.seconds(5)
-    /// The connections of the local server. Healing must know soon of a stalled connection.
-    package static let sockets = (usual: Duration.seconds(2), healing: Duration.milliseconds(500))
+    /// The connections of the local server. Healing, and a copy without a capture, must know soon of one that stalls.
+    package static let sockets = (usual: Duration.seconds(2), close: Duration.milliseconds(500))
     /// The tick of a source. A longer pause shows that the process was suspended.
     package static let tick = Duration.milliseconds(250)
     /// The rules of the doctor, many of which depend on how long something has lasted.

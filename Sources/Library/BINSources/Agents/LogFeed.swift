@@ -141,11 +141,11 @@ package final class LogFeed: Sendable {
             state.cost = min(cost, state.cost * 1.05)
             return state.cost
         }
-        guard members.tap != nil else { return Polling.sockets.usual }
+        guard members.tap != nil || isUsed else { return Polling.sockets.usual }
         // Late packets undo repairs, so their arrival must show at once. They come only when TCP tries again.
-        let isUrgent = sockets?.values.contains(where: \.isDue) == true
+        let isUrgent = members.tap != nil && sockets?.values.contains(where: \.isDue) == true
         return min(
-            isUrgent ? max(.milliseconds(25), cost / 2) : max(Polling.sockets.healing, cost * 4), Polling.sockets.usual)
+            isUrgent ? max(.milliseconds(25), cost / 2) : max(Polling.sockets.close, cost * 4), Polling.sockets.usual)
     }
 
     // MARK: Reading

@@ -128,12 +128,14 @@ final class ServerReplica: SourceObserver, LiveRecords {
         past.record(bytes, header, from: address)
     }
 
-    /// Applies a peer's change of a contact, which the agent has carried to the server past a broken link.
-    func apply(carried packet: [UInt8], by origin: Int32, at address: IPAddress) {
+    /// Applies the latest change of a contact, which the agent has written to its server.
+    /// - Parameter isNews: false if the write only repeats a change that the history has.
+    func apply(written packet: [UInt8], by origin: Int32, at address: IPAddress, isNews: Bool) {
         guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { return }
         follower.change(packet.span.bytes, header, of: .contact, by: origin, at: address)
         follower.note(.pause)
-        change(packet.span.bytes, header, of: .contact, by: origin, at: address)
+        state.act { $0.version &+= 1 }
+        if isNews { past.record(packet.span.bytes, header, from: address) }
     }
 
     func note(_ event: SourceEvent) {

@@ -53,13 +53,13 @@ struct RepairSender: Sendable {
     /// Lets the replica follow a write, which neither the traffic nor the logs show (AG-24).
     private func tellReplica(of repair: Repair, isConfirmed: Bool) {
         switch (repair.subject.kind, repair.reason, repair.origin) {
-        case (.contact, .carried, let origin?) where isConfirmed:
+        case (.contact, .carried, let origin?) where isConfirmed, (.contact, .conflict, let origin?) where isConfirmed:
             let url = run.local.server?.clusters[run.place.cluster]?.peers[origin]?.url
             let route = [UInt8](littleEndian: origin) + [UInt8](littleEndian: run.place.node)
             for packet in repair.packets {
                 run.local.replica.apply(
-                    carried: packet.dropLast(route.count) + route, by: origin,
-                    at: url.flatMap { IPAddress($0.host) } ?? .unspecified)
+                    written: packet.dropLast(route.count) + route, by: origin,
+                    at: url.flatMap { IPAddress($0.host) } ?? .unspecified, isNews: repair.reason == .carried)
             }
         // The replica already has protected calls.
         case (.dialog, .protected, _), (.gateway, _, _), (.tag, _, _), (.link, _, _): break
