@@ -12,7 +12,7 @@ import Testing
     /// These histories have rare orders of events, which the first seeds do not reach.
     @Test(
         arguments: [
-            4433, 4537, 5089, 5610, 6653, 7153, 7165, 7865, 9996, 11964, 12245, 14290, 15235, 16585, 17709, 18380,
+            851, 4433, 4537, 5089, 5610, 6653, 7153, 7165, 7865, 9996, 11964, 12245, 14290, 15235, 16585, 17709, 18380,
             18638, 18905, 19311, 19595, 19708, 19974,
         ] as [UInt64])
     func `overlapping faults cause no false write`(seed: UInt64) {

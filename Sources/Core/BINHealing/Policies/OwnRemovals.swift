@@ -57,10 +57,10 @@ struct OwnRemovals: Sendable {
 
     mutating func noteRemoval(of group: RecordVersion.Group, at now: ClusterTime) { removedAoRs.append((group, now)) }
 
-    /// Logs the withheld removals that count by now.
     /// Whether a tick has something to decide soon.
     var isWaiting: Bool { !removedAoRs.isEmpty || !calls.isEmpty }
 
+    /// Logs the withheld removals that count by now.
     mutating func tick(_ ledger: inout Ledger, _ evidence: Evidence, _ agenda: inout Agenda) {
         var ended: [LedgerEntry] = []
         // The removals of its contacts may follow the packet. A timeout never removes an address of record.
