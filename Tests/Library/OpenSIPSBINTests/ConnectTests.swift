@@ -126,6 +126,17 @@ import Testing
         }
     }
 
+    @Test func `a program publishes through the next agent if the first one is gone`() async throws {
+        try await TestCluster.run { servers in
+            try await servers.withAgent { spare in
+                try await Cluster.connect("\(TestPort.next()), \(spare)", options: patient) {
+                    try await $0.publish(phone("bob"))
+                }
+                #expect(await happens { servers.contacts(of: "bob").count == 1 })
+            }
+        }
+    }
+
     @Test func `a reader that never reads delays no other one`() async throws {
         try await TestCluster.run { servers in
             try await servers.connect(options: patient) { cluster in
