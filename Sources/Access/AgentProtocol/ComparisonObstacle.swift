@@ -9,7 +9,6 @@ package enum ComparisonObstacle: Error, Equatable, Sendable, CustomStringConvert
     case staleReplica(node: Int32, ClusterGap?)
     case peer(PeerFailure)
 
-    /// Classifies an error of a comparison.
     package init(_ error: any Error) {
         switch error {
         case let obstacle as Self: self = obstacle

@@ -16,7 +16,7 @@ package enum Polling {
     package static let findings = Duration.seconds(1)
     /// The shortest time between two requests for the log of a peer. Its answer waits for news.
     package static let log = Duration.milliseconds(200)
-    /// The same for its signals, once a program has asked for some.
+    /// The shortest time between two requests for the signals of a peer.
     package static let signals = Duration.milliseconds(100)
     /// The same for its report, and the time between two looks at the members of the gossip.
     package static let report = Duration.seconds(2)

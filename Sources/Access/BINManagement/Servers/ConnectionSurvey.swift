@@ -30,10 +30,10 @@ package struct ConnectionSurvey: Sendable {
 
     private let longestPause: Duration
     private var connections: [Connection] = []
-    /// The latest listing, if it has shown the same connections as the one before, and all that the links need.
+    /// The addresses and time of the latest listing; nil if a connection was new, missing or stalled.
     private var steady: (ends: Ends, time: TimePoint)?
 
-    /// - Parameter longestPause: the longest time between two listings. A further connection can stay unnoticed for so long.
+    /// - Parameter longestPause: the longest time between two listings. A new connection can stay unnoticed for that time.
     package init(longestPause: Duration) { self.longestPause = longestPause }
 
     /// Returns the server's connections with each peer to which it can send, or has sent late packets; nil if the system does not tell.

@@ -243,7 +243,7 @@ package struct LocalTraffic: Sendable {
             note(.repeatedByPeer, from: origin.source, to: origin.destination)
         }
 
-        /// Reports a fault of a stream, if that goes from a peer to the server.
+        /// Reports a fault of a stream, if the stream goes from a peer to the server.
         func note(_ fault: Fault, from source: IPEndpoint, to destination: IPEndpoint) {
             guard !peers.contains(where: { $0.endpoint == destination }) else { return }
             for peer in peers where peer.endpoint.address == source.address { broke(peer.id, fault) }

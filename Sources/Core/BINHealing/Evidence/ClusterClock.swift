@@ -84,7 +84,7 @@ struct ClusterClock: Sendable {
 
     /// Follows a clock that is ahead. Returns the correction that the earlier times of this process need.
     mutating func follow(_ time: ClusterTime, hasMetAllPeers: Bool) -> Step? {
-        // Equal clocks differ by a millisecond through rounding. Following that would let them push each other on for ever.
+        // Rounding makes equal clocks differ by a millisecond. If agents followed such steps, their clocks would keep gaining.
         let length = time - now > 1 ? time - now : 0
         offset += length
         guard let start = provisionalSince else { return nil }

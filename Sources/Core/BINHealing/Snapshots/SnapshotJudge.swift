@@ -82,7 +82,7 @@ struct SnapshotJudge {
     private func adopt(_ record: RecordVersion, as id: RecordID, after known: LedgerEntry?, _ ledger: inout Ledger)
         -> Reconciler.Difference?
     {
-        // The entry gets the start of the snapshot, so that an end since then counts as later.
+        // The entry is dated at the start of the snapshot, so that a removal after that time wins against it.
         var entry = LedgerEntry(record, origin: evidence.node, time: horizon + LedgerEntry.tolerance)
         entry.isFound = true
         // The receiver of a push contact keeps its former URI (UL-36), so this is an outdated copy of a twin.

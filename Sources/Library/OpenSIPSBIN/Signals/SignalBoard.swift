@@ -75,7 +75,7 @@ final class SignalBoard: SourceObserver {
     /// The signals that begin at the members' own servers, for other agents.
     let log = SharedValue(SignalLog(run: .random(in: 0 ... .max)))
     private let state = SharedValue(State())
-    /// Learn when the log has grown or was interrupted.
+    /// The requests that wait until the log grows or is interrupted.
     let logReaders = Subscribers()
     /// Rings with each new subscriber, and from then on with each gap.
     private let alarm = Alarm()

@@ -33,7 +33,7 @@ final class PageServer: Sendable {
             page.waited = Int32(min(waited, wait) / .milliseconds(1))
             sent.act { [page] sent in
                 if sent.count >= Self.readerLimit { sent = [:] }
-                // A reader names its page by the time, so two pages of one millisecond cannot be repeated.
+                // A reader identifies a page by its time, which is ambiguous if two pages were sent in one millisecond.
                 sent[request.reader] = (page.withoutPackets, isUnique: sent[request.reader]?.page.now != page.now)
             }
             guard let earlier, earlier.isUnique, earlier.page.now == request.known,

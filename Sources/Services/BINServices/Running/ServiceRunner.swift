@@ -70,7 +70,7 @@ package struct ServiceRunner: Sendable {
         if let count = parts.compactMap(\.connections).max() {
             // Many systems allow only 1,024 open files, unless a program asks for more.
             let files = OpenFiles.allow(2 * count)
-            // At this limit, idle clients make room for new ones. At that of the files, they would keep them waiting.
+            // The listener closes idle connections only at its own limit, so that limit must be below the limit of files.
             http.connections = min(count, max(files - 256, files / 8, 1))
             http.connectionsPerAddress = http.connections
         }
