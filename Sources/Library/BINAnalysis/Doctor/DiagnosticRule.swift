@@ -30,20 +30,21 @@ public struct DiagnosticRule: Sendable {
     }
 
     /// All rules. Causes come before their consequences.
-    public static let all: [DiagnosticRule] = [
-        .duplicateNodeID, .wrongClusterID, .restartLoop, .outOfMemory, .smallMTU, .twoAddresses, .droppedConnection,
-        .flappingNode,
-        .nodeDown, .silentServer, .wrongURL, .oneWayLink, .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink,
-        .muteNode,
-        .missingLink, .failedConnection, .unansweredPing, .capabilityDisabled, .noSeed, .incompatibleReleases,
-        .syncOverrun,
-        .capabilityMissing, .differentAoRFormat, .differentSettings, .wrongSetting, .foreignDialogSocket,
-        .syncDropsCalls,
-        .prematureAoRRemoval, .foreignChanges, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
-        .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .emptySeed, .differentData,
-        .differentRows, .unregisteredTrunks,
-        .replicationError,
-    ]
+    public static let all: [DiagnosticRule] =
+        [
+            .duplicateNodeID, .wrongClusterID, .restartLoop, .outOfMemory, .smallMTU, .twoAddresses, .droppedConnection,
+            .flappingNode,
+            .nodeDown, .silentServer, .wrongURL, .oneWayLink, .brokenLink, .stalledLink, .halfConfiguredNode,
+            .stuckLink,
+            .muteNode,
+            .missingLink, .failedConnection, .unansweredPing, .capabilityDisabled, .noSeed, .incompatibleReleases,
+            .syncOverrun,
+            .capabilityMissing, .differentAoRFormat, .differentSettings, .wrongSetting, .foreignDialogSocket,
+            .syncDropsCalls,
+            .prematureAoRRemoval, .foreignChanges, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
+            .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .emptySeed, .differentData,
+            .differentRows, .unregisteredTrunks,
+        ] + fileRules
 
     /// Returns the rule with a name.
     public static func named(_ name: String) -> DiagnosticRule? { all.first { $0.name == name } }

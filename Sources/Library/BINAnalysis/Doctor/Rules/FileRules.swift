@@ -1,6 +1,9 @@
 // The rules whose findings come only from the files of servers: see ``SettingsReview`` and ``LogReview``.
 
 extension DiagnosticRule {
+    /// The rules that only logs give.
+    static let fileRules: [DiagnosticRule] = [.replicationError]
+
     static let wrongSetting = DiagnosticRule(
         "wrong-setting", needsRestart: true,
         explanation: """
