@@ -1,5 +1,6 @@
 import BINFormats
 import BINMessages
+import ManagementProtocol
 import ServerFacts
 
 // The settings within the examination of a server (AG-21).

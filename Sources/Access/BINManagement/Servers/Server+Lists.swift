@@ -1,6 +1,6 @@
 import BINFormats
 import BINMessages
-import ManagementProtocol
+package import ManagementProtocol
 import ServerFacts
 
 extension Server {
