@@ -10,8 +10,12 @@ package struct ListReading: Equatable, Sendable {
     package var isFolded = false
     /// Whether nodes may differ for a good reason, because the server has not shown that the rows are shared.
     package var mayBeLocal = false
+    /// Whether the server is known to keep only the rows that it needs, so that there is nothing to compare.
+    package var isUnshared = false
     /// Why the rows are unknown, as a phrase after "because".
     package var obstacle: String?
+    /// The result of the agent's own comparison with the other agents. Only the first list of a kind of data has one.
+    package var verdict: RowVerdict?
 
     /// The largest number of rows that are compared.
     package static let limit = 20_000
@@ -50,8 +54,33 @@ package struct ListReading: Equatable, Sendable {
         let parts = list.key.compactMap(text) + [scope].compactMap(\.self)
         guard let first = parts.first else { return }
         let name = first + (parts.count > 1 ? " (\(parts.dropFirst().joined(separator: ", ")))" : "")
-        rows[String(name.prefix(300))] = String(list.fields.compactMap(text).joined(separator: " ").prefix(100))
+        let value: String
+        switch list.form {
+        case .text: value = String(list.fields.compactMap(text).joined(separator: " ").prefix(100))
+        case .hash: value = Self.disguise(Array(list.fields.compactMap(text).joined().utf8))
+        case .legs:
+            let legs = list.fields.flatMap { objects.first?[$0]?.array ?? [] }.count { $0["state"]?.integer == 1 }
+            value = legs == 1 ? "1 leg" : "\(legs) legs"
+        }
+        rows[String(name.prefix(300))] = value
     }
+
+    /// Returns the text that stands for a value of the cache. Its hash is so short that many secrets share it.
+    private static func disguise(_ value: [UInt8]) -> String {
+        let hash = FNVHash(value).value
+        return (isCounter(value) ? number : "text") + " #" + String((hash ^ hash >> 32) & 0xFFFF, radix: 16)
+    }
+
+    private static let number = "number"
+
+    /// Returns whether `cache_add` can have made a value of the cache. Servers do not replicate that function (CD-2).
+    package static func isCounter(_ value: some Collection<UInt8>) -> Bool {
+        let digits = value.dropFirst(value.first == UInt8(ascii: "-") ? 1 : 0)
+        return (1...10).contains(digits.count) && digits.allSatisfy { (0x30...0x39).contains($0) }
+    }
+
+    /// Returns the same for the value of a row in a list of hashes.
+    package static func isCounter(disguised value: String) -> Bool { value.hasPrefix(number) }
 
     /// The same list in a size that fits a message, whatever its length.
     package var folded: ListReading {

@@ -18,6 +18,11 @@ package struct SharedData: Sendable {
     /// Phones and calls have no entry here: their copies are compared record by record.
     package var lists: [SharedList] = []
 
+    /// Whether a lost packet leaves a difference for good, so that only a comparison shows that the sharing works.
+    ///
+    /// Servers repeat their counts and pipes every few seconds, and keep nothing of anycast messages and of pua.
+    package var needsComparison: Bool { isVital || lists.contains { $0.role == .proof } }
+
     package static func named(_ capability: String) -> SharedData? { all.first { $0.capability == capability } }
 
     /// Returns the data of a capability in a sentence.
@@ -29,6 +34,7 @@ package struct SharedData: Sendable {
     }
 
     package static let transactions = "tm-repl"
+    package static let b2bua = "b2be-entities-repl"
     package static let cache = "cachedb-local-repl"
     package static let presence = "presence"
 
@@ -42,10 +48,10 @@ package struct SharedData: Sendable {
             clusterParameter: "dialog_replication_cluster", command: "dlg_list",
             loss: "calls of other nodes are unknown, so they end if their node fails", isVital: true),
         SharedData(
-            noun: "calls of the B2BUA", module: "b2b_entities", capability: "b2be-entities-repl",
+            noun: "calls of the B2BUA", module: "b2b_entities", capability: b2bua,
             clusterParameter: "cluster_id", command: "b2be_list",
             loss: "B2BUA calls of other nodes are unknown, so they end if their node fails", isVital: true,
-            lists: [.entities]),
+            lists: [.entities, .sessions]),
         SharedData(
             noun: "anycast messages", module: "tm", capability: transactions,
             clusterParameter: "tm_replication_cluster", command: "t_hash",
@@ -69,12 +75,12 @@ package struct SharedData: Sendable {
             clusterParameter: "cluster_id", command: "lb_list", loss: gatewayLoss, lists: [.balancer, .balancerRows]),
         SharedData(
             noun: "keys of the cache", module: "cachedb_local", capability: cache, clusterParameter: "cluster_id",
-            command: "cache_remove_chunk", loss: "the script does not find keys that other nodes store", lists: [.cache]
-        ),
+            command: "cache_remove_chunk", loss: "the script does not find keys that other nodes store",
+            lists: [.cache, .cacheValues]),
         SharedData(
             noun: "presence states", module: "presence", capability: presence, clusterParameter: "cluster_id",
             command: "pres_phtable_list", loss: "watchers miss states that were published elsewhere",
-            lists: [.presentities]),
+            lists: [.presentities, .publications]),
         SharedData(
             noun: "publications of pua", module: "pua", capability: "pua", clusterParameter: "cluster_id", command: nil,
             loss: "states are published twice after a failover"),

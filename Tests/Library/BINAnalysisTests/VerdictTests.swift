@@ -32,6 +32,7 @@ import Testing
                 (examination.number, examination.lists["gateways of drouting"]) = (
                     Int32(round + 1), reading(["a": "Active", "b": "Active"])
                 )
+                examination.lists["carriers of drouting"] = ListReading()
                 edit(node, round, &report, &examination)
                 observer.note(report, of: node)
                 observer.note(examination, of: node, at: report.time)
@@ -59,7 +60,7 @@ import Testing
             if node == 2, round < 5 || !isReadAgain { examination.number = 3 }
         }
         #expect(observed.findings().contains { $0.rule == "different-rows" } == isReadAgain)
-        #expect(observed.live.lists.allSatisfy { $0.equal.isEmpty })
+        #expect(observed.live.lists.first?.equal == [])
     }
 
     @Test(arguments: ["Inactive", "Active", "Probing"])

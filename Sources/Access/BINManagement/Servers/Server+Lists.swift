@@ -1,13 +1,16 @@
-import BINFormats
+package import BINFormats
 import BINMessages
-package import ManagementProtocol
-import ServerFacts
+import ManagementProtocol
+package import ServerFacts
 
 extension Server {
     /// The used shared memory above which lists that grow with the traffic are left out, in bytes. No statistic tells their length.
     private static let memoryForLists: Int64 = 32 << 20
     /// The largest number of partitions, collections or profiles that are listed.
     private static let scopeLimit = 32
+
+    /// The rows that commands have returned, by command and scope. Several lists can come from one answer.
+    private typealias Answers = [[String?]: [JSONValue]]
 
     /// Adds the lists of the shared data, and the modules that are not loaded.
     func readLists(
@@ -21,12 +24,15 @@ extension Server {
             }
             if isLoaded == false, !commands.isEmpty { result.absentModules.insert(data.module) }
             guard data.capability.map(capabilities.contains) ?? (isLoaded == true) else { continue }
+            var answers = Answers()
             for list in data.lists {
                 let obstacle =
                     ManagementRequest(list).isAmong(commands)
                     ? Self.obstacle(to: list, result.memory, statistics) : "the server lacks \(list.command.former)"
-                let reading =
-                    obstacle == nil ? try await read(list, &result, within: timeout) : ListReading(obstacle: obstacle)
+                var reading =
+                    obstacle == nil
+                    ? try await read(list, &result, &answers, within: timeout) : ListReading(obstacle: obstacle)
+                reading.isUnshared = data.capability == SharedData.presence && result.sharesPresenceOnDemand
                 result.lists[list.name] = reading
             }
         }
@@ -43,34 +49,55 @@ extension Server {
         return isLong ? "the server is so large that the list could delay it" : nil
     }
 
-    private func read(_ list: SharedList, _ known: inout ServerExamination, within timeout: Duration)
+    private func read(
+        _ list: SharedList, _ known: inout ServerExamination, _ answers: inout Answers, within timeout: Duration
+    )
         async throws(ManagementError) -> ListReading
     {
         var reading = ListReading()
         // Presence shares all states only in the mode in which it syncs.
-        if list.name == SharedList.presentities.name {
-            reading.mayBeLocal = known.syncReports[SharedData.presence]?.isEmpty != false
+        if list.command == SharedList.presentities.command {
+            reading.mayBeLocal =
+                known.syncReports[SharedData.presence]?.isEmpty != false || known.sharedPresenceEvents != nil
         }
         if list.scope == .collections { reading.mayBeLocal = known.settings?.sharedCollections == nil }
         let scopes = try await scopes(of: list, known, within: timeout)
         guard scopes.count <= Self.scopeLimit else { return ListReading(obstacle: "it has too many parts") }
         for scope in scopes {
             do throws(ManagementError) {
-                guard let result = try await client.lookUp(ManagementRequest(list, in: scope), within: timeout) else {
-                    continue
+                let key = [list.command.former, scope]
+                if answers[key] == nil {
+                    var parts: [JSONValue] = []
+                    try await forEachPart(of: list, in: scope, within: timeout) { parts.append($0) }
+                    answers[key] = parts
                 }
-                if list.name == SharedList.trunks.name {
-                    let trunks = result["Records"]?.array?.compactMap(Trunk.init) ?? []
-                    known.unregisteredTrunks = Trunk.summaries(
-                        of: trunks.filter { clusters[$0.cluster]?.tags[$0.tag] == true })
+                for part in answers[key] ?? [] {
+                    if list.name == SharedList.trunks.name {
+                        let trunks = part["Records"]?.array?.compactMap(Trunk.init) ?? []
+                        known.unregisteredTrunks = Trunk.summaries(
+                            of: trunks.filter { clusters[$0.cluster]?.tags[$0.tag] == true })
+                    }
+                    reading.add(part, of: list, in: list.scope == .profiles || scope == "default" ? nil : scope)
                 }
-                reading.add(result, of: list, in: list.scope == .profiles || scope == "default" ? nil : scope)
             } catch {
                 guard case .refused(let reason) = error else { throw error }
                 return ListReading(obstacle: reason)
             }
         }
         return reading
+    }
+
+    /// Passes the answer to the command of a list. A long one comes in parts, each in the form of the whole.
+    package func forEachPart(
+        of list: SharedList, in scope: String? = nil, within timeout: Duration, _ body: (JSONValue) -> Void
+    ) async throws(ManagementError) {
+        let request = ManagementRequest(list, in: scope)
+        let reply = try await client.reply(to: request, within: timeout) { element in
+            body(list.path.reversed().reduce(JSONValue.array([element.value])) { .object([($1, $0)]) })
+            return true
+        }
+        if case .error(404, _) = reply { return }
+        body(try reply.result(of: request))
     }
 
     private func scopes(of list: SharedList, _ known: ServerExamination, within timeout: Duration)

@@ -34,9 +34,23 @@ struct ListComparison: Sendable {
     /// The latest rows of the compared nodes.
     private(set) var rows: [Int32: [String: String]] = [:]
     private(set) var isFolded = false
+    /// Whether a server keeps only the rows that it needs, so that there is nothing to compare.
+    private(set) var isUnshared = false
+    /// The number of rows that agents have found to differ; nil if the differences come from the lists.
+    private(set) var agentsCount: Int?
+    /// Whether the lists have stayed different, although agents have found the rows equal.
+    private(set) var isDisputed = false
 
     init(_ list: SharedList, of data: SharedData, on servers: [Int32: ExaminedServer], after former: Self?) {
         (self.data, self.list) = (data, list)
+        isUnshared = servers.values.contains { $0.latest.lists[list.name]?.isUnshared == true }
+        guard !isUnshared else { return }
+        compareLists(on: servers, after: former?.agentsCount == nil ? former : nil)
+        adoptVerdicts(on: servers)
+    }
+
+    private mutating func compareLists(on servers: [Int32: ExaminedServer], after former: Self?) {
+        let list = list
         obstacles = servers.compactMapValues { $0.latest.lists[list.name]?.obstacle }
         var readings = servers.mapValues {
             $0.history.compactMap { $0.result.lists[list.name] }.filter { $0.obstacle == nil }
@@ -58,6 +72,43 @@ struct ListComparison: Sendable {
         for node in readings.keys { obstacles[node] = obstacle }
     }
 
+    /// Prefers what agents have found row by row. They know lifetimes and the latest changes, which lists lack.
+    private mutating func adoptVerdicts(on servers: [Int32: ExaminedServer]) {
+        let verdicts = servers.compactMapValues { $0.latest.lists[data.lists[0].name]?.verdict }
+        let areAllAble = verdicts.values.count { $0.obstacle == nil } == servers.count
+        if areAllAble, servers.count > 1 {
+            isDisputed = !differences.isEmpty
+            differences = []
+            equal = []
+            obstacles = [:]
+        }
+        var found: [String: [Int32: String]] = [:]
+        for (node, verdict) in verdicts.sorted(by: { $0.key < $1.key }) where !equal.contains(node) {
+            let peers = servers.keys.filter { $0 != node && (areAllAble || verdicts[$0] != nil) }.sorted()
+            var obstacle = verdict.obstacle
+            for peer in peers {
+                switch verdict.peers[peer] ?? .open("the agent has yet to compare them with node \(peer)") {
+                case .equal: continue
+                case .open(let reason): obstacle = obstacle ?? reason
+                case .different(let examples, let count):
+                    obstacle = "they differ"
+                    guard !list.isDetail, differences.isEmpty else { continue }
+                    agentsCount = max(agentsCount ?? 0, count)
+                    for row in examples {
+                        found[row.name, default: [:]].merge([node: row.own, peer: row.other]) { first, _ in first }
+                    }
+                }
+            }
+            if obstacle != nil || !peers.isEmpty { obstacles[node] = obstacle }
+            if obstacle == nil, !peers.isEmpty, differences.isEmpty { equal.insert(node) }
+        }
+        guard !found.isEmpty else { return }
+        differences = found.sorted { $0.key < $1.key }.map { ($0, $1) }
+        rows = Dictionary(found.values.flatMap(\.keys).map { ($0, [:]) }) { first, _ in first }
+        isFolded = false
+        isDisputed = false
+    }
+
     /// Finds the lasting differences. Returns why the result is open, or nil.
     /// - Parameter overlap: whether the periods of the readings have a moment in common.
     private mutating func compare(_ readings: [Int32: [ListReading]], overlap: Bool, after former: Self?) -> String? {
@@ -77,16 +128,27 @@ struct ListComparison: Sendable {
             }
             return differences.isEmpty ? "a slow server has yet to list them again" : nil
         }
-        let repeated = unequal.filter { differ(values(of: $0, age: 1), among: readings.count) }
+        let repeated = unequal.filter { row in
+            let (new, old) = (values(of: row, age: 0), values(of: row, age: 1))
+            // A row that has changed on each node is being replicated, and was only read at different times.
+            let isMoving = list.grows && !isFolded && readings.keys.allSatisfy { new[$0] != old[$0] }
+            // The first list of the data judges the rows that a node lacks.
+            let isMissing = list.isDetail && list.hasLocalRows && !isFolded && new.count < readings.count
+            return differ(old, among: readings.count) && !isMoving && !(isMissing && Set(new.values).count == 1)
+        }
         let lasting = repeated.filter { row in
             (1..<depth).allSatisfy { values(of: row, age: $0) == values(of: row, age: 0) }
         }
         if !isFolded || !list.hasLocalRows && !list.isCount {
             differences = lasting.sorted().map { ($0, values(of: $0, age: 0)) }.filter {
-                !list.hasLocalRows || Set($1.values).count > 1
+                (!list.hasLocalRows || Set($1.values).count > 1)
+                    && !(list.form == .hash && $1.values.allSatisfy(ListReading.isCounter(disguised:)))
             }
         }
         guard differences.isEmpty, !repeated.isEmpty else { return nil }
+        if list.form == .hash {
+            return "values differ, which is right only for counters of cache_add; agents with a row tell these apart"
+        }
         return lasting.isEmpty
             ? "they change all the time" : "some are not on all servers, which is right unless they are shared"
     }
@@ -111,10 +173,18 @@ struct ListComparison: Sendable {
                     data.capability.map { report.capabilities[$0] != nil } ?? !report.tags.isEmpty
                 } ?? false
             }
-            return data.lists.map { list in
+            let all = data.lists.map { list in
                 ListComparison(list, of: data, on: sharing, after: former.first { $0.list.name == list.name })
             }
-            .filter { !$0.rows.isEmpty || !$0.obstacles.isEmpty }
+            return all.filter { !$0.rows.isEmpty || !$0.obstacles.isEmpty || !$0.equal.isEmpty || $0.isUnshared }
+                .filter { !$0.list.isDetail || all[0].differences.isEmpty }
         }
+    }
+}
+
+extension ObservedCluster {
+    /// The capabilities whose lists have stayed different, although agents have found their rows equal.
+    package var disputedCapabilities: Set<String> {
+        Set(live.lists.filter(\.isDisputed).compactMap(\.data.capability))
     }
 }

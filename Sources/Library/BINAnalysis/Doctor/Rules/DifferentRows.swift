@@ -24,12 +24,14 @@ extension DiagnosticRule {
             let stranded =
                 list.usable == nil || !hasUsable.values.contains(true) ? [] : nodes.filter { hasUsable[$0] == false }
             let evidence = comparison.differences.prefix(4).map { row, values in
-                let states = nodes.prefix(6).map { node in
+                // Agents tell the state of a row only for the nodes between which it differs.
+                let states = nodes.filter { comparison.agentsCount == nil || values[$0] != nil }.prefix(6).map { node in
                     "\(values[node].map { $0.isEmpty ? "present" : $0 } ?? "missing") on node \(node)"
                 }
                 return "\(row): \(states.joined(separator: ", "))"
             }
             let rows = comparison.isFolded ? "" : ": \(comparison.differences.map(\.row).listed(atMost: 3))"
+            let total = comparison.agentsCount.map { $0 > evidence.count ? ["\($0) differ in all"] : [] } ?? []
             return Finding(
                 "different-rows", stranded.isEmpty && !comparison.data.isVital ? .warning : .critical,
                 Finding.Place(node: odd, capability: comparison.data.capability), since: nil,
@@ -37,7 +39,8 @@ extension DiagnosticRule {
                 effect: stranded.isEmpty
                     ? list.effect : "Calls through \(cluster.names(stranded)) find none that is usable.",
                 evidence: (comparison.isFolded
-                    ? ["the hashes of the lists differ; 'doctor --mi' with each server names the rows"] : evidence)
+                    ? ["the hashes of the lists differ; 'doctor --mi' with each server names the rows"]
+                    : evidence + total)
                     .map { Finding.Evidence(cluster.end, nil, $0) },
                 remedy: list.remedy)
         }

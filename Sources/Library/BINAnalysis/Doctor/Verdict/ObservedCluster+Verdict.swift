@@ -109,18 +109,33 @@ extension ObservedCluster {
         guard node.capabilities[name]?.isSynced != false else {
             return unchecked(.capability, place, "they are not synced", isImplied: !isCaptured)
         }
-        let list = live.lists.first { $0.data.capability == name }
-        if live.compared[name]?.contains(node.id) == true || list?.equal.contains(node.id) == true {
+        let data = SharedData.named(name)
+        let lists = live.lists.filter { $0.data.capability == name && $0.list.role != .check }
+        let areListsEqual =
+            !lists.isEmpty && lists.count == data?.lists.count { $0.role != .check }
+            && lists.allSatisfy { $0.equal.contains(node.id) }
+        if live.compared[name]?.contains(node.id) == true || areListsEqual {
             return Entry(.capability, place, .works, "they are equal to those of the other nodes", proof: .data)
+        }
+        let obstacle = lists.compactMap { $0.obstacles[node.id] }.first
+        let needsComparison = data?.needsComparison == true && !lists.contains(where: \.isUnshared)
+        // A capture holds no data, so its packets are all that it can show.
+        if needsComparison, !isCaptured {
+            let isAlone = !nodes.values.contains { $0.id != node.id && $0.capabilities[name] != nil }
+            let fallback =
+                live.examined[node.id] == nil ? "the server has not listed them" : "its agent lists only a part"
+            return unchecked(
+                .capability, place, "they were not compared" + (isRecord ? "" : ": \(obstacle ?? fallback)"),
+                isImplied: isImplied || isAlone && !isRecord)
         }
         if node.sent.contains(name) {
             return Entry(.capability, place, .works, "it sends them; they were not compared", proof: .packets)
         }
-        let reason =
-            list?.obstacles[node.id].map { "they were not compared: \($0)" }
-            ?? "they were not compared, and it has sent none"
+        let reason = obstacle.map { "they were not compared: \($0)" } ?? "they were not compared, and it has sent none"
         guard !isRecord, hasComparedSettings(of: node.id) else {
-            return unchecked(.capability, place, reason, isImplied: isImplied)
+            // Nothing of such data can be missing after a takeover, and an idle server sends none.
+            let isHarmless = !needsComparison && live.servers[node.id]?.capabilities[name] == true
+            return unchecked(.capability, place, reason, isImplied: isImplied || isHarmless)
         }
         return Entry(
             .capability, place, .works, "its settings fit those of the other nodes; \(reason)", proof: .settings)
