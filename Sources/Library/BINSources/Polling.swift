@@ -20,6 +20,8 @@ package enum Polling {
     package static let signals = Duration.milliseconds(100)
     /// The same for its report, and the time between two looks at the members of the gossip.
     package static let report = Duration.seconds(2)
+    /// The look whether B2BUA calls, cache keys or presence states must be compared again, if the server shares them.
+    package static let rows = Duration.seconds(2)
     /// The digests of the peers, after a change and without one.
     package static let comparison = (busy: Duration.seconds(3), idle: Duration.seconds(15))
 }

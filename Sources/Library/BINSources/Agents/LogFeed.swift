@@ -78,6 +78,11 @@ package final class LogFeed: Sendable {
 
     package func connect(_ ask: @escaping Asking) { state.act { $0.ask = ask } }
 
+    /// Returns the answer of the agent of a node.
+    func ask(_ request: AgentMessage.Content, of node: Int32) async -> Result<AgentMessage.Content, PeerFailure> {
+        await state.act { $0.ask }(request, node)
+    }
+
     /// Answers the agent of a peer (AG-17).
     /// - Parameter wait: how long to wait for a change.
     package func changes(for reader: Int32, from next: Int64?, wait: Duration) async throws -> AgentMessage.Content {

@@ -263,7 +263,7 @@ package final class LoopbackMembers: SourceObserver {
             configuration.limits.unreadBytes = 48 << 20
             try prepare(&configuration)
             var options = MemberSource.Options()
-            options.others = MemberSource.signalCapabilities
+            options.others = Set(MemberSource.signalCapabilities + RowComparer.capabilities).sorted()
             let source = try MemberSource(configuration, options)
             source.expect(state.act { $0.size })
             source.add(Listener(cluster: cluster, members: self))

@@ -34,6 +34,8 @@ final class MemberFeed: LinkObserver {
         var rests: [Int32?: SyncRests] = [:]
         var requests = OpenSyncRequests()
         var size = SyncSize()
+        /// For each donor, the number of running syncs that need large buffers.
+        var largeReads: [Int32: Int] = [:]
         /// For each kind, the server that was last asked for a sync.
         var donors: [Kind: Int32] = [:]
         /// The number of ticks since the latest event or gap.

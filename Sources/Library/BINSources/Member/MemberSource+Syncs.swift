@@ -6,6 +6,7 @@ import BINTransport
 import BINWire
 import ClusterProtocol
 import Scheduling
+import ServerFacts
 
 extension MemberSource {
     /// The time after which a question gives up a sync that still goes on.
@@ -48,7 +49,7 @@ extension MemberSource {
         return received.act { $0 }
     }
 
-    private func sync(
+    func sync(
         capability: String, from donor: SourceNode, isForCopy: Bool = true, _ receive: @escaping SyncReceiver
     ) async throws {
         guard let queue = syncQueues[capability] else { return }
@@ -66,11 +67,15 @@ extension MemberSource {
         // A guest announces each of its own reads, so two guests would make each other read for ever.
         if let kind, isForCopy { feed.state.act { $0.donors[kind] = donor.isGuest ? nil : donor.id } }
         let failure = try await queue.read(from: donor.id, into: backlog) {
-            guard kind != nil, let id = donor.id else { return await fetch(capability, from: donor.id, into: $0) }
+            guard kind != nil || capability == SharedData.cache, let id = donor.id else {
+                return await fetch(capability, from: donor.id, into: $0)
+            }
             guard await mayRequest(capability, from: id) else { return "it is still busy with earlier requests" }
+            feed.state.act { $0.largeReads[id, default: 0] += 1 }
             await node.setBuffers(of: id, areLarge: true)
             let failure = await fetch(capability, from: id, into: $0)
-            await node.setBuffers(of: id, areLarge: false)
+            feed.state.act { $0.largeReads[id, default: 0] -= 1 }
+            await node.setBuffers(of: id, areLarge: feed.state.act { $0.largeReads[id] != 0 })
             return failure
         }
         if failure == nil, await isApplied { return }

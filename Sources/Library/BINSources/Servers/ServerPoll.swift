@@ -21,12 +21,14 @@ package final class ServerPoll: Sendable {
 
     private let group: ServerGroup
     private let clients: [Int32: ManagementClient]
+    private let rows: RowComparer?
     private let state = SharedValue(State())
     /// Learn of each answer and each failure.
     let subscribers = Subscribers()
 
     /// - Parameter others: further servers by id, which have not been asked yet.
-    package init(_ group: ServerGroup, others: [Int32: ManagementClient] = [:]) {
+    /// - Parameter rows: adds its results to each examination. It needs a group of one server.
+    package init(_ group: ServerGroup, others: [Int32: ManagementClient] = [:], rows: RowComparer? = nil) {
         var clients = others
         for case ((let id?, let client), _) in group.failures { clients[id] = client }
         for server in group.servers {
@@ -36,6 +38,7 @@ package final class ServerPoll: Sendable {
         }
         self.group = group
         self.clients = clients
+        self.rows = rows
     }
 
     /// The servers that have answered at some time, ordered by id.
@@ -126,7 +129,8 @@ package final class ServerPoll: Sendable {
                 $0.peers.contains { $1.link == .up && errors[$0] != .some(nil) && !connected.contains($0) }
             }
             let start = TimePoint.now
-            if let result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
+            if var result = try? await server.examination(listsConnections: hasSilentPeer, within: .seconds(5)) {
+                rows?.complete(&result)
                 observers.note(.examined(id, result))
                 count += 1
             }

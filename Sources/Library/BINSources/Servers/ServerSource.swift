@@ -14,6 +14,8 @@ package final class ServerSource: ClusterSource {
     private let cluster: Int32?
     private let poll: ServerPoll
     private let logs: LogFeed?
+    /// Compares the data other than phones and calls with those of the other agents, while an agent runs it.
+    package let rows: RowComparer?
     private let observers = SharedValue(SourceObservers())
     private let traffic = SharedValue<LocalTraffic?>(nil)
     /// Whether the observers know which server is local.
@@ -26,8 +28,10 @@ package final class ServerSource: ClusterSource {
         self.group = group
         self.cluster = cluster
         self.logs = logs
-        poll = ServerPoll(group, others: others)
+        rows = logs.map(RowComparer.init)
+        poll = ServerPoll(group, others: others, rows: rows)
         if let logs { add(logs.members) }
+        if let rows { add(rows) }
     }
 
     /// Creates a source for a follower. Throws an error unless the traffic of a server can be read, or it has a row.

@@ -72,6 +72,9 @@ package final class ClientAPI: Sendable {
     package func answer(method: String, target: String, type: String, body: [UInt8], wait: Duration) async
         -> AgentMessage.Content
     {
+        if target.hasPrefix(RowComparer.path), let rows = (access.source as? ServerSource)?.rows {
+            return rows.answer(body, at: target)
+        }
         guard var request = HTTPRequest(HTTPMethod(rawValue: method), target: target, body: body),
             request.path != ProgramRoute.changes, request.path != ProgramRoute.signals
         else { return .refusal("\(AgentFault.malformed)") }

@@ -1,3 +1,4 @@
+import BINAnalysis
 import BINHealing
 import BINManagement
 import BINMember
@@ -13,6 +14,7 @@ import Scheduling
 /// The only part of an agent that reads all contacts or calls of its server. A `SyncScheduler` says when.
 ///
 /// Each snapshot serves the replica, the healer and an operator's repair, whichever of them has asked for it.
+/// It also runs the comparison of the other shared data, whose snapshots have no further readers.
 final class SnapshotTaker: Sendable {
     typealias Kind = RecordVersion.Kind
 
@@ -55,6 +57,7 @@ final class SnapshotTaker: Sendable {
 
     /// Takes snapshots until the task is cancelled.
     func run() async throws {
+        async let _ = source.rows?.run { [local] in Set(local.doctors.flatMap(\.cluster.disputedCapabilities)) }
         var scheduler = SyncScheduler()
         var listed: Set<ClusterRecord.Kind> = []
         while true {

@@ -4,7 +4,7 @@ import BINWire
 extension FuzzProperty {
     /// A message of an agent keeps its value, and no questions or answers make a comparison trap or go on for ever.
     static let agent = FuzzProperty(
-        "agent", largestInput: 2000, inputs: JSONInputs(examples: agentExamples)
+        "agent", largestInput: 2000, inputs: JSONInputs(examples: agentExamples + rowExamples)
     ) { input throws(Violation) in
         guard let message = try? AgentMessage(decoding: input.array) else { return }
         let again = try? AgentMessage(decoding: message.encoded())
@@ -28,12 +28,17 @@ extension FuzzProperty {
             merge.expect([1])
             for second in 0..<2 { _ = merge.take(page, of: 1, askedAt: .seconds(second), at: .seconds(second + 1)) }
             try require(merge.release(at: .seconds(10)).count == page.changes.count, "a change waits for ever")
+        case .site(_, let body): try RowProperty.check(body)
         case .askChanges(_, let next, _): _ = ChangeLog(run: 0).page(from: next, at: .zero)
         default: break
         }
     }
 
     private static let agentRecords = RecordDigest((0..<100).map { .init(identity: ["\($0)"], name: "user\($0)") })
+
+    private static let rowExamples = RowProperty.examples.map {
+        Array((#"AGNT{"version":1,"number":7,"node":2,"type":"site","status":200}"# + "\n" + $0).utf8)
+    }
 
     private static let agentExamples: [[UInt8]] = [
         #""type":"ask-report""#, #""type":"refusal","reason":"why""#, #""type":"found","next":"10","complete":true"#,
