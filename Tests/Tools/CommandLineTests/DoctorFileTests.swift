@@ -65,6 +65,11 @@ import Testing
                 "no configuration or log of OpenSIPS"))
     }
 
+    @Test func `the journal of the agent is refused, although it quotes a setting`() async throws {
+        let line = #"Mar 04 09:15:02 sip opensips-bin[7]: opensips-bin: add modparam("clusterer", "my_node_id", 1)"#
+        #expect(try await run(["doctor", "-"], input: line, status: 1).errors.contains("the log of opensips-bin"))
+    }
+
     @Test func `inspect takes a pasted dump`() async throws {
         let dump =
             "50 34 43 4b 2e 00 00 00 01 00 12 00 "

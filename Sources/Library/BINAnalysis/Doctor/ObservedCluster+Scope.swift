@@ -61,7 +61,7 @@ extension ObservedCluster {
         } else if configurations.count == 1 {
             sentences.append("One file is compared with nothing: name those of the other nodes, too.")
         }
-        sentences += logs.map { "No error of replication in the \($0.lines.counted("line")) of \($0.name)." }
+        sentences += logs.map(\.scope)
         sentences.append("Files do not show that a cluster works: run 'opensips-bin doctor' on a server.")
         return sentences.joined(separator: "\n")
     }

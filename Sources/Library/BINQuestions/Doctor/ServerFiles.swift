@@ -22,8 +22,7 @@ package struct ServerFiles: Sendable {
                 captures.append(path)
                 continue
             }
-            // A server quotes its configuration after an error, and a configuration may quote a log in a comment.
-            let isScript = ScriptReader.recognises(start) && !Self.isLog(start)
+            let isScript = Self.isScript(start)
             var (bytes, log) = ([UInt8](), LogReview(name: name))
             do throws(CaptureError) {
                 try InputPreview.read(try ByteInput(path: path)) { part in
@@ -43,17 +42,34 @@ package struct ServerFiles: Sendable {
                 configurations.append(settings)
             } else if log.isOfServer {
                 logs.append(log)
+            } else if log.isOfAgent {
+                throw ServerFailure(
+                    "\(name): this is the log of opensips-bin, and no configuration or log of OpenSIPS; "
+                        + "'opensips-bin status' shows what the agent has found")
             } else {
                 throw ServerFailure("\(name): this is neither pcap nor pcapng, and no configuration or log of OpenSIPS")
             }
         }
     }
 
-    private static func isLog(_ start: [UInt8]) -> Bool {
-        start.split(separator: 10).contains { line in
-            !(line.first { $0 > 32 }.map("#*/".utf8.contains) ?? true)
-                && ["CRITICAL:core:", "ERROR:core:"].contains { line.contains($0.utf8) }
+    /// Returns whether a text is a configuration.
+    ///
+    /// A server quotes its configuration after an error, and the agent does so in its remedies. A configuration may
+    /// quote a log in a comment.
+    private static func isScript(_ start: [UInt8]) -> Bool {
+        let words = ["modparam", "loadmodule", "include_file", "import_file", "udp:", "tcp:", "tls:", "bin:", "bins:"]
+        let text = start.filter { $0 != 0 }
+        guard ScriptReader.recognises(start), words.contains(where: { text.contains($0.utf8) }) else { return false }
+        var log = LogReview(name: "")
+        var isInComment = false
+        for line in text.split(separator: 10) {
+            let code = line.drop { $0 <= 32 || $0 > 127 }
+            if code.starts(with: "/*".utf8) { isInComment = true }
+            if !isInComment, !(code.first.map("#*/".utf8.contains) ?? true) { log.read(Array(line) + [10]) }
+            if code.contains("*/".utf8) { isInComment = false }
+            if log.isOfServer || log.isOfAgent { return false }
         }
+        return true
     }
 
     /// Whether there is a configuration or a log.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BINAnalysis
 import BINFormats
+import BINWire
 
 /// An answer of `doctor --explain`.
 struct RuleExplanation {
@@ -12,10 +13,11 @@ struct RuleExplanation {
     static func all(for subject: String) throws -> [RuleExplanation] {
         let rules = DiagnosticRule.all.filter { subject == "all" || $0.name == subject }
         if !rules.isEmpty { return rules.map { RuleExplanation(rule: $0.name, text: $0.explanation) } }
-        if let (message, meaning) = LogMessage.explaining(subject) {
-            return [RuleExplanation(rule: message.rule, text: "\(meaning)\n\n\(message.nextStep)")]
+        let meanings = LogMessage.explaining(subject)
+        if !meanings.isEmpty { return meanings.map { RuleExplanation(rule: $0.rule, text: $0.text.printableLines) } }
+        guard !subject.contains(" ") else {
+            throw ValidationError("this line is neither an error of OpenSIPS nor one of its known messages")
         }
-        guard !subject.contains(" ") else { throw ValidationError("this line is no known message about replication") }
         throw ValidationError(
             "there is no rule '\(subject)'; there are \(DiagnosticRule.all.map(\.name).joined(separator: ", "))")
     }

@@ -55,6 +55,9 @@ extension FuzzProperty {
 
     private static let pastedExamples = [
         "Dec 26 07:07:50 [41] INFO:clusterer:f: node [2] is down\r\nINFO:clusterer:f: Node [2] is UP\nERROR:clusterer:f: a://b",
+        "[7] ERROR:core:tcp_async_connect: [server=a:1] Connection refused\n[7] ERROR:proto_bin:f: connect failed\n[7] CRITICAL:usrloc:f:\n>>> a",
+        "a[7]: ERROR:core:parse_msg: message=<\n[8] **ERROR:**core:fm_malloc: oom\n[7] ERROR:core:receive_msg: \u{1B}[0m&lt;",
+        #"{"log":"{\"pid\":7,\"level\":\"ERROR\",\"module\":\"core\",\"function\":\"f\",\"message\":\"a\"}"}"#,
         "0000   50 34 43 4b 12 00 00 00 01 00 02 00 61 62 00 00   P4CK\n0010   00 00\n",
         "0x0000:  4500 002c 0000 4000 4006 0000 0a00 0001\n0x0010:  0a00 0002 c000 15b3 0000 0005 0000 0001\n0x0020:  5018 ffff 0000 0000 5034 434b",
         "0000000 3450 4b43 0012\n0000006",

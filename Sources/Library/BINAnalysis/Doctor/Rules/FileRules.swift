@@ -2,7 +2,9 @@
 
 extension DiagnosticRule {
     /// The rules that only logs give.
-    static let fileRules: [DiagnosticRule] = [.replicationError]
+    static let fileRules: [DiagnosticRule] = [
+        .serverCrash, .failedStart, .tlsFailure, .replicationError, .serverError, .unexplainedError, .sipError,
+    ]
 
     static let wrongSetting = DiagnosticRule(
         "wrong-setting", needsRestart: true,
@@ -24,6 +26,75 @@ extension DiagnosticRule {
             The change in question has not reached that server, or has not left it.
 
             Run the doctor on the server while the error recurs. It then sees the links and packets, too.
+            """
+    ) { _ in [] }
+
+    static let serverCrash = DiagnosticRule(
+        "server-crash",
+        explanation: """
+            The log of a server shows that one of its processes has crashed, or was killed.
+
+            The whole server stops. It loses the phones and calls that no other node or database has.
+
+            Get a backtrace from the core dump, and look for a fix in the latest release of the branch.
+            """
+    ) { _ in [] }
+
+    static let failedStart = DiagnosticRule(
+        "failed-start",
+        explanation: """
+            The log of a server shows that it has given up its start, for example at a syntax error or a port in use.
+
+            The server answers no SIP, and cannot take over from another node.
+
+            Correct what the first error names. 'opensips -C' checks the syntax without a start.
+            """
+    ) { _ in [] }
+
+    static let tlsFailure = DiagnosticRule(
+        "tls-failure",
+        explanation: """
+            The log of a server shows that a TLS connection has failed, or that a certificate cannot be loaded.
+
+            If the connection is a link with bins:, the nodes do not learn of each other's phones and calls. If the log does \
+            not show that, the finding is a notice, because phones and scanners cause the same lines.
+
+            Compare the certificates, the CAs and the TLS versions of both sides.
+            """
+    ) { _ in [] }
+
+    static let serverError = DiagnosticRule(
+        "server-error",
+        explanation: """
+            The log of a server has a known error that is not one of replication, such as a failed query or a full table of \
+            connections.
+
+            The finding states the effect. A server in that state can fail phones and other nodes alike.
+
+            Follow the remedy of the finding.
+            """
+    ) { _ in [] }
+
+    static let unexplainedError = DiagnosticRule(
+        "unexplained-error",
+        explanation: """
+            The log of a server has errors that the doctor does not know. The finding has their number and one example for \
+            each function. It is a warning if a line is CRITICAL.
+
+            Their effect is unknown, so the log is not called clean.
+
+            Read the lines around them, and look up the function in the bug reports of OpenSIPS.
+            """
+    ) { _ in [] }
+
+    static let sipError = DiagnosticRule(
+        "sip-error",
+        explanation: """
+            The log of a server has errors about single SIP messages or SIP connections, as phones and scanners cause them.
+
+            Those requests or replies have failed. The lines say nothing about the cluster, so the finding is a notice.
+
+            If they are frequent, look at the SIP of the phone or peer.
             """
     ) { _ in [] }
 }
