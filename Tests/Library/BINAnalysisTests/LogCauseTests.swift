@@ -35,6 +35,8 @@ private func kinds(_ lines: [String]) -> [String] { findings(lines).map { "\($0.
         #expect(findings(refused + ping).first?.summary.contains("192.0.2.9:7000 was refused") == true)
         #expect(kinds(refused + sip) == ["notice sip-error"])
         #expect(kinds(refused) == ["notice server-error"])
+        let closed = "[9] ERROR:core:handle_tcp_worker: TCP_DBG - main: received conn 0x1 / 5 as faulty"
+        #expect(kinds(refused + sip + [closed]) == ["notice sip-error"])
         #expect(kinds(refused + ping + [up]) == ["notice failed-connection"])
         #expect(kinds([up] + refused + ping) == ["critical failed-connection"])
     }
@@ -63,6 +65,7 @@ private func kinds(_ lines: [String]) -> [String] { findings(lines).map { "\($0.
         #expect(kinds(lines) == ["critical mute-node"] && findings(lines).first?.remedy.hasPrefix("Enable it") == true)
         let enabled = "[5] INFO:clusterer:cl_set_state: Set state: enabled for local node in cluster: 1"
         #expect(kinds(lines + [enabled]) == ["notice mute-node"])
+        #expect(kinds(lines + [enabled.replacing("local node", with: "node: 2")]) == ["critical mute-node"])
     }
 
     @Test(arguments: ["fm_malloc", "qm_malloc_dbg", "hp_shm_malloc_unsafe", "parallel_malloc"])

@@ -82,10 +82,10 @@ struct LogGroups: Sendable {
         for topic in message.ends {
             // A link comes up once after each start, which is no flapping.
             if topic == .flapping { groups = groups.filter { $0.value.message.topic != topic } }
-            for ending in [Ending(topic: topic, subject: nil), Ending(topic: topic, subject: subject)]
-            where ending.subject == nil || endings[ending] != nil || endings.count < Self.limit {
-                endings[ending] = entry.line.number
-            }
+            let ending = Ending(topic: topic, subject: subject)
+            if endings[ending] != nil || endings.count < Self.limit { endings[ending] = entry.line.number }
+            // Any link or sync ends the trouble that names none. A disabling without a node is that of the server.
+            if topic != .disabled { endings[Ending(topic: topic, subject: nil)] = entry.line.number }
         }
         guard message.rule != nil else { return }
         if reason == nil, attach(entry.line, to: message.causes, inSameProcess: false) { return }

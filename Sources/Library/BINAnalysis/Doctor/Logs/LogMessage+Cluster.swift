@@ -56,6 +56,14 @@ extension LogMessage {
 
     static let members: [LogMessage] = [
         Self(
+            "clusterer:*", "set state: enabled for node: #", nil, .notice, ends: [.disabled],
+            "The server has enabled NODE in its list."),
+        Self(
+            "clusterer:*", "set state: disabled for node: #", "mute-node", .warning, topic: .disabled,
+            "NODE was disabled on the server, which ignores it since.", effect: apart,
+            next: "Unless that is planned, enable it with clusterer_set_status (clusterer:set_status from 4.0 on) and "
+                + "its node_id. Both have missed the changes in between: " + diff),
+        Self(
             "clusterer:* " + senders,
             "current node disabled|local node disabled|current node is disabled|set state: disabled for local"
                 + "|set state: disabled for current", "mute-node", .critical, topic: .disabled,

@@ -39,7 +39,8 @@ extension LogMessage {
         _ linkStep: String? = nil, severity: Finding.Severity = .notice
     ) -> LogMessage {
         Self(
-            origins, texts, rule == "tls-failure" ? rule : "server-error", severity, part: .reason, meaning,
+            origins, texts, rule == "tls-failure" ? rule : "server-error", severity, topic: .connection, part: .reason,
+            meaning,
             effect: "The data of that connection are lost. The lines do not show whether it carried SIP or BIN.",
             next: next, onLink: (rule, linkStep ?? next))
     }
@@ -103,8 +104,8 @@ extension LogMessage {
             next: "Compare the certificates, ca_list and tls_method of both sides. The log of the peer may say more.",
             onLink: "tls-failure"),
         reason(
-            tcp + " core:handle_tcp_worker core:tcp_receive_timeout",
-            "*[server=%]|tcp_dbg - |poll error|tcp_blocking_connect failed|error reading|failed first tcp async send"
+            tcp,
+            "*[server=%]|poll error|tcp_blocking_connect failed|error reading|failed first tcp async send"
                 + "|error occurred while sending|failed connection attempt|bind failed|*failed to send",
             "A TCP connection {to DETAIL }has failed.", next: look),
     ]
@@ -120,23 +121,29 @@ extension LogMessage {
     static let results: [LogMessage] = [
         brokenLink,
         Self(
-            "proto_hep:*", "", "server-error", .notice, part: .other, "A connection for HEP tracing has failed.",
+            "proto_hep:*", "", "server-error", .notice, topic: .connection, part: .other,
+            "A connection for HEP tracing has failed.",
             effect: "Traces are lost. This is no link between nodes.", next: "Check the collector or sender of traces."),
         Self(
             "*:msg_send core:proto_tcp_send core:proto_udp_send proto_tls:proto_tls_send proto_ws*:proto_ws*_send "
                 + "tm:t_uac tm:t_forward_nonack nathelper:nh_timer",
             "send() to % for proto|send() for proto|sendto(|*connect failed|failed to send|failed async tls"
                 + "|attempt to send to|sending request failed|sip msg_send failed",
-            "sip-error", .notice, after: memoryTopics.union([.address]), part: .other,
+            "sip-error", .notice, topic: .connection, after: memoryTopics.union([.address]), part: .other,
             "The server could not send a SIP message{ to DETAIL}.",
             effect: "That request or reply is lost. This is no link between nodes.",
             next: "None if that is a phone that has gone away. For a gateway, check that it can be reached."),
         Self(
             "core:tcp_read_req core:tcp_handle_req proto_tls:*_req proto_ws*:*_req proto_ws*:ws_*", "", "sip-error",
-            .notice, part: .other,
+            .notice, topic: .connection, part: .other,
             "The server has closed a SIP connection that broke, or that brought no whole message.",
             effect: "That phone or peer must connect again. This is no link between nodes.",
             next: "None if that is rare, or a scanner. If valid messages come in many pieces, raise tcp_max_msg_chunks."
+        ),
+        Self(
+            "core:handle_tcp_worker core:tcp_receive_timeout", "tcp_dbg - ", "server-error", .notice,
+            after: [.connection, .link], "The server has closed a TCP connection after an error.",
+            effect: "The line does not show whether it carried SIP or BIN.", next: "The error before it has the reason."
         ),
     ]
 }

@@ -5,11 +5,11 @@
 package struct LogMessage: Sendable {
     /// A trouble that several messages tell of.
     enum Topic: Sendable {
-        case link, flapping, disabled, sync, layout, record, socket
+        case link, connection, flapping, disabled, sync, layout, record, socket
         case crash, start, sharedMemory, privateMemory, workers, address, database, descriptors
 
         /// Whether all messages of the topic about one node are one finding.
-        var isOneCause: Bool { self != .sync && self != .record }
+        var isOneCause: Bool { self != .sync && self != .record && self != .connection }
     }
 
     /// The part that a message has in the report of a failed connection: see ``ConnectionReport``.

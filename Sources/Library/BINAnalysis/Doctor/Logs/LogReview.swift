@@ -48,7 +48,8 @@ package struct LogReview: Sendable {
         }
         if line.origin == LogLine.unknownOrigin { hasKnownText = true }
         guard entry.message.part != nil else {
-            closeReport(of: line.process)
+            // Another process than the reporting one closes a failed connection.
+            if entry.message.causes.contains(.connection) { closeReports() } else { closeReport(of: line.process) }
             if entry.message.rule == nil { lastRoutine = entry }
             return groups.add(entry)
         }
