@@ -20,7 +20,8 @@ package struct RowSchedule: Sendable {
         guard let (end, cost) = latest else { return .zero }
         // A sync that breaks off burdens the server, and the next one would probably fail, too.
         let rest: Duration = failures == 0 ? .seconds(3) : .seconds(5 << min(failures, 10))
-        return end + max(rest, min(cost, .seconds(30)) * 10)
+        // Even a series of faults takes at most a quarter of the time.
+        return end + max(rest, min(cost, .seconds(60)) * 3)
     }
 
     package var hasFailed: Bool { failures > 0 }
@@ -45,7 +46,9 @@ package struct RowSchedule: Sendable {
         guard now >= pausedUntil else { return nil }
         if let open = request, open.due <= now {
             request = nil
-            return (open.reason, open.reason == .difference ? open.since : max(open.since, now - .seconds(1)))
+            // A peer that asks has its snapshot already. So may one whose agent was ready a moment earlier.
+            let since = open.reason == .difference ? open.since : now - .seconds(open.reason == .start ? 10 : 1)
+            return (open.reason, since)
         }
         guard let (end, cost) = latest else { return nil }
         if let confirmation, now >= confirmation + .seconds(1) { return (.difference, now) }
@@ -53,7 +56,7 @@ package struct RowSchedule: Sendable {
         let routine = max(.seconds(isSynced ? 600 : 30), cost * 500)
         if !differs, !isDisputed { repetitions = 0 }
         let pause = Duration.seconds(10 << (differs ? min(repetitions / 3, 3) : min(repetitions, 6)))
-        if differs || isDisputed, now - end >= max(pause, cost * 50) {
+        if differs || isDisputed, now - end >= max(pause, cost * 20) {
             repetitions += 1
             return (.difference, now)
         }

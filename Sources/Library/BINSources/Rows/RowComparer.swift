@@ -68,10 +68,11 @@ package final class RowComparer: SourceObserver {
     }
 
     private func noteLinks(after change: (inout State) -> Void) {
+        let rows = Set(members.rows.values.map(\.node))
         let changed = state.act { state in
             change(&state)
             let peers = (state.server?.clusters.values.flatMap(\.peers) ?? []).map { ($0.key, $0.value) }
-            return state.links.note(peers, state.sockets)
+            return state.links.note(peers.filter { !rows.contains($0.0) }, state.sockets)
         }
         guard !changed.isEmpty else { return }
         for comparison in comparisons { comparison.noteDisturbance(of: changed, "a link has just changed") }
@@ -128,14 +129,14 @@ package final class RowComparer: SourceObserver {
         }
         guard let cluster = Self.cluster(of: capability, on: server), let listing = server.clusters[cluster],
             capability != SharedData.presence || !examination.sharesPresenceOnDemand
-        else { return suspend("it does not share them", isFinal: true) }
+        else { return suspend("the server does not share them", isFinal: true) }
         guard let row = members.rows[cluster] else { return suspend("its agent has no row", isFinal: true) }
         guard let member = members.source(in: cluster), members.isLinked(in: cluster) else {
-            return suspend("its agent has no link to it")
+            return suspend("its agent has no link to the server")
         }
         observe(member)
         guard !listing.disabledCapabilities.contains(capability), listing.capabilities[capability] == true else {
-            return suspend("it has not synced them, or has disabled their replication")
+            return suspend("the server has not synced them, or has disabled their replication")
         }
         await comparison.step(
             with: Set(listing.peers.filter { $0 != row.node && $1.isReachable }.keys),

@@ -41,7 +41,7 @@ final class RowComparison: Sendable {
         /// The rows that peers have asked about. The next snapshot keeps their names.
         var wanted: Set<Int64> = []
         /// The latest time at which changes may have been lost.
-        var disturbedAt = Duration.zero
+        var disturbedAt = Duration.seconds(-3600)
     }
 
     let capability: String
@@ -53,6 +53,8 @@ final class RowComparison: Sendable {
 
     /// The time that a packet may need from one server to the memory of another.
     private static let delay = Duration.seconds(2)
+    /// The time after a change of a link in which both agents notice it, and after which no lost change counts as recent.
+    private static let settling = Duration.seconds(5)
     /// The longest wait for the snapshot of a peer.
     private static let patience = Duration.seconds(600)
 
@@ -91,11 +93,11 @@ final class RowComparison: Sendable {
     /// - Parameter peers: nil for all.
     func noteDisturbance(of peers: [Int32]?, _ reason: String) {
         state.act { state in
+            state.disturbedAt = now
             let affected = state.judges.keys.filter { peers?.contains($0) != false }
             guard !affected.isEmpty else { return }
             for node in affected { state.judges[node]?.noteDoubt(reason) }
-            state.disturbedAt = now
-            state.schedule.ask(.link, since: now, delay: .seconds(3))
+            state.schedule.ask(.link, since: now, delay: Self.settling)
         }
     }
 
@@ -181,7 +183,7 @@ final class RowComparison: Sendable {
             } catch {
                 self.state.act { state in
                     state.judges[node] = nil
-                    state.obstacles[node] = ("node \(node) is not compared, as \(error)", self.now + .seconds(5))
+                    state.obstacles[node] = ("on node \(node), \(error)", self.now + .seconds(5))
                 }
             }
         }
@@ -207,11 +209,11 @@ final class RowComparison: Sendable {
                 let now = self.now
                 if case .obstacle(let reason) = answer {
                     let pause = Duration.seconds(now < .seconds(30) ? 1 : 5)
-                    state.obstacles[node] = ("node \(node) is not compared, as \(reason)", now + pause)
+                    state.obstacles[node] = ("on node \(node), \(reason)", now + pause)
                 } else {
                     state.obstacles[node] = nil
                     state.judges[node] = RowJudge()
-                    state.schedule.ask(.start, since: now)
+                    state.schedule.ask(.start, since: now, delay: Self.settling)
                 }
             }
         }
@@ -276,9 +278,10 @@ final class RowComparison: Sendable {
         state.act { [walk, histories] state in
             let differences = Array(zip(walk.differences, histories))
             state.judges[node]?.note(differences, of: walk.total, in: earliest...now, cleaning: cleaning)
-            guard state.disturbedAt > earliest else { return }
+            // A change that was lost just before the snapshots has passed as one that is on its way.
+            guard state.disturbedAt > earliest - Self.delay else { return }
             state.judges[node]?.noteDoubt("a link has changed while the agents were comparing them")
-            state.schedule.ask(.link, since: now)
+            state.schedule.ask(.link, since: state.disturbedAt, delay: Self.settling)
         }
     }
 
