@@ -10,7 +10,7 @@ extension ServerSettings {
         [
             "file": .string(file), "values": .sorted(values.mapValues(JSONValue.texts)),
             "unknown": .texts(unknown.sorted()), "gaps": .texts(gaps), "newer": .bool(isNewer),
-            "release": release.map { .string("\($0)") } ?? .null,
+            "hidden": .texts(hidden.sorted()), "release": release.map { .string("\($0)") } ?? .null,
         ]
     }
 
@@ -20,7 +20,10 @@ extension ServerSettings {
             for value in values.boundedTexts { settings.add(value, to: key) }
         }
         for key in object.texts(of: "unknown") { settings.add(nil, to: key) }
-        for gap in object.texts(of: "gaps") { settings.addGap(gap) }
+        // A former agent does not say what its gaps hide, and reads fewer parameters.
+        let isFormer = object["hidden"] == nil
+        for gap in object.texts(of: "gaps") { settings.addGap(gap, hiding: isFormer ? Self.scopes : []) }
+        settings.hide(isFormer ? SharedSetting.laterKeys : Set(object.texts(of: "hidden")))
         settings.isNewer = object["newer"] == .bool(true)
         settings.release = Release(object.text(of: "release"))
         self = settings.withoutSecrets

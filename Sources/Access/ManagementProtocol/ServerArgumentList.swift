@@ -1,10 +1,11 @@
 package import BINFormats
+package import ServerFacts
 
 /// The file that a server has read, as its arguments name it (MI-18).
 package struct ServerArgumentList: Equatable, Sendable {
     package let words: [String]
     private var file: String?
-    package private(set) var isPreprocessed = false
+    package private(set) var preprocessor = ScriptPreprocessor.none
 
     /// The letters of the options that take a value.
     private static let valued = "AfmMblnNwtugpPGWoaksT"
@@ -17,7 +18,7 @@ package struct ServerArgumentList: Equatable, Sendable {
             let joined = String(word[index...].dropFirst())
             let value = joined.isEmpty ? rest.popFirst() : joined
             if word[index] == "f" { file = value }
-            if word[index] == "p" { isPreprocessed = true }
+            if word[index] == "p" { preprocessor = ScriptPreprocessor(command: value ?? "") }
         }
     }
 

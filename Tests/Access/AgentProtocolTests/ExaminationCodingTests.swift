@@ -1,7 +1,9 @@
-import AgentProtocol
+import BINFormats
 import ManagementProtocol
 import ServerFacts
 import Testing
+
+@testable import AgentProtocol
 
 @Suite struct ExaminationCodingTests {
     @Test func `a report carries an examination, with long lists folded and without secrets`() throws {
@@ -11,6 +13,7 @@ import Testing
         long.rows = Dictionary(uniqueKeysWithValues: (0..<20_000).map { ("gateway \($0)", "Active") })
         settings.add("1", to: "usrloc.use_domain")
         settings.add("hush", to: "registrar.gruu_secret")
+        settings.addGap("a route is missing", hiding: ["script"])
         (examination.lists, examination.settings, examination.memory) = (
             ["short": short, "long": long], settings, .init(total: 9, free: 3)
         )
@@ -20,5 +23,13 @@ import Testing
         report.examination?.lists["long"] = long.folded
         report.examination?.settings = settings.withoutSecrets
         #expect(try AgentMessage(decoding: bytes).content == .report(report))
+    }
+
+    @Test func `what a former agent does not read is unknown, and not the default`() {
+        let whole = ServerSettings(json: ["file": "a.cfg"])
+        #expect(
+            whole.obstacle == nil && whole.value("usrloc.nat_bflag") == ""
+                && whole.value("drouting.probing_interval") == nil)
+        #expect(ServerSettings(json: ["gaps": ["an include is missing"]]).value("usrloc.nat_bflag") == nil)
     }
 }

@@ -1,4 +1,3 @@
-import BINCapture
 import BINMessages
 import ServerFacts
 import Testing
@@ -37,20 +36,19 @@ import Testing
     private func cluster(_ old: String, _ new: String, in nodes: Set<Int> = [2], release: Release? = Release(3, 6, 8))
         -> ObservedCluster
     {
-        var cluster = ObservedCluster(period: .init(nanosecondsSinceEpoch: 0) ... .init(nanosecondsSinceEpoch: 0))
-        cluster.configurations = [1, 2].map { node in
-            let text = nodes.contains(node) ? script(node).replacing(old, with: new) : script(node)
-            var settings = ScriptReader.settings(in: Array(text.utf8), at: "\(node).cfg") {
-                (_, _) throws(ScriptReader.Unreadable) in
-                throw ScriptReader.Unreadable("it is missing")
-            }
-            settings.release = release
-            return settings
-        }
-        return cluster
+        ObservedCluster(
+            scripts: [1, 2].map { nodes.contains($0) ? script($0).replacing(old, with: new) : script($0) },
+            release: release)
     }
 
     @Test(arguments: [
+        ("route {", #"modparam("usrloc", "pinging_mode", "Cooperation") route {"#),
+        ("route {", #"modparam("dialog", "hash_size", 5000) route {"#),
+        ("route {", #"modparam("ratelimit", "default_algorithm", "taildrop") route {"#),
+        ("route {", #"modparam("topology_hiding", "th_contact_encode_passwd", "ToPoCtPaSS") route {"#),
+        ("full-sharing-cluster", "FULL-SHARING-CLUSTER"), (#""use_domain", 1"#, #""use_domain", 2"#),
+        (#""gw/b", 10"#, #""gw/b", 10, "TailDrop""#), (#"save("location")"#, #"lookup("location")"#),
+        ("tag sip", "tag SIP"), (":5555\n", ":5555,5556\n"),
         ("a/b; b/b", "b/b;a/b;own"), ("= 4", "= 9"), ("route {", "modparam(\"dialog\", \"hash_size\", 4096)\nroute {"),
         (
             #""working_mode_preset", "full-sharing-cluster")"#,
@@ -103,12 +101,55 @@ import Testing
         ("default/r", "default", "no collection with /r"),
         (#""profile_replication_cluster", 1"#, #""hash_size", 4096"#, "profiles with /b"),
         (#" set_dlg_sharing_tag("vip");"#, "", "no set_dlg_sharing_tag"),
+        ("full-sharing-cluster", "single-instance-no-db", "the mode of a single server"),
+        ("full-sharing-cluster", "sharing", "unknown value sharing"),
+        (#""dialog_replication_cluster", 1"#, #""dialog_replication_cluster", 2"#, "cluster 2"),
+        (#""pipe_replication_cluster", 1"#, #""hash_size", 4"#, "no pipe_replication_cluster"),
+        ("gw/b", "gw", "no pipe in rl_check() has the suffix /b"),
+        (#"save("location")"#, #"save("location", , , "vip")"#, "pinging_mode of usrloc is cooperation"),
+        (#"loadmodule "clusterer.so""#, "", "need the module clusterer"),
         (#""location_cluster", 1"#, #""hash_size", 4"#, "no location_cluster"),
         (" t_anycast_replicate();", "", "never calls t_anycast_replicate"),
     ])
     func `a feature that lacks a setting on all nodes is named`(old: String, new: String, words: String) {
         let summaries = cluster(old, new, in: [1, 2]).findings().map(\.summary)
         #expect(!summaries.isEmpty && summaries.allSatisfy { $0.contains(words) }, "\(summaries)")
+    }
+
+    @Test(arguments: [
+        ("socket=bin:10.0.0.2:5555\n", "the socket bin:10.0.0.2:5555 stands after my_node_info"),
+        (#"modparam("clusterer", "db_mode", 0)"#, "my_node_info stands before db_mode 0"),
+        (#"modparam("clusterer", "my_node_id", 2)"#, "no my_node_id stands before it"),
+        (#"loadmodule "dialog.so""#, "a modparam of dialog stands before the loadmodule"),
+    ])
+    func `a line that stands too late is named`(line: String, words: String) {
+        let late = script(2).replacing(line, with: "").replacing("route {", with: line + "\nroute {")
+        let first = ObservedCluster(scripts: [script(1), late]).findings().first
+        #expect(first?.severity == .critical && first?.place.node == 2 && first?.summary.contains(words) == true)
+    }
+
+    @Test(arguments: ["bin:*:5555", "bin:0.0.0.0:5555", "bin:eth0:5555"])
+    func `the own URL must be written like a socket`(socket: String) {
+        let old = "socket=bin:10.0.0.2:5555"
+        #expect(
+            cluster(old, "socket=\(socket)").findings().map(\.effect) == ["The server does not start with this file."])
+        #expect(cluster(old, "socket=\(socket) as 10.0.0.2:5555").findings().isEmpty)
+    }
+
+    @Test func `a fault is found among placeholders and missing includes`() {
+        func findings(_ head: String, _ tail: String, without old: String) -> [String] {
+            let scripts = [script(1), script(2).replacing(old, with: "")].map { text in
+                head
+                    + text.replacing("10.0.0.50", with: "{{ vip }}").replacing(
+                        #""location_cluster", 1"#, with: #""location_cluster", ID_OF_CLUSTER"#) + tail
+            }
+            return ObservedCluster(scripts: scripts).findings().map { "\($0.severity) \($0.rule)" }
+        }
+        let include = "\ninclude_file \"gone.cfg\"\n"
+        let domain = #"modparam("usrloc", "use_domain", 1)"#
+        #expect(findings(include, include, without: "nothing") == [])
+        #expect(findings(include, "", without: domain) == ["critical different-settings"])
+        #expect(findings("", include, without: domain) == ["notice different-settings"])
     }
 
     @Test func `what a preprocessor decides is not checked, and is no finding`() {
@@ -118,6 +159,12 @@ import Testing
             cluster.verdict(beside: []).blindSpots(of: [.settings]).contains {
                 $0.contains("node 2, because the include in line")
             })
+    }
+
+    @Test func `in former releases, pipes and collections are shared without a suffix`() {
+        for (old, new) in [("gw/b", "gw"), ("default/r", "default")] {
+            #expect(cluster(old, new, in: [1, 2], release: Release(3, 2, 19)).findings().isEmpty)
+        }
     }
 
     @Test func `a default that depends on an unknown release is only a notice`() {

@@ -11,7 +11,9 @@ struct ConfigurationFile: Sendable {
     private let process: Int32?
 
     init(of server: Server, _ arguments: ServerArgumentList, process: Int32?) {
-        (self.server, self.arguments, self.process) = (server, arguments, process)
+        self.server = server
+        self.arguments = arguments
+        self.process = process
     }
 
     /// - Parameter age: the seconds since the start of the server.
@@ -44,12 +46,13 @@ struct ConfigurationFile: Sendable {
             do {
                 let bytes = try load(path, ScriptReader.sizeLimit + 1)
                 var settings = ScriptReader.settings(
-                    in: bytes, at: path, isPreprocessed: arguments.isPreprocessed, files: load)
-                guard settings.node == server.id || settings.node == nil && (root != nil || !settings.gaps.isEmpty)
+                    in: bytes, at: path, preprocessor: arguments.preprocessor, files: load)
+                guard settings.node == server.id || settings.node == nil && (root != nil || settings.obstacle != nil)
                 else {
                     return .failure(ServerFailure("\(path) belongs to another node"))
                 }
-                (settings.release, settings.isNewer) = (server.release, started.map { latest > $0 + 1 } ?? false)
+                settings.release = server.release
+                settings.isNewer = started.map { latest > $0 + 1 } ?? false
                 return .success(settings)
             } catch {
                 failure = ServerFailure("\(path) cannot be read: \(error.reason)")

@@ -15,8 +15,13 @@ extension FuzzProperty {
         let files = [bytes, Array(scriptExamples[0].utf8)].map { text in
             ScriptReader.settings(in: text, at: "a.cfg") { _, _ in text }
         }
-        cluster.configurations = files
+        cluster.configurations =
+            files + [
+                ScriptReader.settings(in: bytes, at: "b.cfg", preprocessor: .m4(macros: [:], files: [])) { _, _ in bytes
+                }
+            ]
         _ = (cluster.verdict(beside: cluster.findings()).summary, ScriptReader.recognises(bytes))
+        _ = ScriptPreprocessor(command: String(decoding: bytes, as: UTF8.self))
         cluster.configurations = [files[0], files[0]]
         try require(!cluster.findings().contains { $0.rule == "different-settings" }, "a file differs from itself")
     }
@@ -49,6 +54,13 @@ extension FuzzProperty {
         modparam("dialog", "dialog_replication_cluster", 0x1) modparam("dialog", "replicate_profiles_expire", 1)
         modparam("dialog", "profiles_no_value", "a/b; b") /* c */ # d
         route[a] { $(x{s.len}); save("location"); }
+        """,
+        """
+        divert(-1) define(`IP', `10.0.0.1') divert(0)dnl
+        socket = udp : IP : 5060-5062,5080 as [::1]:5 tag a socket=bin:*:{{ port }} socket=bond:b {"a"} mhomed=yes
+        loadmodule "dispatcher.so" modparam("(disp|x)[a-t]+.*", "ds_ping_interval", 5) modparam("dialog", "hash_size", -1)
+        ifelse(IP, `a', `include(`b')', B_C, 1, `modparam("clusterer", "current_id", 1)') {# c #}
+        route { create_dialog("Pp"); $socket_out = "udp:IP:5060"; rl_check("a/b", 1, "red"); save("a", , , "b"); }
         """,
         "include_file \"b\"\n{% if a %}modparam('tm', 'cluster_param', \"${B}\"){% endif %}\ndefine(`A', `b')\n#!ifdef A\n<%= a %>",
     ]
