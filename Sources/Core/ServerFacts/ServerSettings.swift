@@ -114,10 +114,12 @@ package struct ServerSettings: Equatable, Sendable {
         return gaps.first ?? open.min().map { "\($0) in \(file) is known only after preprocessing" }
     }
 
-    /// The settings if the unread parts set nothing, and all conditions of a template hold.
+    /// The settings if the unread parts set no parameter, and all conditions of a template hold.
     package var asWritten: ServerSettings {
         var result = self
-        if !gaps.isEmpty { result.hidden = [] }
+        // Routes are what includes hold most often, and lists of nodes what they differ in.
+        let likely = [Self.functions, Self.modules, Self.sockets, Self.ownEntries].filter(hides)
+        if !gaps.isEmpty { result.hidden = Set(likely) }
         for (key, values) in conditional {
             result.unknown.remove(key)
             for value in values { result.add(value, to: key) }

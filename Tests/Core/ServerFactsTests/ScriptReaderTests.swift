@@ -109,6 +109,16 @@ import Testing
         #expect(settings.asWritten.value("usrloc.cseq_delay") == "5")
     }
 
+    @Test(arguments: [
+        #"modparam("uri", "use_uri_table", 0"#, #"modparam("{{ relay }}", "{{ relay }}_sock", "udp:a:1")"#,
+    ])
+    func `a parameter that is not understood does not hide the others`(line: String) {
+        let settings = read("loadmodule \"tm.so\"\n\(line)\n" + script)
+        #expect(
+            settings.obstacle?.hasPrefix("line 2") == true && settings.loads("usrloc")
+                && settings.value("tm.cluster_param") == "")
+    }
+
     @Test func `the last value counts, except in lists`() {
         let settings = read(
             """

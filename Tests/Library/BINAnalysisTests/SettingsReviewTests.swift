@@ -105,6 +105,7 @@ import Testing
         ("full-sharing-cluster", "sharing", "unknown value sharing"),
         (#""dialog_replication_cluster", 1"#, #""dialog_replication_cluster", 2"#, "cluster 2"),
         (#""pipe_replication_cluster", 1"#, #""hash_size", 4"#, "no pipe_replication_cluster"),
+        ("route {", #"modparam("usrloc", "db_mode", 2) route {"#, "both a db_mode and"),
         ("gw/b", "gw", "no pipe in rl_check() has the suffix /b"),
         (#"save("location")"#, #"save("location", , , "vip")"#, "pinging_mode of usrloc is cooperation"),
         (#"loadmodule "clusterer.so""#, "", "need the module clusterer"),
@@ -150,6 +151,8 @@ import Testing
         #expect(findings(include, include, without: "nothing") == [])
         #expect(findings(include, "", without: domain) == ["critical different-settings"])
         #expect(findings("", include, without: domain) == ["notice different-settings"])
+        let cluster = #"modparam("usrloc", "location_cluster", 1)"#
+        #expect(findings("", include, without: cluster) == ["notice capability-missing", "notice wrong-setting"])
     }
 
     @Test func `what a preprocessor decides is not checked, and is no finding`() {

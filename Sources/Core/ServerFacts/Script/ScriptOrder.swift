@@ -52,9 +52,11 @@ struct ScriptOrder {
             if !ignoredEntries.contains(key) { ignoredEntries.append(key) }
             return
         }
-        guard key == ServerSettings.ownEntries, let entry = text.flatMap(ServerSettings.NodeInfo.init) else { return }
+        guard key == ServerSettings.ownEntries, ownEntries.count < 8,
+            let entry = text.flatMap(ServerSettings.NodeInfo.init)
+        else { return }
         if entry.node == nil, above.node == nil, above.value("clusterer.my_node_id") == "" { note(.entryBeforeID, "") }
-        if ownEntries.count < 8 { ownEntries.append((entry, above)) }
+        ownEntries.append((entry, above))
     }
 
     private mutating func note(_ kind: Fault.Kind, _ subject: String) {

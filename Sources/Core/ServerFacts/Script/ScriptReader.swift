@@ -179,7 +179,9 @@ package struct ScriptReader {
         var depth = 1
         tokens.removeFirst()
         var start = tokens
-        while depth > 0, let token = tokens.first, token.kind != .symbol(";"), token.word != "modparam" {
+        while depth > 0, let token = tokens.first, token.kind != .symbol(";"),
+            !["modparam", "loadmodule"].contains(token.word)
+        {
             if token.kind == .symbol("(") { depth += 1 }
             if token.kind == .symbol(")") { depth -= 1 }
             let isEnd = depth == 0 || depth == 1 && token.kind == .symbol(",")
@@ -208,9 +210,9 @@ package struct ScriptReader {
         let reason = "\(token.place) needs a preprocessor, or is not understood"
         let pattern = arguments.first?.text
         guard arguments.count > 1, let name = arguments[1].text else {
-            return settings.addGap(
-                reason, hiding: pattern.flatMap(ModulePattern.names).map(Set.init) ?? SharedSetting.modules)
+            return settings.addGap(reason, hiding: keys(like: arguments))
         }
+        if arguments.count != 3 { settings.addGap(reason, hiding: []) }
         guard let keys = SharedSetting.keysByParameter[name] else { return }
         let isCertain = conditions == 0 && settings.all(ServerSettings.modules) != nil
         guard
@@ -225,6 +227,15 @@ package struct ScriptReader {
             }
             add(value, to: key)
         }
+    }
+
+    /// Returns what a `modparam` can set whose parameter has no literal name.
+    private func keys(like arguments: [ScriptCall.Argument]) -> Set<String> {
+        if let modules = arguments.first?.text.flatMap(ModulePattern.names) { return Set(modules) }
+        guard case .placeholder(let name)? = arguments.dropFirst().first else { return SharedSetting.modules }
+        let end = String(name.reversed().prefix { $0.isLowercase || $0 == "_" }.reversed())
+        guard end.count > 2 else { return SharedSetting.modules }
+        return Set(SharedSetting.keysByParameter.filter { $0.key.hasSuffix(end) }.flatMap(\.value.values))
     }
 
     private func value(of argument: ScriptCall.Argument, for key: String) -> String? {

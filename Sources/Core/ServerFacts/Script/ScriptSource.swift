@@ -74,7 +74,8 @@ struct ScriptSource {
     }
 
     private mutating func expand(_ text: String, at token: ScriptToken) {
-        macroRoom -= text.utf8.count + 1
+        // Short texts count as longer ones, which limits the number of expansions, too.
+        macroRoom -= max(text.utf8.count, 256)
         guard depth < 2 * Self.limit.depth, macroRoom > 0 else {
             return add(.gap("the macros in \(token.place) do not end"), at: token)
         }

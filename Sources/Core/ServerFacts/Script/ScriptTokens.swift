@@ -82,6 +82,10 @@ struct ScriptTokens: Sequence, IteratorProtocol {
         case _ where isDiverted:
             take(1)
             return nil
+        // A quoted mark lets m4 expand the macros in a comment.
+        case "`" where begins("`#'"):
+            takeLine()
+            return nil
         case "`":
             let start = rest
             return skipNested("`", "'") ? .call("", [Self.text(start[..<rest.startIndex])]) : .unfinished

@@ -32,8 +32,10 @@ struct SocketLine {
                 let tag = words.popFirst() ?? Self.open
                 options += " tag " + (tag.contains(Self.open) || !literals.isLiteral(tag) ? Self.open : tag)
             case "use_workers", "use_children", "use_auto_scaling_profile", "tos": _ = words.popFirst()
-            // An unknown word can stand for any options.
-            case let keyword: if !Self.keywords.contains(keyword) { options += " tag " + Self.open }
+            // A placeholder can stand for any options.
+            case let keyword:
+                let isOpen = word.contains(Self.open) || literals.isPlaceholder(word: word)
+                if isOpen, !Self.keywords.contains(keyword) { options += " tag " + Self.open }
             }
         }
         lines = (address.ports.isEmpty ? [""] : address.ports).enumerated().map { index, port in

@@ -6,25 +6,16 @@ import ServerFacts
 struct DifferenceCheck: SettingsCheck {
     let cluster: ObservedCluster
 
-    var findings: [Finding] {
-        let certain = modules(in: files) + values(in: files, isAssumed: false)
-        return certain + likely(beside: certain) + timers
-    }
+    var findings: [Finding] { modules(in: files, isAssumed: false) + values(in: files, isAssumed: false) + timers }
 
-    /// The differences in what was read of templates. The unread parts may make up for them, so these are notices.
-    private func likely(beside certain: [Finding]) -> [Finding] {
-        // A value that only one file lacks, and only that file has a gap for, is most likely in the gap.
-        guard files.allSatisfy({ $0.obstacle != nil && !$0.isNewer }) else { return [] }
+    var likelyFindings: [Finding] {
         func subject(_ finding: Finding) -> Substring {
             finding.summary.split(separator: " in cluster").first?.prefix { $0 != ":" } ?? ""
         }
+        let certain = Set(findings.map(subject))
         let written = files.map(\.asWritten)
-        return (modules(in: written) + values(in: written, isAssumed: true)).compactMap { finding in
-            guard !certain.contains(where: { subject($0) == subject(finding) }) else { return nil }
-            var finding = finding
-            finding.severity = .notice
-            finding.effect = "None if the includes or the preprocessor make up for it. " + finding.effect
-            return finding
+        return (modules(in: written, isAssumed: true) + values(in: written, isAssumed: true)).filter {
+            !certain.contains(subject($0))
         }
     }
 
@@ -44,10 +35,14 @@ struct DifferenceCheck: SettingsCheck {
     }
 
     /// The modules that share their data on some servers, and on others not, or in another cluster.
-    private func modules(in files: [ServerSettings]) -> [Finding] {
+    private func modules(in files: [ServerSettings], isAssumed: Bool) -> [Finding] {
         SharedData.all.compactMap { data in
-            let values = files.filter { $0.loads(data.module) || $0.shares(data.module) }.compactMap { file in
-                file.cluster(of: data).map { (file, "\($0)") }
+            let loading = files.filter { $0.loads(data.module) || $0.shares(data.module) }
+            // A placeholder most likely stands for a cluster, and for that of the other nodes.
+            let likely = loading.compactMap { $0.cluster(of: data) }.first { $0 > 0 }.map(String.init) ?? "ID"
+            let values = loading.compactMap { file -> (ServerSettings, String)? in
+                if let id = file.cluster(of: data) { return (file, "\(id)") }
+                return isAssumed && file.shares(data.module) ? (file, likely) : nil
             }
             var sides = sides(values)
             sides = sides.filter { $0.value == "0" } + sides.filter { $0.value != "0" }

@@ -10,6 +10,8 @@ struct NodeListCheck: SettingsCheck {
     let cluster: ObservedCluster
 
     var findings: [Finding] { nodeIDs + transports + urls + seeds }
+    /// None, because ids and sockets are just what people move into an include for each node.
+    var likelyFindings: [Finding] { [] }
 
     /// Whether the files cover each node that they name. Only then does the lack of something count.
     private var areComplete: Bool {
@@ -88,7 +90,9 @@ struct NodeListCheck: SettingsCheck {
                     "wrong-url", severity,
                     [(file, "node \(node) at \(url)"), (peers[0], "listens at \(binSockets(of: peers[0]))")],
                     summary: "\(name(file)) looks for node \(node) at \(url), where that node does not listen.",
-                    effect: (severity == .critical ? "" : "None if a router forwards that address. ")
+                    effect: (severity == .notice
+                        ? "None if an unread part of its file has that socket. "
+                        : severity == .warning ? "None if a router forwards that address. " : "")
                         + ObservedCluster.linkEffect,
                     remedy:
                         "Correct neighbor_node_info on \(name(file)), or the socket of node \(node), and restart. Without their link, each of these nodes can have phones and calls that the other lacks."
@@ -101,9 +105,8 @@ struct NodeListCheck: SettingsCheck {
 
     /// Returns how bad it is that a server does not listen at a URL; nil if it does, or may.
     private func misses(_ url: BINEndpoint, _ file: ServerSettings) -> Finding.Severity? {
-        guard let sockets = file.possibleSockets?.filter(\.isBIN), !sockets.isEmpty,
-            !sockets.contains(where: \.isAdvertised)
-        else { return nil }
+        let sockets = (file.possibleSockets ?? file.knownSockets).filter(\.isBIN)
+        guard !sockets.isEmpty, !sockets.contains(where: \.isAdvertised) else { return nil }
         let hosts = sockets.filter { socket in
             guard let own = socket.ip, let listed = IPAddress(url.host) else { return true }
             return own == listed
@@ -111,12 +114,14 @@ struct NodeListCheck: SettingsCheck {
         if hosts.contains(where: { $0.transport == "\(url.transport)" && $0.port ?? url.port == url.port }) {
             return nil
         }
+        // An unread part can add a second socket, although few servers have one.
+        if file.possibleSockets == nil { return .notice }
         return hosts.contains { IPAddress($0.host) != nil && IPAddress($0.host) == IPAddress(url.host) }
             ? .critical : .warning
     }
 
     private func binSockets(of file: ServerSettings) -> String {
-        (file.possibleSockets ?? []).filter(\.isBIN).map(\.text).listed(atMost: 4)
+        (file.possibleSockets ?? file.knownSockets).filter(\.isBIN).map(\.text).listed(atMost: 4)
     }
 
     /// The servers that no other one knows, and that know none.

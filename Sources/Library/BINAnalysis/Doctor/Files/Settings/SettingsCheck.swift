@@ -8,6 +8,8 @@ protocol SettingsCheck {
 
     var cluster: ObservedCluster { get }
     var findings: [Finding] { get }
+    /// The further findings if the unread parts of the files set nothing.
+    var likelyFindings: [Finding] { get }
 }
 
 /// A fault within one file. Several files can have the same one.
@@ -28,6 +30,13 @@ struct SettingsFault: Hashable {
 
 extension SettingsCheck {
     var files: [ServerSettings] { cluster.configurations }
+
+    var likelyFindings: [Finding] {
+        var assumed = cluster
+        assumed.configurations = files.map(\.asWritten)
+        let certain = Set(findings.map(\.summary))
+        return Self(cluster: assumed).findings.filter { !certain.contains($0.summary) }
+    }
 
     func name(_ file: ServerSettings) -> String {
         guard let node = file.node, files.count(where: { $0.node == node }) == 1 else { return file.file }

@@ -16,6 +16,18 @@ struct SettingsReview {
     init(_ cluster: ObservedCluster) { self.cluster = cluster }
 
     var findings: [Finding] {
-        cluster.configurations.isEmpty ? [] : Self.checks.flatMap { $0.init(cluster: cluster).findings }
+        let files = cluster.configurations
+        guard !files.isEmpty else { return [] }
+        let checks = Self.checks.map { $0.init(cluster: cluster) }
+        // A value that only one file lacks is most likely in the gap that only this file has.
+        let areTemplates = files.allSatisfy { $0.obstacle != nil && !$0.isNewer }
+        return checks.flatMap(\.findings) + (areTemplates ? checks.flatMap(\.likelyFindings).map(Self.doubtful) : [])
+    }
+
+    private static func doubtful(_ finding: Finding) -> Finding {
+        var finding = finding
+        finding.severity = .notice
+        finding.effect = "None if the includes or the preprocessor make up for it. " + finding.effect
+        return finding
     }
 }

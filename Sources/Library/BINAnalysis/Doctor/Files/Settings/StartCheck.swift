@@ -138,6 +138,11 @@ struct StartCheck: SettingsCheck {
             return []
         }
         var found: [(text: String, remedy: String)] = []
+        if file.value("usrloc.working_mode_preset")?.isEmpty == false,
+            (0...3).contains(file.number("usrloc.db_mode", default: -1) ?? -1)
+        {
+            found.append(("usrloc has both a db_mode and a working_mode_preset", "Remove db_mode."))
+        }
         if mode == "none", id != 0 {
             found.append(
                 (
