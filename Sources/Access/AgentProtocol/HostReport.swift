@@ -1,7 +1,7 @@
 package import BINFormats
 package import BINMessages
 package import BINReplica
-import BINWire
+package import BINWire
 package import ManagementProtocol
 
 /// What an agent knows at first hand (AG-7).
@@ -33,6 +33,8 @@ package struct HostReport: Equatable, Sendable {
     package var examination: ServerExamination?
     /// The peers to which the packets of the server are shown to get through.
     package var reached: Set<Int32> = []
+    /// Whether the host has the addresses of the server's SIP sockets; nil if that is unknown.
+    package var addresses: [IPAddress: AddressState]?
 
     /// The largest number of nodes, capabilities, tags and findings that are read.
     private static let limit = 256
@@ -63,6 +65,7 @@ package struct HostReport: Equatable, Sendable {
             ("findings", .array(findings)), ("examination", examination?.json ?? .null),
             ("reached", .array(reached.sorted().map { .of($0) })), ("stopped", .bool(isStopped)),
             ("routes", .bool(comparesRoutes)), ("serial", serial.map { .of($0) } ?? .null),
+            ("addresses", addresses.map(Self.json) ?? .null),
         ]
     }
 
@@ -86,6 +89,16 @@ package struct HostReport: Equatable, Sendable {
         findings = Self.list("findings", in: object)
         if let item = object["examination"], case .object = item { examination = ServerExamination(item) }
         reached = Set(Self.list("reached", in: object).compactMap(\.int32))
+        if case .object? = object["addresses"] {
+            let states = object.members(of: "addresses").compactMap { name, value in
+                IPAddress(name).flatMap { address in value.string.flatMap(AddressState.init).map { (address, $0) } }
+            }
+            addresses = Dictionary(states) { first, _ in first }
+        }
+    }
+
+    private static func json(_ addresses: [IPAddress: AddressState]) -> JSONValue {
+        .sorted(Dictionary(addresses.map { ("\($0)", .string($1.rawValue)) }) { first, _ in first })
     }
 
     private static func list(_ name: String, in object: JSONValue) -> [JSONValue] {

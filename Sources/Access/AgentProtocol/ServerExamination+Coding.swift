@@ -13,6 +13,8 @@ extension ServerExamination {
             "settings": settings?.withoutSecrets.json ?? .null,
             "settingsObstacle": .string(settingsObstacle),
             "trunks": .sorted(unregisteredTrunks.mapValues { .string($0) }),
+            "held": holdings.map { [.of($0.contacts), .of($0.dialogs)] } ?? .null, "sockets": .texts(sockets.sorted()),
+            "load": load.map { [.of($0.messages), .of($0.waitingBytes), .texts($0.saturated.sorted())] } ?? .null,
         ]
     }
 
@@ -24,6 +26,14 @@ extension ServerExamination {
         memory = Memory(total: sizes.first?.integer, free: sizes.last?.integer)
         syncReports = object.members(of: "syncs").compactMapValues(\.string)
         unregisteredTrunks = object.members(of: "trunks").compactMapValues(\.string)
+        sockets = Set(object.texts(of: "sockets"))
+        if let counts = object["held"]?.array?.compactMap(\.int32), counts.count == 2 {
+            holdings = Holdings(contacts: counts[0], dialogs: counts[1])
+        }
+        if let parts = object["load"]?.array, parts.count >= 3, let messages = parts[0].integer {
+            load = WorkerLoad(
+                saturated: Set(parts[2].boundedTexts), waitingBytes: parts[1].integer ?? 0, messages: messages)
+        }
         absentModules = Set(object.texts(of: "absent"))
         lists = object.members(of: "lists").mapValues(ListReading.init(json:))
         if let item = object["settings"], case .object = item { settings = ServerSettings(json: item) }

@@ -76,19 +76,6 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         Self.age(in: try await result(of: .uptime, within: timeout))
     }
 
-    /// Returns the addresses at which the server takes SIP over UDP. Its processes have names such as `SIP receiver udp:192.0.2.1:5060`.
-    package func sipAddresses(within timeout: Duration) async throws(ManagementError) -> [IPAddress] {
-        let prefix = "SIP receiver udp:"
-        let names = try await resultIfAny(of: .processes, within: timeout)?["Processes"]?.array?.map {
-            $0.text(of: "Type")
-        }
-        return (names ?? []).filter { $0.hasPrefix(prefix) }.compactMap { name in
-            let socket = name.dropFirst(prefix.count).prefix { $0 != " " }
-            return IPAddress(
-                String(socket[..<(socket.lastIndex(of: ":") ?? socket.endIndex)].filter { !"[]".contains($0) }))
-        }
-    }
-
     /// Returns the latest report about the server's own sync of a capability.
     package func syncReport(of capability: String, within timeout: Duration) async throws(ManagementError) -> String? {
         try await resultIfAny(of: .syncReports(of: capability), within: timeout)?.array?.last?["Log"]?

@@ -37,6 +37,14 @@ package struct LoopbackRow: Hashable, Sendable, CustomStringConvertible {
     }
 
     package var description: String { "\(node)=\(url)" }
+
+    /// Returns the row with the address family that the server needs; nil if it has that already.
+    /// - Parameter binAddress: the address of the server's BIN socket, if it is known.
+    package func corrected(for listing: ClusterListing, at binAddress: IPAddress?) -> LoopbackRow? {
+        guard let needsIPv6 = listing.usesIPv6(binAddress), IPAddress(url.host).map({ $0.isIPv6 != needsIPv6 }) == true
+        else { return nil }
+        return LoopbackRow(node, at: listing.loopbackURL(port: url.port, beside: binAddress))
+    }
 }
 
 extension ClusterListing {
@@ -49,6 +57,22 @@ extension ClusterListing {
         let others = nodes.filter { !local.contains($0) }.map(\.url)
         let standsOut = usual == [row] && !others.isEmpty && others.allSatisfy { $0.port != row.url.port }
         return standsOut || others.contains { !$0.isLoopback } ? row : nil
+    }
+}
+
+extension ClusterListing {
+    /// Returns whether the server has BIN on IPv6; nil if that is unknown. Its peers have the same family.
+    fileprivate func usesIPv6(_ binAddress: IPAddress?) -> Bool? {
+        let addresses = peers.values.compactMap { $0.url.flatMap { IPAddress($0.host) } }.filter { !$0.isLoopback }
+        let families = Set(addresses.map(\.isIPv6))
+        return families.count == 1 ? families.first : families.isEmpty ? binAddress?.isIPv6 : nil
+    }
+
+    /// Returns the URL for a loopback row. The server connects from its BIN socket, so scheme and family must fit that.
+    package func loopbackURL(port: Int, beside binAddress: IPAddress?) -> BINEndpoint {
+        let isEncrypted = peers.values.contains { $0.url?.transport == .bins }
+        return BINEndpoint(
+            isEncrypted ? .bins : .bin, host: usesIPv6(binAddress) == true ? "::1" : "127.0.0.1", port: port)
     }
 }
 

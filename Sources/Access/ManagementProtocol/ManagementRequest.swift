@@ -56,6 +56,8 @@ package struct ManagementRequest: Sendable {
     package static let arguments = Self("arg", "core:arg")
     package static let processes = Self("ps", "core:ps")
     package static let memory = Self("get_statistics", "statistics:get", ["statistics": ["total_size", "free_size"]])
+    package static let workerLoad = Self(
+        "get_statistics", "statistics:get", ["statistics": ["load:", "rcv_requests", "rcv_replies", "waiting_udp"]])
     package static let syncReports = Self("sr_list_reports", "status_report:reports", ["group": "clusterer"])
     package static let partitions = Self("dr_reload_status", "drouting:reload_status")
     package static let connections = Self("list_tcp_conns", "tcp:list", list: "Connections")

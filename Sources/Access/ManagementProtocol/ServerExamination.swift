@@ -20,9 +20,26 @@ package struct ServerExamination: Equatable, Sendable {
         }
     }
 
+    /// The numbers of records, by the statistics of the server.
+    package struct Holdings: Equatable, Sendable {
+        package let contacts: Int32
+        package let dialogs: Int32
+
+        package init(contacts: Int32, dialogs: Int32) {
+            self.contacts = max(contacts, 0)
+            self.dialogs = max(dialogs, 0)
+        }
+    }
+
     /// A number that differs from that of the previous examination.
     package var number: Int32 = 0
     package var memory: Memory?
+    package var holdings: Holdings?
+    package var load: WorkerLoad?
+    /// The sockets at which the server takes SIP in datagrams, such as `udp:192.0.2.1:5060`.
+    package var sockets: Set<String> = []
+    /// Whether the management interface is on the machine that has asked it. Agents do not pass this on.
+    package var isLocal = false
     /// The seconds since the start of the server.
     package var age: Int32?
     /// The latest report about the sync of each capability; empty if the server has never asked for one (MI-17).

@@ -12,6 +12,8 @@ package final class SimulatedHost: @unchecked Sendable {
     package let tap: Tap
     /// Answers at each management address; nil while no server runs.
     package var management: Management?
+    /// The floating addresses that the host has at present. No packet goes there.
+    package var furtherAddresses: [IPAddress] = []
     /// Whether programs may read the traffic.
     package var allowsCapture = true
     /// The TCP ports at which a firewall refuses the new connections of other hosts.

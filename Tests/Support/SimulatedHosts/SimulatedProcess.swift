@@ -4,7 +4,7 @@ package import BINManagement
 package import BINTransport
 package import BINWire
 import Foundation
-import ManagementProtocol
+package import ManagementProtocol
 import NIOCore
 package import Scheduling
 
@@ -108,7 +108,10 @@ extension SimulatedProcess: Network {
 }
 
 extension SimulatedProcess: LocalMachine {
-    package var addresses: [IPAddress] { [host.address, IPAddress(127, 0, 0, 1)] }
+    package var addresses: [IPAddress: AddressState] {
+        Dictionary(([host.address] + host.furtherAddresses).map { ($0, .announced) }) { $1 }
+            .merging([IPAddress(127, 0, 0, 1): .hidden]) { $1 }
+    }
 
     package func sockets(withIPv6: Bool) -> SocketTable? {
         let listening = host.listeners.keys.map {

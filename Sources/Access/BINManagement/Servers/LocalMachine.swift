@@ -1,7 +1,7 @@
 package import BINCapture
 import BINTransport
 package import BINWire
-import ManagementProtocol
+package import ManagementProtocol
 import NIOCore
 package import Scheduling
 
@@ -11,7 +11,7 @@ package protocol LocalMachine: Sendable {
     typealias FrameReceiver = @Sendable () -> (RawSpan, CapturedFrame) -> Void
 
     /// The addresses of all network interfaces. Reading them blocks.
-    var addresses: [IPAddress] { get }
+    var addresses: [IPAddress: AddressState] { get }
 
     /// Returns the TCP sockets; nil if the system does not tell. This blocks.
     func sockets(withIPv6: Bool) -> SocketTable?
@@ -49,7 +49,13 @@ private struct ThisMachine: LocalMachine {
     /// The longest time for which a capture waits for a frame before it notices a cancellation.
     private static let captureTimeoutMilliseconds = 250
 
-    var addresses: [IPAddress] { ((try? System.enumerateDevices()) ?? []).compactMap(\.address).map { IPAddress($0) } }
+    var addresses: [IPAddress: AddressState] {
+        let found = ((try? System.enumerateDevices()) ?? []).compactMap { device -> (IPAddress, AddressState)? in
+            // Loopback and dummy interfaces have no multicast.
+            device.address.map { (IPAddress($0), device.multicastSupported ? .announced : .hidden) }
+        }
+        return Dictionary(found) { $0 == .announced ? $0 : $1 }
+    }
 
     func sockets(withIPv6: Bool) -> SocketTable? { SocketTable.read(withIPv6: withIPv6) }
 

@@ -110,7 +110,7 @@ package struct LocalTraffic: Sendable {
     }
 
     private static var ownAddresses: [IPAddress] {
-        get async { await BlockingWork.run { [machine = Current.machine] _ in machine.addresses } }
+        get async { await BlockingWork.run { [machine = Current.machine] _ in Array(machine.addresses.keys) } }
     }
 
     private static func sockets() async -> SocketTable? {

@@ -1,5 +1,6 @@
 package import BINFormats
 import BINMessages
+import BINWire
 package import ManagementProtocol
 import Scheduling
 import ServerFacts
@@ -20,6 +21,12 @@ extension Server {
         if ManagementRequest.uptime.isAmong(commands) { result.age = try await client.age(within: timeout) }
         result.note(reports: try await ask(.syncReports))
         let statistics = try await client.statistics(within: timeout)
+        result.holdings = .init(
+            contacts: Int32(clamping: statistics.contacts), dialogs: Int32(clamping: statistics.dialogs))
+        let processes = ServerProcesses(try await ask(.processes))
+        result.sockets = processes.sockets
+        result.load = WorkerLoad(statistics: try await ask(.workerLoad), of: processes)
+        result.isLocal = await isLocal
         if listsConnections, statistics.contacts < ManagementClient.casualListLimit,
             ManagementRequest.connections.isAmong(commands)
         {
@@ -31,6 +38,15 @@ extension Server {
         }
         try await readLists(into: &result, commands, statistics, within: timeout)
         return result
+    }
+
+    /// Whether the management interface is on this machine.
+    var isLocal: Bool {
+        get async {
+            guard let host = client.address.host else { return true }
+            if await BlockingWork.run({ _ in LocalTraffic.resolve(host)?.isLoopback == true }) { return true }
+            return await LocalTraffic.isOwn(host)
+        }
     }
 
     /// Returns the state of the shared memory. It can look full during an allocation (MI-22), so a lack is checked again.

@@ -76,10 +76,9 @@ struct ServerWatch: Sendable {
 
     /// Returns the traits of a server, and the addresses on which it takes SIP over UDP.
     private static func examine(_ server: Server) async -> (ServerTraits, [IPAddress])? {
-        guard let addresses = try? await server.client.sipAddresses(within: .seconds(2)),
-            let examination = try? await server.examination(listsConnections: false, within: .seconds(5))
+        guard let examination = try? await server.examination(listsConnections: false, within: .seconds(5))
         else { return nil }
-        return (ServerTraits(examination), addresses)
+        return (ServerTraits(examination), examination.sockets.compactMap(NodeSockets.address))
     }
 
     func watchSyncs() async throws {

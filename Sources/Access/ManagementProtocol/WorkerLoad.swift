@@ -1,0 +1,33 @@
+package import BINFormats
+
+/// The signs that a server handles its SIP messages, at one moment (MI-23). Reading them sends no SIP.
+package struct WorkerLoad: Equatable, Sendable {
+    /// The sockets of which no worker was idle in the last second, with the names of ``ServerProcesses``.
+    package let saturated: Set<String>
+    /// The bytes that wait in the sockets of UDP. Servers count them only for IPv4.
+    package let waitingBytes: Int64
+    /// The number of SIP messages that the workers have read.
+    package let messages: Int64
+
+    package init(saturated: Set<String>, waitingBytes: Int64, messages: Int64) {
+        self.saturated = saturated
+        self.waitingBytes = waitingBytes
+        self.messages = messages
+    }
+
+    /// Returns nil if the server keeps no such statistics.
+    package init?(statistics result: JSONValue?, of processes: ServerProcesses) {
+        guard case .object(let members)? = result, let requests = result?["core:rcv_requests"]?.integer else {
+            return nil
+        }
+        // The load is a percentage that is rounded down.
+        let busy = Set(
+            members.filter { $0.name.hasPrefix("load:load-proc-") && $0.value.integer ?? 0 >= 99 }.map(\.name))
+        let saturated = processes.workers.filter { _, ids in
+            !ids.isEmpty && ids.allSatisfy { busy.contains("load:load-proc-\($0)") }
+        }
+        self.init(
+            saturated: Set(saturated.keys), waitingBytes: result?["net:waiting_udp"]?.integer ?? 0,
+            messages: requests &+ (result?["core:rcv_replies"]?.integer ?? 0))
+    }
+}
