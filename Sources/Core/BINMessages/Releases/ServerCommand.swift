@@ -42,10 +42,16 @@ package struct ServerCommand: Hashable, Sendable {
         return Self("clusterer_shtag_set_active", "clusterer:shtag_set_active", [needsName ? "tag=\(tag)" : tag])
     }
 
-    package static func setStatus(cluster: Int32, isEnabled: Bool) -> Self {
-        Self(
-            "clusterer_set_status", "clusterer:set_status", ["cluster_id=\(cluster)", "status=\(isEnabled ? 1 : 0)"],
-            cost: isEnabled ? nil : "The node misses the changes in between.")
+    /// - Parameter node: the peer to enable or disable; nil for the server itself.
+    package static func setStatus(of node: Int32? = nil, cluster: Int32, isEnabled: Bool) -> Self {
+        let peer = node.map { ["node_id=\($0)"] } ?? []
+        return Self(
+            "clusterer_set_status", "clusterer:set_status",
+            ["cluster_id=\(cluster)"] + peer + ["status=\(isEnabled ? 1 : 0)"],
+            cost: isEnabled
+                ? "When a link comes up, a node with a backup tag syncs its calls, and deletes those that its sender lacks, "
+                    + "unless it owns their tag."
+                : "The node misses the changes in between.")
     }
 
     package static func enable(_ capability: String, cluster: Int32) -> Self {
@@ -56,7 +62,9 @@ package struct ServerCommand: Hashable, Sendable {
 
     /// Servers with a database refuse this.
     package static func removeNode(_ node: String, cluster: String) -> Self {
-        Self("clusterer_remove_node", "clusterer:remove_node", ["cluster_id=\(cluster)", "node_id=\(node)"])
+        Self(
+            "clusterer_remove_node", "clusterer:remove_node", ["cluster_id=\(cluster)", "node_id=\(node)"],
+            cost: "A removal deletes no phone or call. If that node runs, it gets no further changes.")
     }
 
     /// Returns the command line for a server.

@@ -32,18 +32,16 @@ public struct DiagnosticRule: Sendable {
     /// All rules. Causes come before their consequences.
     public static let all: [DiagnosticRule] =
         [
-            .duplicateNodeID, .wrongClusterID, .restartLoop, .outOfMemory, .smallMTU, .twoAddresses, .droppedConnection,
-            .flappingNode,
-            .nodeDown, .silentServer, .wrongURL, .oneWayLink, .brokenLink, .stalledLink, .halfConfiguredNode,
-            .stuckLink,
-            .muteNode,
-            .missingLink, .failedConnection, .unansweredPing, .capabilityDisabled, .noSeed, .incompatibleReleases,
-            .syncOverrun,
-            .capabilityMissing, .differentAoRFormat, .differentSettings, .wrongSetting, .foreignDialogSocket,
-            .syncDropsCalls,
-            .prematureAoRRemoval, .foreignChanges, .lostUpdates, .tagActiveNowhere, .tagActiveTwice, .callsCountedTwice,
-            .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer, .notSynced, .emptySeed, .differentData,
-            .differentRows, .unregisteredTrunks,
+            .duplicateNodeID, .wrongClusterID, .restartLoop, .outOfMemory, .blockedWorkers, .disabledNode, .smallMTU,
+            .twoAddresses, .droppedConnection, .flappingNode, .nodeDown, .silentServer, .wrongURL, .oneWayLink,
+            .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink, .muteNode, .missingLink, .failedConnection,
+            .unansweredPing, .capabilityDisabled, .noSeed, .incompatibleReleases, .syncOverrun, .capabilityMissing,
+            .differentAoRFormat, .differentSettings, .wrongSetting, .unusableSocket, .foreignDialogSocket,
+            .syncDropsCalls, .prematureAoRRemoval, .foreignChanges, .lostUpdates, .wrongKey, .silentAgent,
+            .missingLoopbackNode, .failedCommand, .failedCheck, .tagActiveNowhere, .tagActiveTwice, .missingAddress,
+            .duplicateAddress, .callsCountedTwice, .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer,
+            .notSynced, .emptySeed, .differentData, .differentRows, .unregisteredTrunks, .failoverStopped,
+            .healingStopped, .mirrorStopped, .scriptStateStopped,
         ] + fileRules
 
     /// Returns the rule with a name.

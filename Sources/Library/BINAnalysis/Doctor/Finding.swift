@@ -109,9 +109,9 @@ public struct Finding: Hashable, Sendable {
     /// Whether only a configuration or a log shows the fault.
     var isFromFile: Bool { !evidence.isEmpty && !evidence.contains(where: \.isTimed) }
 
-    /// Returns whether another cluster has the same finding about the memory or the files of a server.
+    /// Returns whether another cluster has the same finding about a server itself, such as its memory or its files.
     package func isOfSameServer(as other: Finding) -> Bool {
-        (isFromFile || isOf(.outOfMemory))
+        (isFromFile || [.outOfMemory, .blockedWorkers, .missingAddress, .duplicateAddress].contains(where: isOf))
             && (rule, summary, place.node) == (other.rule, other.summary, other.place.node)
     }
 

@@ -1,11 +1,12 @@
 import BINCapture
 import BINMessages
+import BINWire
 
 extension ObservedCluster {
     /// The rules after whose findings a sync brings nothing.
     private static let syncObstacles: Set<String> = [
         "out-of-memory", "small-mtu", "incompatible-releases", "capability-missing", "capability-disabled",
-        "foreign-dialog-socket",
+        "foreign-dialog-socket", "unusable-socket",
     ]
     /// The rules that can find one fault in several sources: packets, reports of servers, and files.
     private static let mergedRules: Set<String> = [
@@ -21,7 +22,7 @@ extension ObservedCluster {
         for rule in rules {
             let all = merged(observedFindings(of: rule) + reviewed.filter { $0.rule == rule.name })
             for var finding in all where finding.place.nodes.isDisjoint(with: guests) {
-                guard finding.outlastsCause || !found.contains(where: { explains($0.finding, of: $0.rule, finding) })
+                guard finding.outlastsCause || !found.contains(where: { $0.rule.explains(finding, by: $0.finding) })
                 else { continue }
                 complete(&finding, of: rule, after: found.map(\.finding))
                 found.append((rule, finding))
@@ -69,25 +70,13 @@ extension ObservedCluster {
         return result
     }
 
-    private func explains(_ cause: Finding, of rule: DiagnosticRule, _ finding: Finding) -> Bool {
-        // Each fault in a file must be mended, and one that may be harmless hides nothing that was observed.
-        guard !finding.isFromFile, !cause.isFromFile || cause.severity >= finding.severity else { return false }
-        let (nodes, others) = (finding.place.nodes, cause.place.nodes)
-        // A cause without a node concerns one capability on all nodes.
-        let isEverywhere = others.isEmpty && finding.place.capability == cause.place.capability
-        let isAnyCause =
-            !finding.namesCause && cause.severity > .notice && cause.rule != finding.rule
-            && cause.place.capability == nil
-        return (isAnyCause || rule.consequences.contains(finding.rule))
-            && (nodes.isEmpty || isEverywhere || !nodes.isDisjoint(with: others))
-    }
-
     /// Adds the costs to a remedy, and takes out a sync that cannot work.
     private func complete(_ finding: inout Finding, of rule: DiagnosticRule, after earlier: [Finding]) {
-        if rule.needsRestart { finding.addToRemedy("A restart loses the phones and calls that no other node has.") }
+        if rule.needsRestart { finding.addToRemedy(restartLoss(of: finding.place.node)) }
+        adviseOnTLS(&finding)
         finding.evidence.sort { $0.time < $1.time }
         // Agents cannot read a server that still waits for its own sync.
-        if isHealed, !finding.isOf(.notSynced),
+        if isHealed, !finding.isOf(.notSynced), !finding.isOf(.noSeed),
             finding.dropSyncs(because: "the agents heal the servers, if one runs on each host and is ready.")
         {
             finding.commands.append("opensips-bin status")
@@ -100,6 +89,21 @@ extension ObservedCluster {
         finding.spellCalls(for: releases(at: finding.place))
     }
 
+    /// Puts TLS first in the remedy of a failed link that uses it, unless TCP itself is seen to fail.
+    private func adviseOnTLS(_ finding: inout Finding) {
+        let nodes = finding.place.nodes
+        guard RootCauses.linkSymptoms.union(["dropped-connection", "stuck-link"]).contains(finding.rule),
+            nodes.contains(where: { live.url(of: $0)?.transport == .bins }),
+            nodes.allSatisfy({ live.silences[$0] == nil }),
+            !connections.contains(where: {
+                nodes.contains($0.key.to) && ($0.value.refused != nil || $0.value.lost != nil)
+            })
+        else { return }
+        finding.remedy =
+            "The link uses TLS, which fails if a certificate has expired, or if the other node does not trust it. The "
+            + "logs of both nodes show that: give them to 'opensips-bin doctor'. If they show nothing: \(finding.remedy)"
+    }
+
     /// Returns the releases of the servers at a place, or of all servers if packets tell nothing about those.
     private func releases(at place: Finding.Place) -> ReleaseSet {
         func known(_ ids: some Sequence<Int32>) -> ReleaseSet {
@@ -107,5 +111,23 @@ extension ObservedCluster {
         }
         let own = known(place.node.map { [$0] } ?? place.nodes)
         return own.isEmpty ? known(Set(ids).subtracting(guests)) : own
+    }
+}
+
+extension DiagnosticRule {
+    /// Returns whether a finding only follows from a finding of this rule.
+    func explains(_ finding: Finding, by cause: Finding) -> Bool {
+        // Each fault in a file must be mended, and one that may be harmless hides nothing that was observed.
+        guard !finding.isFromFile, !cause.isFromFile || cause.severity >= finding.severity,
+            finding.place.tag == nil || cause.place.tag ?? finding.place.tag == finding.place.tag
+        else { return false }
+        let (nodes, others) = (finding.place.nodes, cause.place.nodes)
+        // A cause without a node concerns one capability on all nodes.
+        let isEverywhere = others.isEmpty && finding.place.capability == cause.place.capability
+        let isAnyCause =
+            !finding.namesCause && cause.severity > .notice && cause.rule != finding.rule
+            && cause.place.capability == nil
+        return (isAnyCause || consequences.contains(finding.rule))
+            && (nodes.isEmpty || isEverywhere || !nodes.isDisjoint(with: others))
     }
 }

@@ -53,6 +53,8 @@ public struct ClusterPicture: Sendable {
     /// What was not observed in a live cluster, as phrases after "not checked".
     package var blindSpots: [String] = []
     package var verdict = Verdict()
+    /// Whether each backup could take over. Only agents tell that.
+    package var takeovers: [Takeover] = []
     /// The URIs of the destinations of `load_balancer`, by row id.
     package var destinations: [Int: String] = [:]
 

@@ -152,6 +152,7 @@ public struct MemberHistory: Sendable {
         // A ledger grows with the square of the nodes, so only the latest one is kept.
         if !pictures.isEmpty {
             (pictures[pictures.count - 1].verdict, pictures[pictures.count - 1].destinations) = (Verdict(), [:])
+            pictures[pictures.count - 1].takeovers = []
         }
         pictures.append(picture)
         current.removeNodes(except: Set(picture.nodes.filter(\.isRunning).map(\.id)))

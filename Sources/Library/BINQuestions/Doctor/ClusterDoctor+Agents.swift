@@ -3,6 +3,7 @@ import BINCapture
 import BINMember
 package import BINMessages
 package import BINReplica
+package import BINWire
 package import ManagementProtocol
 
 // The evidence that the agents of other hosts pass on. It counts as that of a management interface.
@@ -11,6 +12,8 @@ extension ClusterDoctor {
     package func note(_ listing: ClusterListing, release: Release?, of node: Int32) {
         var report = ServerReport(of: id, listing)
         report.release = release
+        // Agents do not pass this on.
+        report.hasTable = nil
         evidence.state.act { $0.observer.note(report, of: node) }
     }
 
@@ -21,6 +24,15 @@ extension ClusterDoctor {
             if let examination { state.observer.note(examination, of: node, at: .now) }
         }
     }
+
+    /// - Parameter addresses: nil if that agent cannot tell which addresses its host has.
+    package func note(addresses: [IPAddress: AddressState]?, of node: Int32) {
+        evidence.state.act { $0.observer.note(addresses: addresses, of: node) }
+    }
+
+    package func note(_ sockets: RecordSockets) { evidence.state.act { $0.observer.note(sockets) } }
+
+    package func note(movedTags: Set<String>) { evidence.state.act { $0.observer.note(movedTags: movedTags) } }
 
     /// Replaces the nodes whose records of a kind are compared with those of another one.
     package func note(compared nodes: Set<Int32>, _ kind: ClusterRecord.Kind) {

@@ -131,6 +131,19 @@ final class Evidence: SourceObserver {
             default: break
             }
         }
+        switch event {
+        case .server(let server, _): if let id = server.id { readAddresses(for: id) }
+        case .examined(let id, _): readAddresses(for: id)
+        default: break
+        }
+    }
+
+    /// Reads the addresses of this machine just after the tags of its server, because the two move together.
+    /// The answers of servers arrive on a thread that may block.
+    private func readAddresses(for id: Int32) {
+        guard state.act({ $0.observer.runsHere(id) }) else { return }
+        let addresses = Current.machine.addresses
+        state.act { $0.observer.note(addressesOfMachine: addresses, for: id) }
     }
 
     private func note(_ server: Server, _ contacts: Int?, _ state: inout State) {

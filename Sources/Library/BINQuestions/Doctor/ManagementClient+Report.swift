@@ -30,9 +30,10 @@ extension ServerReport {
 
     init(of cluster: Int32, _ listing: ClusterListing) {
         self.init(at: .now)
-        links = listing.peers.mapValues { $0.isEnabled ? "\($0.link)" : "disabled" }
+        links = listing.peers.mapValues { $0.isEnabled ? "\($0.link)" : Self.disabled }
         urls = listing.peers.compactMapValues(\.url)
         neighbours = listing.neighbours
+        hasTable = listing.peers.isEmpty ? nil : !listing.isDynamic
         (capabilities, disabledCapabilities) = (listing.capabilities, listing.disabledCapabilities)
         for (tag, isActive) in listing.tags { tags["\(tag)/\(cluster)"] = isActive }
     }

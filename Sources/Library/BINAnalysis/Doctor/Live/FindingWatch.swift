@@ -29,11 +29,26 @@ public struct FindingWatch: Sendable {
     /// The current findings, in the order in which they appeared.
     public var findings: [Finding] { order.compactMap { known[$0]?.finding } }
 
+    /// Lets a symptom of a failed link take the place of earlier ones, which changes as connections time out.
+    private mutating func succeed(by subject: Subject, of severity: Finding.Severity, besides present: Set<Subject>) {
+        guard RootCauses.linkSymptoms.contains(subject.rule) else { return }
+        let former = order.filter {
+            !present.contains($0) && RootCauses.linkSymptoms.contains($0.rule)
+                && $0.place.cluster == subject.place.cluster && !$0.place.nodes.isDisjoint(with: subject.place.nodes)
+        }
+        guard let first = former.first(where: { known[$0]?.finding.severity ?? .notice >= severity }) else { return }
+        known[subject] = known[first]
+        for old in former { known[old] = nil }
+        order = order.map { $0 == first ? subject : $0 }.filter { known[$0] != nil }
+    }
+
     /// Returns the findings that appeared and those that ended since the last call.
     public mutating func update(_ findings: [Finding], at time: CaptureTime) -> [Event] {
         var events: [Event] = []
+        let present = Set(findings.map { Subject(rule: $0.rule, place: $0.place) })
         for finding in findings {
             let subject = Subject(rule: finding.rule, place: finding.place)
+            if known[subject] == nil { succeed(by: subject, of: finding.severity, besides: present) }
             if known[subject] == nil {
                 order.append(subject)
                 events.append(.found(finding))

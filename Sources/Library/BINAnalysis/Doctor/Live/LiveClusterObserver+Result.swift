@@ -70,7 +70,12 @@ extension LiveClusterObserver {
         (cluster.connections, cluster.detours) = (
             traffic.connections.filter { isListed($0.key) }, traffic.detours.filter { isListed($0.key) }
         )
-        (cluster.paths, cluster.unansweredRoutes) = (traffic.paths, traffic.unansweredRoutes)
+        // The server has stopped trying a node that it no longer lists, so no later packet would end such a failure.
+        func isRetired(_ id: Int32?) -> Bool { id.map { nodes[$0] == nil } ?? false }
+        cluster.paths = traffic.paths.filter { !isRetired($0.to) }
+        cluster.unansweredRoutes = traffic.unansweredRoutes.filter { route in
+            !isRetired(route.to) && (!isRetired(route.from) || now.seconds(since: route.pings.last) < Self.outageMemory)
+        }
         (cluster.sharedIDs, cluster.translations) = (traffic.sharedIDs, traffic.translations)
         // Agents compare tags and records all the time.
         guard lastingDifferences == nil else { return }

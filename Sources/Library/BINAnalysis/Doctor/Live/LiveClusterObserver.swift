@@ -1,6 +1,6 @@
 public import BINCapture
 public import BINMessages
-import BINReplica
+package import BINReplica
 public import BINWire
 public import ClusterProtocol
 package import ManagementProtocol
@@ -168,6 +168,7 @@ public struct LiveClusterObserver: Sendable {
             if report.link(to: dead) == .up { report.links[dead] = "\(ListedLink.refused)" }
             report.neighbours[dead] = nil
         }
+        noteFallenLinks(in: report, of: id)
         live.servers[id] = report
         live.silences[id] = nil
         live.hasReported.insert(id)
@@ -182,6 +183,43 @@ public struct LiveClusterObserver: Sendable {
         noteLinks(live.isPassive ? noteListedNodes() : [:])
         if local?.node == id { local?.note(report) }
     }
+
+    private mutating func noteFallenLinks(in report: ServerReport, of id: Int32) {
+        guard !report.links.isEmpty, report.links.keys.allSatisfy({ report.link(to: $0) == .down }) else {
+            return live.allLinksDown[id] = nil
+        }
+        // No fault of the network takes a loopback link, and a link that fails is tried again before it is Down.
+        let former = live.servers[id]?.linkedNodes ?? []
+        let wasSudden = !former.isDisjoint(with: namedGuests) && !former.isSubset(of: namedGuests)
+        live.allLinksDown[id] = live.allLinksDown[id] ?? (report.time, wasSudden)
+    }
+
+    /// Returns whether ``note(addressesOfMachine:for:)`` has a use for the addresses of this machine.
+    package func runsHere(_ id: Int32) -> Bool { live.examined[id]?.latest.isLocal == true }
+
+    /// Compares the sockets of a server that runs on this machine with the addresses of that machine.
+    package mutating func note(addressesOfMachine machine: [IPAddress: AddressState], for id: Int32) {
+        guard let examination = live.examined[id]?.latest, let report = live.servers[id] else { return }
+        let sockets = ObservedSockets(examination)
+        // A server in a container with a network of its own can share a FIFO or a port with this machine.
+        let sharesNetwork =
+            sockets.addresses.union(sockets.fixedAddresses).contains { machine[$0] != nil }
+            || report.linkedNodes.contains { report.urls[$0]?.isLoopback == true }
+            || live.url(of: id).flatMap { IPAddress($0.host) }.flatMap { machine[$0] } != nil
+            || live.hosts.states[id] != nil
+        let states = Dictionary(uniqueKeysWithValues: sockets.addresses.map { ($0, machine[$0] ?? .missing) })
+        live.hosts.note(sharesNetwork ? states : nil, of: id)
+    }
+
+    /// Records which addresses the host of another agent has; nil if that agent cannot tell.
+    package mutating func note(addresses: [IPAddress: AddressState]?, of id: Int32) {
+        live.hosts.note(live.servers[id] == nil ? nil : addresses, of: id)
+    }
+
+    package mutating func note(_ sockets: RecordSockets) { live.recordSockets = sockets }
+
+    /// Records the sharing tags that agents move.
+    package mutating func note(movedTags: Set<String>) { live.movedTags = movedTags }
 
     /// Adds what a server has told about its memory, lists and settings. A repeated examination is ignored.
     package mutating func note(_ examination: ServerExamination, of id: Int32, at time: CaptureTime) {
@@ -207,7 +245,7 @@ public struct LiveClusterObserver: Sendable {
         var links = live.servers.mapValues { _ in Set<Int32>() }
         var listed = Set(links.keys)
         for report in live.servers.values {
-            listed.formUnion(report.links.filter { $0.value != "disabled" }.keys)
+            listed.formUnion(report.links.filter { $0.value != ServerReport.disabled }.keys)
             links.merge(report.neighbours) { $0.union($1) }
             for id in report.linkedNodes { links[id] = links[id] ?? [] }
         }
@@ -250,6 +288,8 @@ public struct LiveClusterObserver: Sendable {
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
     public mutating func noteSilence(of id: Int32) {
         (live.servers[id], live.reached[id]) = (nil, nil)
+        live.allLinksDown[id] = nil
+        live.hosts.note(nil, of: id)
         if live.examined.removeValue(forKey: id) != nil {
             live.lists = ListComparison.all(on: live.examined, live.servers, after: live.lists)
         }

@@ -1,5 +1,6 @@
 public import BINCapture
 package import BINMessages
+import BINReplica
 public import BINWire
 import ManagementProtocol
 
@@ -82,6 +83,13 @@ public struct LiveObservations: Sendable {
     /// Unlike ``examined``, these outlast a silence of their server.
     var restarts: [Int32: ServerRestarts] = [:]
     var lists: [ListComparison] = []
+    var hosts = HostAddresses()
+    /// The sockets of the records of the local server. Only an agent knows them.
+    var recordSockets = RecordSockets()
+    /// The sharing tags that agents move, without their cluster.
+    var movedTags: Set<String> = []
+    /// The servers that call all their links Down. That was sudden if the link to their own agent fell together with the others.
+    var allLinksDown: [Int32: (since: CaptureTime, wasSudden: Bool)] = [:]
 }
 
 /// The state of a server in its own words, from its management interface.
@@ -98,11 +106,16 @@ public struct ServerReport: Hashable, Sendable {
     /// The number of stored contacts.
     public var contacts: Int?
     package var release: Release?
+    /// Whether the server has its nodes from the table clusterer; nil if that is unknown.
+    package var hasTable: Bool?
     /// The sharing tags that the server has in its other clusters, like ``tags``.
     package var otherTags: [String: Bool] = [:]
     package var disabledCapabilities: Set<String> = []
     /// The links of the server, and of each node to which it has a route.
     package var neighbours: [Int32: Set<Int32>] = [:]
+
+    /// The state of the link to a node that the server has disabled.
+    package static let disabled = "disabled"
 
     public init(at time: CaptureTime) { self.time = time }
 

@@ -1,5 +1,7 @@
 import BINCapture
 import BINMessages
+import BINWire
+import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
@@ -56,12 +58,22 @@ extension DiagnosticRule {
         _ cluster: ObservedCluster
     ) -> Finding {
         let canSync = [CapabilityName.contacts, CapabilityName.dialogs].contains(name)
+        // The calls that began there meanwhile have no copy, so a sync would delete them.
+        let own = name == CapabilityName.dialogs ? cluster.live.examined[node]?.latest.holdings?.dialogs : 0
+        let caution =
+            switch own {
+            case 0?: ""
+            case let count?:
+                "Run the sync only when those of its \(Int(count).counted("call")) that began meanwhile have ended. "
+            case nil:
+                "Run the sync only when the calls that began there meanwhile have ended; their number is unknown. "
+            }
         return Finding(
             "capability-disabled", .critical, Finding.Place(node: node, capability: name), since: since,
             summary: "\(cluster.name(node).capitalizedFirst) has stopped replicating \(name).",
             effect: "On \(cluster.name(node)), \(SharedData.loss(of: name)). Its own data have no copies.",
             evidence: evidence,
-            remedy: "If \(cluster.name(node)) lists the capability as not enabled, enable it there:",
+            remedy: caution + "If \(cluster.name(node)) lists the capability as not enabled, enable it there:",
             calls: [.listCapabilities, .enable(name, cluster: number)] + (canSync ? [.sync(name)] : []))
     }
 }

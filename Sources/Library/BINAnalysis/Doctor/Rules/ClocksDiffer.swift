@@ -37,7 +37,9 @@ extension DiagnosticRule {
                             + "\(String(tenths: $0.offset)) s"
                     )
                 },
-                remedy: "Synchronise the clock of \(cluster.name(node)):", commands: ["chronyc makestep"])
+                remedy:
+                    "Synchronise the clock of \(cluster.name(node)). A step forward lets the phones and calls of that period expire at once:",
+                commands: ["chronyc makestep"])
         }
     }
 }

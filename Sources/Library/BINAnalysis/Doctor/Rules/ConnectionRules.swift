@@ -5,7 +5,7 @@ import BINWire
 
 extension DiagnosticRule {
     /// The rules whose findings follow from any connection that does not work.
-    private static let linkRules: Set<String> = [
+    static let linkRules: Set<String> = [
         "node-down", "wrong-url", "one-way-link", "broken-link", "stalled-link", "half-configured-node", "stuck-link",
         "mute-node", "missing-link", "flapping-node", "no-seed", "not-synced", "sync-overrun", "lost-updates",
         "different-data",

@@ -35,7 +35,7 @@ extension DiagnosticRule {
                 },
                 remedy:
                     "Look up the id of each address on another node, and correct my_node_id where it differs. That needs "
-                    + "a restart, in which the server loses its phones and calls:",
+                    + "a restart, in which the server loses all its phones and calls, because no other node has them:",
                 calls: [.listNodes])
         }
     }

@@ -26,6 +26,13 @@ extension DiagnosticRule {
                 })
             else { return nil }
             let noun = found.capability == CapabilityName.dialogs ? "call" : "phone"
+            // A sync of calls would delete those that have begun on the seed since its start.
+            let canSync = found.capability != CapabilityName.dialogs || found.surplus.isEmpty
+            let advice =
+                canSync
+                ? "Let its next start wait longer, and sync \(cluster.name(id)) now:"
+                : "Do not sync, which would delete \(found.surplus.count.counted("call")) that only the seed has. The "
+                    + "difference ends with the missing calls. Let its next start wait longer:"
             return Finding(
                 "empty-seed", .critical, Finding.Place(node: id, capability: found.capability), since: start,
                 summary:
@@ -36,8 +43,9 @@ extension DiagnosticRule {
                         start, nil, "\(cluster.name(id)) starts while other nodes run, and falls back to its own data"),
                     Finding.Evidence(found.time, nil, "missing: \(found.missing.listed(atMost: 3))"),
                 ],
-                remedy: "Let its next start wait longer, and sync \(cluster.name(id)) now:",
-                commands: ["modparam(\"clusterer\", \"seed_fallback_interval\", 30)"], calls: [.sync(found.capability)])
+                remedy: advice,
+                commands: ["modparam(\"clusterer\", \"seed_fallback_interval\", 30)"],
+                calls: canSync ? [.sync(found.capability)] : [])
         }
     }
 }

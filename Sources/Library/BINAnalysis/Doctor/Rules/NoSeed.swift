@@ -1,4 +1,5 @@
 import BINCapture
+import BINMessages
 import BINWire
 import ManagementProtocol
 import ServerFacts
@@ -12,7 +13,8 @@ extension DiagnosticRule {
 
             Nodes lack the phones and calls from before their start. Every further node that starts lacks them, too.
 
-            Give one node the flag "seed" and restart it. The others then sync from it.
+            With the table clusterer, give the node with most data the flag "seed", and reload the table there. Otherwise a \
+            node needs a restart for that flag. It then is an empty seed, and the sync from it deletes the calls of all others.
             """
     ) { cluster in
         let running = cluster.ids.compactMap { cluster.nodes[$0] }.filter { !$0.capabilities.isEmpty }
@@ -28,10 +30,7 @@ extension DiagnosticRule {
         }
         guard let first = waiting.first else { return [] }
         let states = running.compactMap { node in node.capabilities[first].map { (node.id, $0) } }
-        // Registrations that the node sent tell how much a restart would lose.
-        let seed =
-            running.min { ($0.aors.plain + $0.aors.withDomain, $0.id) < ($1.aors.plain + $1.aors.withDomain, $1.id) }?
-            .id ?? 1
+        let remedy = seedRemedy(among: running.map(\.id), in: cluster)
         return [
             Finding(
                 "no-seed", .critical, Finding.Place(capability: first), since: states.map(\.1.since).min(),
@@ -40,13 +39,47 @@ extension DiagnosticRule {
                 evidence: states.map {
                     Finding.Evidence($0.1.since, nil, "\(cluster.name($0.0)) announces \(first) as not synced")
                 },
-                remedy:
-                    "Give one node the flag seed and restart it, best the one that holds least: it loses its phones "
-                    + "and calls. The others sync from it. For \(cluster.name(seed)):",
-                commands: [
-                    "modparam(\"clusterer\", \"my_node_info\", "
-                        + "\"cluster_id=\(cluster.links.keys.min() ?? 1), url=\(cluster.url(of: seed)), flags=seed\")"
-                ])
+                remedy: remedy.text, commands: remedy.commands, calls: remedy.calls)
         ]
+    }
+
+    /// Returns the way to get a seed that loses least. All nodes that wait sync from the new seed (CL-97).
+    private static func seedRemedy(among ids: [Int32], in cluster: ObservedCluster) -> (
+        text: String, commands: [String], calls: [ServerCommand]
+    ) {
+        let counts = ids.compactMap { id in cluster.live.examined[id]?.latest.holdings.map { (id: id, held: $0) } }
+        let number = cluster.id ?? cluster.links.keys.min() ?? 1
+        // A sync only adds phones, but deletes calls. So the calls decide.
+        let ranked = counts.sorted {
+            ($0.held.dialogs, $0.held.contacts, $1.id) > ($1.held.dialogs, $1.held.contacts, $0.id)
+        }
+        guard counts.count == ids.count, let fullest = ranked.first, let emptiest = ranked.last else {
+            let text =
+                "What the nodes hold is unknown, so compare their phones and calls first. With the table clusterer, give the "
+                + "node with most calls the flag seed, and reload the table there. Otherwise add flags=seed to my_node_info "
+                + "of the node that holds least, and restart it when no calls run: it loses its own records, and the other "
+                + "nodes then delete all their calls."
+            return (text, [], [.countPhones])
+        }
+        let others = ranked.dropFirst().reduce(0) { $0 + Int($1.held.dialogs) }
+        if cluster.live.servers.values.contains(where: { $0.hasTable == true }) {
+            let text =
+                "Make \(cluster.name(fullest.id)) the seed, which holds \(cluster.holdings(of: fullest.id) ?? ""), and "
+                + "reload the table there. No restart is needed. The other nodes then sync from it"
+                + (others == 0
+                    ? ", and lose nothing:" : ", and delete those of their \(others.counted("call")) that it lacks:")
+            let statement =
+                "UPDATE clusterer SET flags = 'seed' WHERE cluster_id = \(number) AND node_id = \(fullest.id);"
+            return (text, [statement], [.reloadNodes])
+        }
+        let calls = ranked.dropLast().reduce(0) { $0 + Int($1.held.dialogs) }
+        let text =
+            "Give \(cluster.name(emptiest.id)) the flag seed, and restart it. \(cluster.restartLoss(of: emptiest.id)) The "
+            + "other nodes then sync from the empty seed. They keep their phones, but delete all their calls"
+            + (calls == 0
+                ? ", of which there are none now. " : ", \(calls) at present, so wait until these have ended. ")
+            + "Once they are synced, sync the phones on the seed:"
+        let info = "cluster_id=\(number), url=\(cluster.url(of: emptiest.id)), flags=seed"
+        return (text, ["modparam(\"clusterer\", \"my_node_info\", \"\(info)\")"], [.syncPhones])
     }
 }

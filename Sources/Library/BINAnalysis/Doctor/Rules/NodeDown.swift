@@ -9,7 +9,8 @@ extension DiagnosticRule {
         consequences: [
             "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
             "not-synced",
-            "lost-updates", "missing-link", "silent-server", "failed-connection", "unanswered-ping",
+            "lost-updates", "missing-link", "silent-server", "failed-connection", "unanswered-ping", "failed-check",
+            "missing-loopback-node", "healing-stopped", "failover-stopped", "script-state-stopped",
         ],
         explanation: """
             Other nodes try to reach a node, but it shows no sign of life. If it refuses connections, it has stopped. Otherwise \

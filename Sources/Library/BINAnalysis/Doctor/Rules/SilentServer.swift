@@ -3,6 +3,9 @@ package import BINCapture
 extension DiagnosticRule {
     static let silentServer = DiagnosticRule(
         "silent-server",
+        consequences: [
+            "failed-check", "missing-loopback-node", "healing-stopped", "failover-stopped", "script-state-stopped",
+        ],
         explanation: """
             The management interface of a named server does not answer, or refuses the request. The server may have \
             stopped, hang, or be busy with a long command. Busy nodes can still call their links to it up.

@@ -3,7 +3,7 @@ import ServerFacts
 
 extension DiagnosticRule {
     static let syncOverrun = DiagnosticRule(
-        "sync-overrun", needsAnswers: true, consequences: ["not-synced", "lost-updates"],
+        "sync-overrun", needsAnswers: true, needsRestart: true, consequences: ["not-synced", "lost-updates"],
         explanation: """
             A sync has more packets than the new node can queue. From 4.0 on, a server closes the connection when a few \
             hundred packets wait for its workers. The rest of the sync is lost, and the node stays without complete data.

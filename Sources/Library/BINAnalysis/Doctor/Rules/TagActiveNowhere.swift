@@ -3,8 +3,8 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let tagActiveNowhere = DiagnosticRule(
-        "tag-active-nowhere",
+    package static let tagActiveNowhere = DiagnosticRule(
+        "tag-active-nowhere", consequences: ["missing-address"],
         explanation: """
             A sharing tag is active on no node. Either no node ever activated it, or two nodes took it at once: each told the \
             other, and each then gave it up.
@@ -58,7 +58,8 @@ extension DiagnosticRule {
         guard servers.count > 1 || cluster.live.unreached.isEmpty else { return [] }
         // The agents never have a tag. Other guests can.
         let agents = cluster.guests.filter { id in
-            cluster.live.url(of: id).flatMap { IPAddress($0.host) } == IPAddress(127, 0, 0, 1)
+            cluster.live.url(of: id).flatMap { IPAddress($0.host) }.map(
+                [IPAddress(127, 0, 0, 1), IPAddress("::1")].contains) == true
         }
         guard Set(linked).union(members.map(\.id)).subtracting(agents).allSatisfy({ servers[$0] != nil }) else {
             return []
@@ -83,17 +84,18 @@ extension DiagnosticRule {
             let hint = tag.nearest(in: owned).map {
                 "If the name is a misspelling of \($0), correct it in the settings instead. "
             }
+            let remedy = cluster.remedy(forOwnerOf: name, holder: cluster.addressHolder)
             return Finding(
                 "tag-active-nowhere", .critical, Finding.Place(tag: tag), since: nil,
                 summary: "The sharing tag \(tag) is active on no node.", effect: idleDuties,
-                evidence: evidence(states, of: tag, in: cluster), remedy: (hint ?? "") + activation,
-                calls: [.activate(tag: name)])
+                evidence: evidence(states, of: tag, in: cluster), remedy: (hint ?? "") + remedy.text,
+                commands: remedy.commands, calls: remedy.calls)
         }
     }
 
-    private static let idleDuties =
+    package static let idleDuties =
         "No node performs the duties of the tag, such as pinging phones and ending expired calls."
-    private static let activation = "Activate the tag on the one node that shall own it, never on two at a time:"
+    static let activation = "Activate the tag on the one node that shall own it, never on two at a time:"
 
     private static func crossedAnnouncements(in cluster: ObservedCluster) -> [Finding] {
         cluster.tags.sorted { $0.key < $1.key }.compactMap { name, announcements in

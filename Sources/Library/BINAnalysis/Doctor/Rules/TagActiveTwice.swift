@@ -3,7 +3,7 @@ import BINMessages
 
 extension DiagnosticRule {
     static let tagActiveTwice = DiagnosticRule(
-        "tag-active-twice",
+        "tag-active-twice", consequences: ["missing-address"],
         explanation: """
             A sharing tag is active on two nodes. The message by which one node took it did not reach the other. The \
             management interfaces of both call the tag active.
@@ -50,14 +50,16 @@ extension DiagnosticRule {
         _ name: String, activeOn owners: [Int32], since: CaptureTime?, _ evidence: [Finding.Evidence],
         _ cluster: ObservedCluster
     ) -> Finding {
+        let remedy = cluster.remedy(forOwnerOf: name, holder: cluster.addressHolder)
+        let fallback =
+            " A server may leave out the announcement. If both nodes keep the tag, take it from them with "
+            + "'opensips-bin tag activate', stop that command, and run this again:"
         var finding = Finding(
             "tag-active-twice", .critical, Finding.Place(tag: tag(in: name)), since: since,
             summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
             effect: "These nodes perform the duties of the tag twice, such as pinging phones.", evidence: evidence,
-            remedy:
-                "Activate the tag on the one node that shall own it. A server may leave out the announcement. If both nodes "
-                + "keep the tag, take it from them with 'opensips-bin tag activate', stop that command, and run this again:",
-            calls: [.activate(tag: name)])
+            remedy: remedy.calls.isEmpty ? remedy.text : remedy.text.dropLast() + "." + fallback,
+            commands: remedy.commands, calls: remedy.calls)
         finding.owners = owners
         return finding
     }

@@ -96,8 +96,8 @@ extension DiagnosticRule {
                 : "The two nodes do not exchange phones and calls. Each finds only its own phones.",
             evidence: evidence,
             remedy:
-                "Correct the URL of \(cluster.name(pair.to)) in the settings of "
-                + "\(cluster.name(pair.from)), and restart that node.",
+                "Correct the URL of \(cluster.name(pair.to)) in the table clusterer, and reload it. Without a table, correct it "
+                + "in the settings of \(cluster.name(pair.from)), and restart that node.",
             commands: [
                 "modparam(\"clusterer\", \"neighbor_node_info\", "
                     + "\"cluster_id=\(cluster.cluster(of: pair)),node_id=\(pair.to),url=\(cluster.url(of: pair.to))\")"

@@ -1,0 +1,109 @@
+// The rules whose findings only an agent makes, about its own duties and about the other agents.
+
+extension DiagnosticRule {
+    package static let wrongKey = DiagnosticRule(
+        "wrong-key", consequences: ["silent-agent", "healing-stopped"],
+        explanation: """
+            An agent gets packets that none of its keys decrypts, and does not hear the agent of another server.
+
+            These agents neither compare nor heal each other's servers, and do not count each other's votes.
+
+            Copy the same key file to each host, and restart the agent whose file has changed.
+            """
+    ) { _ in [] }
+
+    package static let silentAgent = DiagnosticRule(
+        "silent-agent", consequences: ["healing-stopped"],
+        explanation: """
+            The agent of another server has answered before, but has been silent for half a minute. It was stopped, it \
+            fails at each start, or a firewall drops its port.
+
+            That server is not checked or healed, and the agent does not vote on sharing tags.
+
+            Start the agent, or look at its journal.
+            """
+    ) { _ in [] }
+
+    package static let missingLoopbackNode = DiagnosticRule(
+        "missing-loopback-node", consequences: ["healing-stopped", "failover-stopped"],
+        explanation: """
+            An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The row \
+            has the wrong address family or scheme, another program has its port, or the server has disabled it.
+
+            The agent cannot heal its server, or take a sharing tag from it.
+
+            A server connects from its BIN socket. So the row needs [::1] if that socket has an IPv6 address, and bins: \
+            if it uses TLS. `opensips-bin agent check` prints the row that fits.
+            """
+    ) { _ in [] }
+
+    package static let failedCommand = DiagnosticRule(
+        "failed-command", consequences: ["missing-address"],
+        explanation: """
+            The command `started` of a sharing tag has failed on a host. The agent tries three times, and then leaves the \
+            tag to another server for five minutes. If none can take it, the agent keeps the tag, and tries every ten seconds.
+
+            The work of the command is missing on that host, such as the floating address.
+
+            Run the command by hand to see its error. It must also succeed if its work is in place, so write `ip addr replace` \
+            instead of `ip addr add`.
+            """
+    ) { _ in [] }
+
+    package static let failedCheck = DiagnosticRule(
+        "failed-check",
+        explanation: """
+            A server does not answer the SIP probes of its agent, or the command `check` of the failover fails.
+
+            Its sharing tags move to a server that passes these checks, and none moves to it.
+
+            Look at the server's log and its routing script, or run the command by hand.
+            """
+    ) { _ in [] }
+
+    package static let failoverStopped = DiagnosticRule(
+        "failover-stopped",
+        explanation: """
+            An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the tag, or \
+            the agents have different settings for the tags.
+
+            That server cannot take over after a failure.
+
+            `opensips-bin agent check` names the missing step. Give all agents the same lines for `tags` and `failover`.
+            """
+    ) { _ in [] }
+
+    package static let healingStopped = DiagnosticRule(
+        "healing-stopped",
+        explanation: """
+            An agent is configured to heal, but does not. It has reached its limit of removals, cannot save its log, lacks \
+            the log of another server, or cannot heal this kind of cluster.
+
+            The servers stay different after the next split or restart.
+
+            The finding names the cause. `opensips-bin agent check` prints the next step.
+            """
+    ) { _ in [] }
+
+    package static let mirrorStopped = DiagnosticRule(
+        "mirror-stopped",
+        explanation: """
+            An agent cannot write to its mirror, or keeps the stored contacts because the servers lack most of them.
+
+            Programs that read the mirror get outdated records.
+
+            Mend the store. The agent then writes the missing changes by itself.
+            """
+    ) { _ in [] }
+
+    package static let scriptStateStopped = DiagnosticRule(
+        "script-state-stopped",
+        explanation: """
+            An agent cannot copy the shared state into the cache of its server, or does not get the writes of the script.
+
+            The routing script of that server reads outdated values, or none.
+
+            Load the modules that the finding names. `opensips-bin agent check` shows the state.
+            """
+    ) { _ in [] }
+}

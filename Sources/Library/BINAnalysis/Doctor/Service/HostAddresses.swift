@@ -1,0 +1,78 @@
+package import BINWire
+package import ManagementProtocol
+import ServerFacts
+
+/// Which hosts have the addresses of their servers' sockets, and which of these addresses move between hosts.
+struct HostAddresses: Sendable {
+    /// The latest states, by node id. Hosts about which nothing is known have no entry.
+    private(set) var states: [Int32: [IPAddress: AddressState]] = [:]
+    /// The addresses that a host has lacked while its server listened there.
+    private(set) var wereMissing: Set<IPAddress> = []
+    /// The addresses that have left a host or arrived there.
+    private(set) var haveMoved: Set<IPAddress> = []
+
+    /// - Parameter present: nil if nothing is known of the host.
+    mutating func note(_ present: [IPAddress: AddressState]?, of node: Int32) {
+        let former = exchange(&states[node], with: present)
+        guard let present, present != former else { return }
+        for (address, state) in present {
+            if state == .missing { wereMissing.insert(address) }
+            if let old = former?[address], (old == .missing) != (state == .missing) { haveMoved.insert(address) }
+        }
+        let listened = Set(states.values.flatMap(\.keys))
+        wereMissing.formIntersection(listened)
+        haveMoved.formIntersection(listened)
+    }
+}
+
+/// An address at which servers listen, although it is meant for one host at a time.
+struct FloatingAddress: Sendable {
+    let address: IPAddress
+    /// The state on the host of each server that listens there.
+    let states: [Int32: AddressState]
+
+    var holders: [Int32] { states.filter { $1 != .missing }.keys.sorted() }
+}
+
+extension ObservedCluster {
+    /// Whether the host of the local server has the addresses of its sockets; nil if that is unknown.
+    package var addressesOfHere: [IPAddress: AddressState]? { live.localNode.flatMap { live.hosts.states[$0] } }
+
+    func sockets(of node: Int32) -> ObservedSockets? { live.examined[node].map { ObservedSockets($0.latest) } }
+
+    /// The floating addresses of the hosts that are known, in a fixed order.
+    var floatingAddresses: [FloatingAddress] {
+        let known = live.hosts.states
+        let sockets = Dictionary(
+            uniqueKeysWithValues: known.keys.compactMap { id in self.sockets(of: id).map { (id, $0) } })
+        // With ip_nonlocal_bind, servers may also list each other's own addresses, so that they accept each other's calls.
+        let fixed = Set(live.servers.values.flatMap(\.urls.values).compactMap { IPAddress($0.host) })
+            .union(sockets.values.flatMap(\.fixedAddresses))
+        return Set(known.values.flatMap(\.keys)).subtracting(fixed).sorted { $0.isBefore($1) }.compactMap { address in
+            let states = known.compactMapValues { $0[address] }
+            let isNamedTwice =
+                states.count > 1 && states.keys.allSatisfy { sockets[$0]?.namedAddresses.contains(address) == true }
+            let isFloating =
+                live.hosts.wereMissing.contains(address)
+                || isNamedTwice && states.values.allSatisfy { $0 == .announced } && !live.tagStates.isEmpty
+            // Only the configuration tells anycast from a floating address.
+            let mayBeAnycast = states.keys.contains {
+                sockets[$0]?.isConfigurationKnown != true
+                    && live.servers[$0]?.capabilities[SharedData.transactions] != nil
+            }
+            return isFloating && !mayBeAnycast ? FloatingAddress(address: address, states: states) : nil
+        }
+    }
+
+    /// Whether the addresses of all hosts are known, so that no other host can have one.
+    var knowsAllHosts: Bool {
+        let guests = guests
+        return ids.allSatisfy { guests.contains($0) || live.hosts.states[$0] != nil }
+    }
+
+    /// Returns the only host that has floating addresses; nil if there is none, or if there are several.
+    var addressHolder: Int32? {
+        let holders = Set(floatingAddresses.flatMap(\.holders))
+        return holders.count == 1 ? holders.first : nil
+    }
+}

@@ -1,0 +1,57 @@
+import BINWire
+import ManagementProtocol
+
+/// The answer to the question whether a backup could do the work of the present owner.
+package struct Takeover: Hashable, Sendable {
+    package enum State: String, CaseIterable, Sendable { case ready, impossible, unproved }
+
+    package let node: Int32
+    /// The sharing tags that are not active on the node, and the floating addresses that its host lacks.
+    package let subjects: [String]
+    package let state: State
+    /// The summary of a finding, or a phrase after "not checked"; nil if the backup is ready.
+    package let reason: String?
+}
+
+extension ObservedCluster {
+    /// Returns the answer for each server that is the backup of a sharing tag or of a floating address.
+    /// - Parameter picture: the findings and blind spots of all hosts.
+    package func takeovers(in picture: ClusterPicture) -> [Takeover] {
+        let addresses = floatingAddresses
+        let faults = picture.findings.filter { $0.severity > .notice }
+        return live.servers.sorted { $0.key < $1.key }.compactMap { id, server in
+            let subjects =
+                server.tags.filter { !$1 }.keys.sorted()
+                + addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
+            guard !subjects.isEmpty else { return nil }
+            if let fault = faults.first(where: { $0.hindersTakeover(by: id) }) {
+                return Takeover(node: id, subjects: subjects, state: .impossible, reason: fault.summary)
+            }
+            let unknown = neededSockets(of: id).first { sockets(of: id)?.has($0.name) == nil }
+            let doubt =
+                picture.blindSpots.first
+                ?? unknown.map { "whether node \(id) has the socket \($0.name), which only its configuration can show" }
+            return Takeover(node: id, subjects: subjects, state: doubt == nil ? .ready : .unproved, reason: doubt)
+        }
+    }
+}
+
+extension Finding {
+    /// The rules whose findings leave a backup able to take over. A takeover may even be their remedy.
+    private static let harmlessToTakeovers: Set<String> = [
+        "missing-address", "duplicate-address", "tag-active-nowhere", "tag-active-twice", "unregistered-trunks",
+        "full-pipe",
+        "healing-stopped", "mirror-stopped", "silent-agent",
+    ]
+
+    /// The rules whose findings concern only the server that they name.
+    private static let ofOneServer: Set<String> = [
+        "blocked-workers", "out-of-memory", "failed-command", "failed-check", "unusable-socket", "node-down",
+        "silent-server", "restart-loop", "script-state-stopped", "not-synced", "missing-loopback-node",
+    ]
+
+    /// Any other fault counts, because the node that a difference names need not be the one that is wrong.
+    fileprivate func hindersTakeover(by node: Int32) -> Bool {
+        !Self.harmlessToTakeovers.contains(rule) && (!Self.ofOneServer.contains(rule) || place.node ?? node == node)
+    }
+}

@@ -1,0 +1,298 @@
+import BINCapture
+import BINFormats
+import BINMessages
+import BINReplica
+import BINWire
+import ManagementProtocol
+import ServerFacts
+import Testing
+
+@testable import BINAnalysis
+
+/// Two servers that listen at one floating address. Node 1 has that address and the tag `vip`.
+private struct Pair {
+    struct Host {
+        var sockets = ["udp:192.0.2.50:5060"]
+        /// The lines `socket=` of its file; nil if that cannot be read.
+        var configured: [String]? = []
+        var addresses: [String: AddressState] = [:]
+        var tags: [String: Bool]
+        var links: [Int32: String]
+        var isSynced = true
+        var hasTable = false
+        var holdings = ServerExamination.Holdings(contacts: 0, dialogs: 0)
+        var load = WorkerLoad(saturated: [], waitingBytes: 0, messages: 0)
+    }
+
+    var hosts: [Int32: Host] = [
+        1: Host(addresses: ["192.0.2.50": .announced], tags: ["vip/1": true], links: [2: "Up", 9: "Up"]),
+        2: Host(tags: ["vip/1": false], links: [1: "Up", 9: "Up"]),
+    ]
+    var observer = LiveClusterObserver(
+        cluster: 1, node: 0, address: IPEndpoint(.unspecified, port: 0), at: Self.time(0))
+    private var second = 0
+
+    private static func time(_ second: Int) -> CaptureTime {
+        CaptureTime(nanosecondsSinceEpoch: Int64(1_800_000_000 + second) * 1_000_000_000)
+    }
+
+    /// Asks the hosts, and lets ten seconds pass.
+    @discardableResult mutating func look(times: Int = 1) -> [Finding] {
+        observer.namedGuests = [9]
+        for _ in 0..<times {
+            for (id, host) in hosts.sorted(by: { $0.key < $1.key }) { ask(id, host) }
+            second += 10
+        }
+        return observer.cluster().findings()
+    }
+
+    private mutating func ask(_ id: Int32, _ host: Host) {
+        var report = ServerReport(at: Self.time(second))
+        report.links = host.links
+        report.urls = [
+            3 - id: BINEndpoint(host: "192.0.2.\(3 - id)", port: 5555), 9: BINEndpoint(host: "127.0.0.1", port: 5566),
+        ]
+        report.capabilities = [CapabilityName.contacts: host.isSynced, CapabilityName.dialogs: host.isSynced]
+        report.tags = host.tags
+        report.hasTable = host.hasTable
+        var examination = ServerExamination()
+        examination.number = Int32(second + 1)
+        examination.sockets = Set(host.sockets)
+        examination.holdings = host.holdings
+        examination.load = host.load
+        if let lines = host.configured {
+            var settings = ServerSettings(file: "\(id).cfg")
+            for line in lines.isEmpty ? host.sockets : lines { settings.add(line, to: ServerSettings.sockets) }
+            examination.settings = settings
+        }
+        observer.note(report, of: id)
+        observer.note(examination, of: id, at: report.time)
+        let machine = host.addresses.merging(["192.0.2.\(id)": .announced]) { own, _ in own }
+        let states = machine.compactMap { text, state in IPAddress(text).map { ($0, state) } }
+        observer.note(addressesOfMachine: Dictionary(uniqueKeysWithValues: states), for: id)
+    }
+
+    mutating func use(_ socket: String, forCalls: Bool, tag: String? = nil) {
+        var sockets = observer.cluster().live.recordSockets
+        sockets.add(socket, isDialog: forCalls, tag: tag)
+        observer.note(sockets)
+    }
+
+    var takeovers: [String] {
+        let cluster = observer.cluster()
+        return cluster.takeovers(in: ClusterPicture(cluster)).map { "\($0.node) \($0.state) \($0.subjects)" }
+    }
+}
+
+extension [Finding] {
+    fileprivate var names: [String] { map { "\($0.severity) \($0.rule)" } }
+}
+
+@Suite struct FloatingAddressTests {
+    @Test func `a sound pair has a backup that is ready`() {
+        var pair = Pair()
+        #expect(pair.look().isEmpty)
+        #expect(pair.takeovers == [#"2 ready ["vip/1", "192.0.2.50"]"#])
+    }
+
+    @Test func `an address that moves without its tag is a finding until the tag follows`() throws {
+        var pair = Pair()
+        pair.look()
+        pair.hosts[1]?.addresses = [:]
+        pair.hosts[2]?.addresses = ["192.0.2.50": .announced]
+        let findings = pair.look()
+        #expect(findings.names == ["critical missing-address"])
+        #expect(findings.first?.place == Finding.Place(node: 1, tag: "vip"))
+        #expect(findings.first?.remedy.contains("Activate the tag on node 2") == true)
+        pair.observer.note(movedTags: ["vip"])
+        #expect(pair.look().first?.commands == [], "the agents would undo an activation")
+        pair.hosts[1]?.tags = ["vip/1": false]
+        pair.hosts[2]?.tags = ["vip/1": true]
+        #expect(pair.look().isEmpty)
+    }
+
+    @Test(arguments: [false, true]) func `an address on no host is one finding`(hasTag: Bool) {
+        var pair = Pair()
+        pair.hosts[1]?.addresses = [:]
+        if !hasTag { for id: Int32 in [1, 2] { pair.hosts[id]?.tags = [:] } }
+        #expect(pair.look().names == ["critical missing-address"])
+    }
+
+    @Test func `a survivor that has the address needs the tag`() {
+        var pair = Pair()
+        pair.look()
+        pair.hosts[1] = nil
+        pair.observer.forgetServer(1)
+        #expect(pair.look().isEmpty, "the other host may still have both")
+        pair.hosts[2]?.addresses = ["192.0.2.50": .announced]
+        #expect(pair.look().map(\.summary) == ["Node 2 has the address 192.0.2.50, but not the sharing tag vip."])
+    }
+
+    @Test(arguments: [
+        (AddressState.announced, "", ["warning duplicate-address"]), (.hidden, "", []), (.announced, " anycast", []),
+    ])
+    func `two hosts may have an address only for anycast`(state: AddressState, word: String, expected: [String]) {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.addresses = ["192.0.2.50": state]
+            pair.hosts[id]?.configured = ["udp:192.0.2.50:5060" + word]
+        }
+        #expect(pair.look().names == expected)
+    }
+
+    @Test func `a tag of one host needs no floating address`() {
+        var pair = Pair()
+        pair.hosts[1]?.tags = ["vip/1": true, "host2/1": false]
+        pair.hosts[2]?.tags = ["vip/1": false, "host2/1": true]
+        #expect(pair.look().isEmpty)
+    }
+
+    @Test func `calls show which of two addresses belongs to a tag`() {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.sockets.append("udp:192.0.2.51:5060")
+            pair.hosts[id]?.tags = ["a/1": id == 1, "b/1": id == 2]
+        }
+        pair.hosts[2]?.addresses = ["192.0.2.51": .announced]
+        pair.use("udp:192.0.2.50:5060", forCalls: true, tag: "a")
+        #expect(pair.look().isEmpty)
+        pair.use("udp:192.0.2.50:5060", forCalls: true, tag: "b")
+        #expect(pair.look().map(\.place) == [Finding.Place(node: 2, tag: "b")])
+    }
+
+    @Test func `servers may listen at each other's own addresses`() {
+        var pair = Pair()
+        for id: Int32 in [1, 2] { pair.hosts[id]?.sockets = ["udp:192.0.2.1:5060", "udp:192.0.2.2:5060"] }
+        #expect(pair.look().isEmpty)
+    }
+
+    @Test func `the addresses of another network say nothing about a server in a container`() {
+        var pair = Pair()
+        pair.hosts[2] = nil
+        pair.hosts[1]?.links = [2: "Up"]
+        pair.hosts[1]?.addresses = [:]
+        #expect(pair.look().isEmpty && pair.observer.cluster().floatingAddresses.isEmpty)
+    }
+}
+
+@Suite struct UnusableSocketTests {
+    @Test(arguments: [false, true]) func `one private socket among good ones counts`(forCalls: Bool) {
+        var pair = Pair()
+        for id: Int32 in [1, 2] { pair.hosts[id]?.sockets.append("udp:192.0.2.\(id):5060") }
+        pair.use("udp:192.0.2.50:5060", forCalls: forCalls)
+        #expect(pair.look().isEmpty)
+        pair.use("udp:192.0.2.1:5060", forCalls: forCalls)
+        let findings = pair.look()
+        #expect(findings.names == ["\(forCalls ? "critical" : "warning") unusable-socket"])
+        #expect(findings.first?.place.node == 2 && pair.takeovers.first?.hasPrefix("2 impossible") == true)
+    }
+
+    @Test(arguments: [(["udp:192.0.2.50:5060 tag Phones"], "ready"), ([], "impossible"), (nil, "unproved")])
+    func `only a file shows the tag of a socket`(lines: [String]?, state: String) {
+        var pair = Pair()
+        pair.hosts[1]?.configured = ["udp:192.0.2.50:5060 tag phones"]
+        pair.hosts[2]?.configured = lines
+        pair.use("udp:phones", forCalls: true)
+        pair.look()
+        #expect(pair.takeovers.first?.hasPrefix("2 \(state)") == true)
+    }
+
+    @Test func `active servers need not have each other's sockets for phones`() {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.sockets = ["udp:192.0.2.\(id):5060"]
+            pair.hosts[id]?.tags = [:]
+            pair.use("udp:192.0.2.\(id):5060", forCalls: false)
+        }
+        #expect(pair.look().isEmpty && pair.takeovers.isEmpty)
+    }
+}
+
+@Suite struct BlockedWorkersTests {
+    @Test(
+        arguments: [
+            (true, 0, false, "critical"), (true, 900, false, "critical"), (false, 900, false, "critical"),
+            (true, 900, true, "critical"), (true, 0, true, "warning"), (false, 900, true, nil), (false, 0, false, nil),
+        ] as [(Bool, Int64, Bool, String?)])
+    func `load, waiting bytes and counters decide`(isBusy: Bool, waiting: Int64, advances: Bool, severity: String?) {
+        var pair = Pair()
+        for round in Int64(0)..<2 {
+            pair.hosts[1]?.load = WorkerLoad(
+                saturated: isBusy ? ["udp:192.0.2.50:5060"] : [], waitingBytes: waiting, messages: advances ? round : 0)
+            #expect(
+                pair.look().names == [severity].compactMap { round == 0 ? nil : $0.map { "\($0) blocked-workers" } })
+        }
+        #expect(pair.takeovers.first?.hasPrefix("2 ready") == true)
+        pair.hosts[1]?.load = WorkerLoad(saturated: [], waitingBytes: 0, messages: 7)
+        #expect(pair.look().isEmpty)
+    }
+
+    @Test func `a socket is saturated only if all its workers are`() {
+        let types = [
+            "timer", "SIP receiver udp:[::1]:5060", "SIP receiver udp:[::1]:5060", "TCP receiver",
+            "SIP receiver hep_udp:[::1]:9",
+        ]
+        let list = types.enumerated().map { ["ID": .of($0), "Type": .string($1)] as JSONValue }
+        let processes = ServerProcesses(["Processes": .array(list)])
+        let statistics: JSONValue = [
+            "core:rcv_requests": 3, "core:rcv_replies": 4, "net:waiting_udp": 5, "load:load-proc-1": 100,
+            "load:load-proc-2": 40, "load:load-proc-3": 99, "load:load1m-proc-2": 100,
+        ]
+        #expect(processes.sockets == ["udp:[::1]:5060"])
+        #expect(
+            WorkerLoad(statistics: statistics, of: processes) == .init(saturated: ["TCP"], waitingBytes: 5, messages: 7)
+        )
+    }
+}
+
+@Suite struct RemedyTests {
+    @Test(arguments: [Int32(1), 2], [false, true]) func `a new seed is chosen by what the nodes hold`(
+        full: Int32, hasTable: Bool
+    ) throws {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.isSynced = false
+            pair.hosts[id]?.hasTable = hasTable
+        }
+        pair.hosts[full]?.holdings = .init(contacts: 8, dialogs: 3)
+        let finding = try #require(pair.look(times: 3).first)
+        #expect(finding.rule == "no-seed")
+        if hasTable {
+            #expect(
+                finding.commands.first?.hasSuffix("node_id = \(full);") == true
+                    && !finding.remedy.contains("restart it"))
+        } else {
+            #expect(finding.commands.first?.contains("192.0.2.\(3 - full):5555") == true)
+            #expect(finding.remedy.contains("delete all their calls, 3 at present"))
+        }
+    }
+
+    @Test func `a restart says what it loses`() {
+        var pair = Pair()
+        #expect(pair.observer.cluster().restartLoss(of: 1).hasSuffix("their number is unknown."))
+        pair.hosts[1]?.holdings = .init(contacts: 8, dialogs: 1)
+        pair.look()
+        #expect(pair.observer.cluster().restartLoss(of: 2).contains("because it holds none"))
+        #expect(pair.observer.cluster().restartLoss(of: 1).contains("those of its 8 phones and 1 call"))
+        for name in [CapabilityName.contacts, CapabilityName.dialogs] {
+            pair.observer.note(compared: [1, 2], in: name)
+        }
+        #expect(pair.observer.cluster().restartLoss(of: 1).hasPrefix("Other nodes have the phones and calls"))
+    }
+
+    @Test(arguments: [false, true]) func `a disabled node is enabled where it was disabled`(isOwn: Bool) {
+        var pair = Pair()
+        pair.look()
+        pair.hosts[2]?.links = isOwn ? [1: "Down", 9: "Down"] : [1: ServerReport.disabled, 9: "Up"]
+        let findings = pair.look(times: 3)
+        #expect(findings.names == ["critical disabled-node"] && findings.first?.place.node == 2)
+        #expect(findings.first?.commands.first?.contains("cluster_id=1 \(isOwn ? "" : "node_id=1 ")status=1") == true)
+    }
+
+    @Test func `a node that is disabled and does not run is retired`() {
+        var pair = Pair()
+        pair.hosts[2] = nil
+        pair.hosts[1]?.links[2] = ServerReport.disabled
+        #expect(pair.look(times: 3).isEmpty)
+    }
+}
