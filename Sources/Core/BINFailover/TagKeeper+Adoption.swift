@@ -29,7 +29,12 @@ extension TagKeeper {
     mutating func continueAdoption(_ index: Int, at now: Instant) {
         guard let adoption = tags[index].adoption else { return }
         let isActive = tags[index].isActive == true
-        if isActive { tags[index].startedLease = Self.adoptedWork } else { end(index) }
+        if isActive {
+            tags[index].startedLease = Self.adoptedWork
+            tags[index].hasAdoptedWork = true
+        } else {
+            end(index)
+        }
         switch adoption {
         case .waiting:
             // A voter that starts without stored data is silent for 1.25 leases (GS-35).

@@ -66,6 +66,7 @@ extension TagKeeper {
     mutating func end(_ index: Int) {
         guard let fence = tags[index].startedLease else { return }
         tags[index].startedLease = nil
+        tags[index].hasAdoptedWork = false
         actions.append(.ended(tags[index].name, fence: fence))
     }
 

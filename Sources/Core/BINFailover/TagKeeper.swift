@@ -86,6 +86,12 @@ public struct TagKeeper: Sendable {
         /// The value of the latest ``TagAction/setCandidate(_:_:)``.
         var isOffered = false
 
+        /// Whether the server had the tag before its first lease, and has kept it since.
+        package internal(set) var hasAdoptedWork = false
+
+        /// Whether the server leaves the tag to others, because its command has failed.
+        package var hasFailedCommand: Bool { failedUntil[.command] != nil }
+
         /// Whether the tag is left as it is, because no node has had a lease on it yet.
         package var isBeingAdopted: Bool { adoption != nil }
     }

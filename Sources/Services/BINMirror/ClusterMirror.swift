@@ -93,23 +93,26 @@ public final class ClusterMirror: Sendable {
     package var lostContacts: Int { status.kept[.contacts] ?? state.act { $0.losses.count(at: .now) } }
 
     /// Why the store may differ from the servers, as a sentence; nil if it is current.
-    public var problem: String? { problem(remedyForLoss: "start again with 'replaces' to delete the others") }
+    public var problem: String? {
+        problem(remedyForLoss: "start again with 'replaces' to delete the others")?.sentence
+    }
 
-    package func problem(remedyForLoss: String) -> String? {
-        guard state.act({ $0.isRunning }), !follower.isEnded else { return "the mirror does not run" }
+    /// - Returns: `isFailure` is false if the mirror only waits for the cluster, or has work left.
+    package func problem(remedyForLoss: String) -> (sentence: String, isFailure: Bool)? {
+        guard state.act({ $0.isRunning }), !follower.isEnded else { return ("the mirror does not run", true) }
         let (status, state) = (status, state.act { ($0.written, $0.busySince, $0.isRewriting, $0.storeProblem) })
-        if let failure = status.failure { return "cannot write to the store: \(failure)" }
+        if let failure = status.failure { return ("cannot write to the store: \(failure)", true) }
         let (gap, counts) = follower.act { ($0.gap(in: Kind.allCases), Kind.allCases.map($0.gapCount)) }
-        if let gap { return gap.reason }
+        if let gap { return (gap.reason, false) }
         if let count = status.kept[.contacts] {
-            return "the cluster has less than half of the \(count) stored contacts; \(remedyForLoss)"
+            return ("the cluster has less than half of the \(count) stored contacts; \(remedyForLoss)", true)
         }
         if let (kind, _) = zip(Kind.allCases, counts).first(where: { state.0[$0] != $1 }) {
-            return "the \(kind)s of the latest sync are not written yet"
+            return ("the \(kind)s of the latest sync are not written yet", false)
         }
-        if let problem = state.3 { return problem }
-        if state.2 { return "the store may have lost records, which are being written again" }
-        return state.1.map { .now - $0 > Self.longestCall } == true ? "the store does not answer in time" : nil
+        if let problem = state.3 { return (problem, true) }
+        if state.2 { return ("the store may have lost records, which are being written again", false) }
+        return state.1.map { .now - $0 > Self.longestCall } == true ? ("the store does not answer in time", true) : nil
     }
 
     /// Writes changes until the task is cancelled or the cluster is left, then tries once more to write the remaining ones.
@@ -310,7 +313,7 @@ public final class ClusterMirror: Sendable {
     ///
     /// Readers call a store without a recent note stale. So a note that cannot be written needs no second attempt.
     private func tellReaders(onlyOfProblems: Bool = false) async {
-        let problem = problem(remedyForLoss: "its mirror must restore or replace them")
+        let problem = problem(remedyForLoss: "its mirror must restore or replace them")?.sentence
         guard status.failure == nil, problem != nil || !onlyOfProblems else { return }
         if let note = state.act({ $0.note }), note.isCurrent == (problem == nil),
             .now - note.time < StoreCurrency.noteInterval

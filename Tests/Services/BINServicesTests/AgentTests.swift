@@ -183,10 +183,10 @@ import Testing
 
     @Test func `a mirror that is not current is a blind spot`() {
         var parts = AgentConsole.Parts()
-        #expect(parts.blindSpots.isEmpty)
+        #expect(parts.blindSpots().isEmpty)
         parts.mirror = MirrorService(.sweep, release: nil, matchesCallID: false)
         parts.mirror?.follower.act { $0.follow([.contact]) }
-        #expect(parts.blindSpots.map { $0.hasPrefix("the mirror, because ") } == [true])
+        #expect(parts.blindSpots().map { $0.hasPrefix("the mirror, because ") } == [true])
     }
 
     @Test func `findings that follow each other are one incident`() {

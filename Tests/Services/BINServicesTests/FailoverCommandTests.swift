@@ -14,18 +14,23 @@ import Testing
 private actor Holder: TagHolder {
     var lease: Duration? = .seconds(600)
     var ends: [WireName] = []
-    var failures: [Bool] = []
+    var failures: [FailedCommand?] = []
+    let adopts: Bool
+
+    init(adopts: Bool = false) { self.adopts = adopts }
 
     func remainingLease(on tag: WireName) -> Duration? { lease }
-    func hasAdoptedWork(of tag: WireName) -> Bool { false }
-    func setWork(of tag: WireName, hasFailed: Bool) { failures.append(hasFailed) }
+    func hasAdoptedWork(of tag: WireName) -> Bool { adopts }
+    func setWork(of tag: WireName, failure: FailedCommand?) { failures.append(failure) }
     func workEnded(_ tag: WireName) { ends.append(tag) }
     func expire() { lease = nil }
 }
 
 @Suite struct FailoverCommandTests {
     /// Gives a tag to a server, and runs `body` with a function that reads the file `$LOG`.
-    private func start(_ command: String, _ body: (Holder, () -> String) async -> Void) async throws {
+    private func start(_ command: String, adopts: Bool = false, _ body: (Holder, () -> String) async -> Void)
+        async throws
+    {
         let file = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: file) }
         let text = """
@@ -35,7 +40,7 @@ private actor Holder: TagHolder {
         let (events, event) = AsyncStream.makeStream(of: FailoverEvent.self)
         let commands = PlanCommands(
             plan: try FailoverPlan(yaml: Array(text.utf8)), node: 1, printer: EventPrinter(isJSON: true))
-        let holder = Holder()
+        let holder = Holder(adopts: adopts)
         let running = Task { await TagCommands(commands, events: events, holder: holder).run() }
         event.yield(.started("vip", fence: 7))
         await body(holder) { (try? String(contentsOf: file, encoding: .utf8)) ?? "" }
@@ -44,9 +49,9 @@ private actor Holder: TagHolder {
         await running.value
     }
 
-    @Test func `a failed start is repeated before the tag may move`() async throws {
-        try await start("echo >>$LOG; false") { holder, log in
-            #expect(await happens { await holder.failures.first == true })
+    @Test(arguments: [false, true]) func `a failed start is repeated, and then reported`(adopts: Bool) async throws {
+        try await start("echo >>$LOG; false", adopts: adopts) { holder, log in
+            #expect(await happens { await holder.failures.first??.isAdopted == adopts })
             #expect(log().count >= 3)
         }
     }

@@ -1,6 +1,6 @@
 import BINFailover
 import BINGossip
-import BINMessages
+package import BINMessages
 import BINWire
 import Logging
 import Scheduling
@@ -9,11 +9,19 @@ import Scheduling
 
 extension FailoverNode {
     /// The reasons why the server should not have tags, apart from its ``readiness``, as sentences.
-    package var problems: [String] {
-        let checks = keeper.failedChecks.map {
-            $0 == .sip ? "the server does not answer SIP requests" : "the check fails"
+    package var problems: [String] { failedChecks + planProblems }
+
+    package var failedChecks: [String] {
+        keeper.failedChecks.map { $0 == .sip ? "the server does not answer SIP requests" : "the check fails" }
+    }
+
+    /// The commands that fail at present, or for which the server still leaves their tag to others.
+    package var failedCommands: [(tag: WireName, failure: FailedCommand, isOwner: Bool)] {
+        keeper.tags.compactMap { tag in
+            guard let failure = commandFailures[tag.name], failure.isAdopted ? tag.hasAdoptedWork : tag.hasFailedCommand
+            else { return nil }
+            return (tag.name, failure, tag.lease != nil)
         }
-        return checks + planProblems
     }
 
     /// The tags that the plan probably misspells, as sentences.

@@ -76,6 +76,8 @@ public actor FailoverNode: Service {
     var reasons = TagReasons()
     /// The trunks that are not registered, for each tag of this server that has any, as a phrase.
     var trunkFaults: [WireName: String] = [:]
+    /// The latest failure of the command of each tag.
+    var commandFailures: [WireName: FailedCommand] = [:]
     private var hasBegun = false
     private var syncAskedAt: Instant?
     private var lastFailure: ManagementError?
@@ -114,18 +116,17 @@ public actor FailoverNode: Service {
     /// Call this when the work that depended on a tag has ended after ``FailoverEvent/ended(_:fence:)``.
     public func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
 
-    /// Call this when the work of a tag has failed repeatedly, and when it then succeeds.
-    package func setWork(of tag: WireName, hasFailed: Bool) {
-        act { $0.setWork(.command, of: tag, hasFailed: hasFailed, at: $1) }
+    /// Call this when the command of a tag has failed repeatedly, and with nil when it succeeds.
+    package func setWork(of tag: WireName, failure: FailedCommand?) {
+        commandFailures[tag] = failure
+        act { $0.setWork(.command, of: tag, hasFailed: failure.map { !$0.isAdopted } ?? false, at: $1) }
     }
 
     /// Returns whether the work of a tag was adopted. Waits until the server has said whether it has the tag.
     package func hasAdoptedWork(of name: WireName) async -> Bool {
         while configuration.adopts, !Task.isCancelled {
             if hasBegun, let tag = keeper.tags.first(where: { $0.name == name }) {
-                guard tag.isBeingAdopted else {
-                    return tag.lease != nil && tag.isActive == true
-                }
+                guard tag.isBeingAdopted else { return tag.hasAdoptedWork }
                 if let isActive = tag.isActive { return isActive }
                 // A server that seems to be down may only have another management address.
                 if keeper.isStopping { return true }

@@ -36,17 +36,22 @@ final class AgentConsole: ConsoleModel {
         /// Why the tags may not move after a failure, in the same form.
         var tagDoubt: String?
 
-        /// The parts that are not shown to work, as phrases after "not checked".
-        var blindSpots: [String] {
+        var tagFailures: [TagFailure] = []
+        /// The latest time at which the gossip showed each mistake.
+        var refusals: [GossipMistake: TimePoint] = [:]
+
+        /// Returns the parts that are not shown to work, as phrases after "not checked".
+        /// - Parameter failed: the duties that have a finding instead.
+        func blindSpots(besides failed: Set<DutyFailure.Duty> = []) -> [String] {
             let state = healing?.state.act { $0 }
-            return [
-                ("failover", tagObstacle ?? tagDoubt), ("mirror", mirror?.problem()),
-                ("healing", state?.problem?.description),
-                ("healing", state?.stopOfPeer), ("shared state of the script", scriptState?.problem),
-                ("healing after a restart", state?.fileFailure.map { "its log is not saved: \($0)" }),
+            let parts: [(duty: DutyFailure.Duty, name: String, reason: String?)] = [
+                (.failover, "failover", tagObstacle ?? tagDoubt), (.mirror, "mirror", mirror?.problem()),
+                (.healing, "healing", state?.problem?.description), (.healing, "healing", state?.stopOfPeer),
+                (.scriptState, "shared state of the script", scriptState?.problem),
+                (.healingLog, "healing after a restart", state?.fileFailure.map { "its log is not saved: \($0)" }),
             ]
-            .compactMap { part, reason in
-                reason.map { "the \(part), because \($0)" }
+            return parts.filter { !failed.contains($0.duty) }.compactMap { part in
+                part.reason.map { "the \(part.name), because \($0)" }
             }
         }
     }
@@ -134,15 +139,16 @@ final class AgentConsole: ConsoleModel {
                 others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, "\($0)") } }),
             steps.row(
                 of: own.node, own.server?.clusters ?? [:], used: members.rows, beside: picture.findings,
-                obstacle: { members.obstacle(in: $0)?.description }),
+                binAddress: own.binAddress, obstacle: { members.obstacle(in: $0)?.description }),
             steps.tags(
                 tags, servers: [own.node] + peers,
-                obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
+                hasRow: !members.rows.isEmpty, obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
             steps.mirror(problem: parts.mirror?.problem()),
         ]
         if let script = parts.scriptState { list.insert(AgentSteps.state(problem: script.problem), at: 3) }
         // A fault of the healing matters more than the steps that an operator has not taken.
-        list.insert(AgentSteps.heal(parts.healing), at: parts.healing == nil ? list.count : 3)
+        let limit = ServerState.limit(of: own, isFederated: !report.site.isEmpty)
+        list.insert(AgentSteps.heal(parts.healing, limit: limit), at: parts.healing == nil ? list.count : 3)
         return .array(list.map(\.json))
     }
 

@@ -40,7 +40,7 @@ extension AgentService {
             model.parts.act { $0.gossip = link.gossip }
             output.complain("other agents reach this one at \(seat.url)")
             var services: [any Service] = [
-                complaints(of: link.gossip, output),
+                complaints(of: link.gossip, model, output),
                 Listening(
                     service: Hosted(runtime: link.thread, service: link.gossip),
                     failure: "cannot listen for other agents at \(seat.url)"),
@@ -110,28 +110,16 @@ extension AgentService {
         return configuration
     }
 
-    private func complaints(of gossip: GossipNode, _ output: any EventOutput) -> Job {
+    private func complaints(of gossip: GossipNode, _ model: AgentConsole, _ output: any EventOutput) -> Job {
         let events = gossip.events()
         return Job.once {
-            var said: Set<String> = []
+            var said: Set<GossipMistake> = []
             for await event in events {
                 if case .memberUp = event.event { said = [] }
-                if let sentence = event.event.complaintOfAgent, said.insert(sentence).inserted {
-                    output.complain(sentence)
-                }
+                guard let mistake = GossipMistake(event.event) else { continue }
+                model.parts.act { $0.refusals[mistake] = .now }
+                if said.insert(mistake).inserted { output.complain(mistake.description) }
             }
-        }
-    }
-}
-
-extension GossipEvent {
-    /// The sentence about a mistake of the operator that this event shows.
-    fileprivate var complaintOfAgent: String? {
-        switch self {
-        case .refused(.unreadable): "a packet cannot be decrypted: each agent needs the same key file"
-        case .refused(.wrongClock): "the clock of another agent differs by more than five minutes, so it is not heard"
-        case .identityConflict: "another agent has the node id of this one: run one agent beside each server"
-        default: nil
         }
     }
 }

@@ -76,8 +76,11 @@ extension AgentService {
         publish(nil)
         let doubts = Job {
             while true {
-                let doubt = await model.parts.act { $0.failover }?.doubt()
-                model.parts.act { $0.tagDoubt = doubt ?? plan.weaknesses.first }
+                let review = await model.parts.act { $0.failover }?.review()
+                model.parts.act { parts in
+                    parts.tagDoubt = review?.doubt ?? plan.weaknesses.first
+                    parts.tagFailures = review?.failures ?? []
+                }
                 try await Task.wait(for: .seconds(1))
             }
         }

@@ -213,12 +213,11 @@ package struct AgentService: Sendable {
         let others = PeerAgents(beside: own, absence: prepareGossip == nil ? .noKey : .ownAddressUnknown)
         logs.connect(others.pass)
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
-        var services: [any Service] = live.jobs { picture, cluster in
-            others.complete(&picture, of: cluster)
-            picture.blindSpots += model.parts.act { $0 }.blindSpots
-        } report: {
-            report($0)
+        if !settings.failover.isEmpty {
+            doctor.note(movedTags: Set((plan ?? settings.failover.common).tags.map { "\($0.name)" }))
         }
+        var services: [any Service] = live.jobs(
+            completing: AgentDiagnosis(own, others, parts: model.parts).complete, report: report)
         if let store {
             var mirror = MirrorService(of: replica.follower)
             mirror.reportsProgress = false

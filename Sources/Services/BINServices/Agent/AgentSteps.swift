@@ -64,10 +64,12 @@ struct AgentSteps: Sendable {
             ], cost: cost)
     }
 
-    /// - Parameter obstacle: returns why the member in a cluster misses changes.
+    /// - Parameters:
+    ///   - binAddress: the address of the server's BIN socket, if it is known.
+    ///   - obstacle: returns why the member in a cluster misses changes.
     func row(
         of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackRow], beside findings: [Finding],
-        obstacle: (Int32) -> String?
+        binAddress: IPAddress? = nil, obstacle: (Int32) -> String?
     ) -> Step {
         guard row != .none else {
             return Step(name: "row", isActive: false, state: "switched off in the configuration file")
@@ -78,7 +80,11 @@ struct AgentSteps: Sendable {
             guard let reason else {
                 return Step(name: "row", isActive: true, state: "a member of its server as \(rows)")
             }
-            return Step(name: "row", isActive: false, state: reason, next: [Self.mend], cost: "none")
+            let corrections = clusters.sorted { $0.key < $1.key }.compactMap { id, listing in
+                used[id]?.corrected(for: listing, at: binAddress).map { Self.correction($0, in: id, listing, reason) }
+            }
+            return corrections.first
+                ?? Step(name: "row", isActive: false, state: reason, next: [Self.mend], cost: "none")
         }
         if let taken = listing.loopbackRow {
             return Step(
@@ -95,8 +101,8 @@ struct AgentSteps: Sendable {
         let peers = clusters.values.flatMap(\.peers)
         let id = used.values.first?.node ?? (9...).first { id in id != node && !peers.contains { $0.key == id } } ?? 9
         let port = (LoopbackRow.usualPort...).first { port in !peers.contains { $0.value.url?.port == port } } ?? 0
-        let isEncrypted = listing.peers.values.contains { $0.url?.transport == .bins }
-        let url = BINEndpoint(isEncrypted ? .bins : .bin, host: "127.0.0.1", port: port)
+        let url = listing.loopbackURL(port: port, beside: binAddress)
+        let isEncrypted = url.transport == .bins
         var next =
             isEncrypted
             ? ["Name a certificate in the configuration file of each host, as 'certificate', 'key' and 'trust'."] : []
@@ -125,11 +131,33 @@ struct AgentSteps: Sendable {
             name: "row", isActive: false, state: lack, next: next, cost: cost)
     }
 
+    /// Returns the step that replaces a row to which the server cannot connect.
+    private static func correction(_ row: LoopbackRow, in cluster: Int32, _ listing: ClusterListing, _ state: String)
+        -> Step
+    {
+        let next =
+            listing.isDynamic
+            ? [
+                "The server needs another address for the row. Write this below 'agent:' on each host, and restart each agent:",
+                "  row: \(row)",
+            ]
+            : [
+                "The server needs another address for the row. Change it, reload the table on each server, and restart each agent:",
+                "UPDATE clusterer SET url = '\(row.url)' WHERE cluster_id = \(cluster) AND node_id = \(row.node);",
+                "opensips-cli -x mi clusterer_reload",
+            ]
+        let cost =
+            listing.isDynamic
+            ? "a server that lists the former address needs a restart, which loses the phones and calls that no other one has"
+            : "the reload restarts the links, and changes of that moment are lost"
+        return Step(name: "row", isActive: false, state: state, next: next, cost: cost)
+    }
+
     /// - Parameters:
     ///   - tags: the tags of the server, such as `vip/1`.
     ///   - servers: the ids of all servers.
     ///   - obstacle: why configured tags are not moved.
-    func tags(_ tags: [String], servers: [Int32], obstacle: String?) -> Step {
+    func tags(_ tags: [String], servers: [Int32], hasRow: Bool, obstacle: String?) -> Step {
         if hasTags, let obstacle {
             return Step(name: "tags", isActive: false, state: obstacle, next: [Self.mend], cost: "none")
         }
@@ -139,6 +167,7 @@ struct AgentSteps: Sendable {
         guard let tag = tags.min(by: { rank($0) < rank($1) }) else {
             return Step(name: "tags", isActive: false, state: "the server has no sharing tags")
         }
+        guard hasRow else { return Step(name: "tags", isActive: false, state: "the agents need the row to move them") }
         var next = [
             "If the agents shall move a tag, configure it as backup on all servers.",
             "Add the same lines to the configuration file of each host, the best server first, and restart each agent:",
@@ -157,8 +186,10 @@ struct AgentSteps: Sendable {
         )
     }
 
-    static func heal(_ healing: HealingService?) -> Step {
+    /// - Parameter limit: why the agent would refuse to heal this server.
+    static func heal(_ healing: HealingService?, limit: HealingProblem?) -> Step {
         guard let healing else {
+            if let limit { return Step(name: "heal", isActive: false, state: "not possible, because \(limit)") }
             return Step(
                 name: "heal", isActive: false, state: "not configured",
                 next: ["Add this to the configuration file of each host, and restart each agent:", "heal: on"],
@@ -177,6 +208,10 @@ struct AgentSteps: Sendable {
                 "Otherwise move that file away, and restart the agent.",
             ]
             return Step(name: "heal", isActive: false, state: "\(work), but \(failure)", next: next, cost: "none")
+        }
+        if let limit, limit != .noRow, limit != .unknownRelease {
+            let next = ["Remove 'heal' from the configuration file of each host, and restart each agent."]
+            return Step(name: "heal", isActive: false, state: "\(limit)", next: next, cost: "none")
         }
         guard state.isStopped else {
             let next = [

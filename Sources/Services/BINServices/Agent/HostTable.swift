@@ -4,8 +4,10 @@ import BINCapture
 import BINFormats
 import BINQuestions
 import BINReplica
+import BINSources
 import BINWeb
 import BINWire
+import Scheduling
 
 /// What an agent knows of the other hosts. It does no I/O, and its times are those of a clock that is never set.
 struct HostTable: Sendable {
@@ -151,11 +153,16 @@ struct HostTable: Sendable {
 
     // MARK: The whole cluster
 
-    /// Leaves out the findings about tags that have not lasted, because the reports of hosts differ in age.
+    /// Leaves out the findings about tags and addresses that the reports of different times may have brought about.
+    ///
+    /// The last report of a host that is cut off still has its tag, so each host must have answered since a finding began.
     mutating func settle(_ findings: [Finding], at now: Duration) -> [Finding] {
-        let summaries = findings.filter { $0.place.tag != nil }.map(\.summary)
-        tagFindings = Dictionary(summaries.map { ($0, tagFindings[$0] ?? now) }) { first, _ in first }
-        return findings.filter { finding in tagFindings[finding.summary].map { now - $0 >= Self.tagDelay } ?? true }
+        let moving = findings.filter { $0.place.tag != nil || $0.isOf(.missingAddress) || $0.isOf(.duplicateAddress) }
+        tagFindings = Dictionary(moving.map { ($0.summary, tagFindings[$0.summary] ?? now) }) { first, _ in first }
+        let heard = hosts.values.filter(\.isKnown).compactMap(\.heard).min() ?? now
+        return findings.filter { finding in
+            tagFindings[finding.summary].map { now - $0 >= Self.tagDelay && heard > $0 + Polling.report } ?? true
+        }
     }
 
     /// Adds the findings that only other agents can make, and what no agent has checked.

@@ -15,6 +15,7 @@ import ManagementProtocol
 import NIOPosix
 import OpenSIPSBIN
 import Scheduling
+import ServerFacts
 
 /// What an agent knows at first hand, and its answers to the other agents.
 final class LocalServer: SourceObserver {
@@ -86,6 +87,12 @@ final class LocalServer: SourceObserver {
 
     var server: Server? { latest.act { $0?.server } }
 
+    /// The address of the server's BIN socket; nil if it is unknown, or if there are several.
+    var binAddress: IPAddress? {
+        let sockets = known.act { $0.examination?.settings?.listening }?.filter(\.isBIN) ?? []
+        return sockets.count == 1 ? IPAddress(sockets[0].host) : nil
+    }
+
     private static let busySeconds = 15
 
     /// Whether a list has blocked the management interface for so long that the server's latest answer is outdated.
@@ -148,8 +155,10 @@ final class LocalServer: SourceObserver {
     }
 
     /// Notes the findings that this agent has made itself. Passing on those of others would keep them alive for ever.
-    /// - Parameter reached: the peers to which the packets of the server get through.
-    func note(_ findings: [Finding], reached: Set<Int32>) {
+    /// - Parameters:
+    ///   - reached: the peers to which the packets of the server get through.
+    ///   - addresses: whether the host has the addresses of the server's sockets.
+    func note(_ findings: [Finding], reached: Set<Int32>, addresses: [IPAddress: AddressState]?) {
         let objects = findings.map(\.json)
         let records = replica.latest.nodes.first
         let now = CaptureTime.now.secondsSinceEpoch
@@ -160,6 +169,7 @@ final class LocalServer: SourceObserver {
             report.contacts = contacts
             report.dialogs = dialogs
             report.reached = reached
+            report.addresses = addresses
         }
         publish()
     }

@@ -89,7 +89,7 @@ final class PeerAgents: Sendable {
             reached.formUnion(cluster.reachedFromHere)
         }
         picture.findings = table.act { [found = picture.findings, uptime] in $0.settle(found, at: uptime) }
-        own.note(picture.findings, reached: reached)
+        own.note(picture.findings, reached: reached, addresses: observed.addressesOfHere)
         let known = table.act { $0 }
         known.complete(&picture, seenFrom: own.node, further: further, doubt: own.doubt)
         // The findings of the other agents count in the ledger, too.
@@ -214,7 +214,10 @@ final class PeerAgents: Sendable {
             }
             doctor.note(listing, release: report.release, of: peer.node)
         }
-        for doctor in own.doctors { doctor.note(report.examination, reached: report.reached, of: peer.node) }
+        for doctor in own.doctors {
+            doctor.note(report.examination, reached: report.reached, of: peer.node)
+            doctor.note(addresses: report.addresses, of: peer.node)
+        }
     }
 
     // MARK: Comparisons

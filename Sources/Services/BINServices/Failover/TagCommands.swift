@@ -11,7 +11,7 @@ package protocol TagHolder: Sendable {
     func remainingLease(on tag: WireName) async -> Duration?
     /// Returns whether the work of a tag began before this process, and goes on.
     func hasAdoptedWork(of tag: WireName) async -> Bool
-    func setWork(of tag: WireName, hasFailed: Bool) async
+    func setWork(of tag: WireName, failure: FailedCommand?) async
     /// Called after the command `ended`. The next server waits for it.
     func workEnded(_ tag: WireName) async
 }
@@ -90,6 +90,7 @@ package struct TagCommands: Service {
     private func start(_ tag: FailoverPlan.Tag, fence: UInt64, isAdopted: Bool) async {
         guard let text = tag.started else { return }
         var failures = 0
+        var isAdopted = isAdopted
         while !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil {
             let begin = TimePoint.now
             let failure = await commands.command(text, tag.name, fence).run {
@@ -97,12 +98,13 @@ package struct TagCommands: Service {
             }
             guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
             let hasLasted = TimePoint.now - begin > .seconds(60)
-            guard let failure else { return await holder.setWork(of: tag.name, hasFailed: false) }
+            guard let failure else { return await holder.setWork(of: tag.name, failure: nil) }
             commands.report(failure, of: text, tag.name)
-            // Adopted work is in place, and commands such as 'ip addr add' fail then.
-            if isAdopted, !hasLasted, failures == 0 { return }
+            isAdopted = isAdopted && !hasLasted
             failures = hasLasted ? 1 : failures + 1
-            if failures >= Self.attempts { await holder.setWork(of: tag.name, hasFailed: true) }
+            if failures >= Self.attempts {
+                await holder.setWork(of: tag.name, failure: FailedCommand(failure, isAdopted: isAdopted))
+            }
             try? await Task.wait(for: failures < Self.attempts ? .milliseconds(500) : .seconds(10))
         }
     }

@@ -17,6 +17,17 @@ enum HealingProblem: Error, Equatable, Sendable, CustomStringConvertible {
     case obstacle(HealingStatus.Obstacle, failures: [Int32: PeerFailure])
     case doubt(HealingStatus.Doubt)
 
+    /// Whether the healing is known not to work. Otherwise it is about to begin, or the loopback node is the cause.
+    var isFailure: Bool {
+        switch self {
+        case .federation, .unsupported, .separateClusters, .noRow, .smallBuffer: true
+        case .justStarted, .unknownRelease, .loopback: false
+        case .obstacle(.full, _), .obstacle(.midRegistrar, _), .doubt(.removalLimit): true
+        case .obstacle(.unloggedPeer(_, let cause), _): cause != .partlyRead && cause != .late
+        case .obstacle(.deaf, _), .obstacle(.possibleFederation, _), .doubt: false
+        }
+    }
+
     var description: String {
         switch self {
         case .justStarted: "the agent has just started"

@@ -1,11 +1,14 @@
+import AgentProtocol
 import BINHealing
 import BINManagement
 import BINMessages
 import BINQuestions
 import BINReplica
 import BINSources
+import BINWire
 import ClusterProtocol
 import ManagementProtocol
+import ServerFacts
 
 /// The local server as healing sees it. It is published whenever it changes.
 struct ServerState: Equatable, Sendable {
@@ -47,6 +50,24 @@ struct ServerState: Equatable, Sendable {
         mayBeFederated = member.map { $0.roster.possiblyFederated != nil }
         syncable = place.kinds.filter(members.canSync)
         syncProblem = member?.syncObstacle.map(HealingProblem.smallBuffer)
+    }
+
+    /// Returns why an agent could not heal a server; nil if nothing speaks against it.
+    static func limit(of local: LocalServer, isFederated: Bool) -> HealingProblem? {
+        if let release = local.server?.release,
+            RecordPackets(release, routing: Routing(cluster: 1, source: 1, destination: 2)) == nil
+        {
+            return .unsupported(release)
+        }
+        let settings = local.report.examination?.settings
+        if settings?.loads("mid_registrar") == true { return .obstacle(.midRegistrar, failures: [:]) }
+        do {
+            _ = try place(
+                of: local, isFederated: isFederated || settings?.locationMode?.hasPrefix("federation") == true)
+            return nil
+        } catch {
+            return error
+        }
     }
 
     private static func place(of local: LocalServer, isFederated: Bool) throws(HealingProblem) -> Place {

@@ -90,8 +90,11 @@ package struct MirrorService: Sendable {
     /// Returns why the store may be stale; nil if it is current.
     @Sendable func problem() -> String? {
         guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
-        return mirror.problem(remedyForLoss: remedyForLoss)
+        return mirror.problem(remedyForLoss: remedyForLoss)?.sentence
     }
+
+    /// Why the store cannot be kept current, even if the cluster works; nil without such a reason.
+    var failure: String? { mirror?.problem(remedyForLoss: remedyForLoss).flatMap { $0.isFailure ? $0.sentence : nil } }
 
     private func report(to output: any EventOutput) async throws {
         let metrics = MirrorMetrics()

@@ -93,8 +93,11 @@ public struct FailoverSite: Sendable {
         }
     }
 
-    /// Returns why a tag may not move after the next failure; nil if nothing speaks against it.
-    package func doubt() async -> String? { await statuses().lazy.compactMap(\.doubt).first }
+    /// Returns what is known to fail, and the first reason why a tag may not move after the next failure.
+    package func review() async -> (failures: [TagFailure], doubt: String?) {
+        let all = await statuses()
+        return (all.flatMap(\.failures), all.compactMap(\.doubt).first)
+    }
 
     /// Brings the metrics up to date.
     package func measure() async { for status in await statuses() { status.record(in: metrics) } }

@@ -26,6 +26,7 @@ struct FailoverStatus: Sendable {
     private let node: Int32
     private var remarks: [Int32: TagRemarks] = [:]
     private var planProblems: [String] = []
+    private var ownFailures: [TagFailure] = []
     /// The reasons why this node cannot do its part, as sentences.
     private(set) var ownProblems: [String] = []
 
@@ -49,6 +50,10 @@ struct FailoverStatus: Sendable {
         if case let readiness = await node.readiness, readiness != .ready { ownProblems.append(readiness.sentence) }
         ownProblems += await node.problems
         planProblems = await node.planProblems
+        ownFailures = await node.failedChecks.map(TagFailure.check)
+        ownFailures += await node.failedCommands.map { tag, failure, isOwner in
+            .command("\(tag)", reason: failure.reason, failure.isAdopted ? .adopted : isOwner ? .owner : .backup)
+        }
     }
 
     private var voters: [Int32] { Set(tags.flatMap(\.flag.electors)).sorted() }
@@ -97,7 +102,9 @@ struct FailoverStatus: Sendable {
                 return "server \(stuck) does not give up \(name): stop or restart that server"
             }
             if tag.activeOn.count > 1 { return "\(name) is active on the servers \(Self.list(tag.activeOn))" }
-            guard let owner = tag.owner?.node else { return "\(name) has no owner" + causes(tag) }
+            guard let owner = tag.owner?.node else {
+                return "\(name) has no owner" + causes(tag).map { "; \($0)" }.joined()
+            }
             return tag.states[owner]?.state == .backup ? "\(name) is not active on its owner, server \(owner)" : nil
         }
         return (hasMajority ? [] : ["this node does not see a majority of the nodes"]) + planProblems + ofTags
@@ -111,15 +118,22 @@ struct FailoverStatus: Sendable {
         }
     }
 
-    /// Returns why each server does not take a tag, as the rest of a sentence.
-    private func causes(_ tag: Tag) -> String {
-        let causes = tag.flag.preferred.compactMap { server -> String? in
+    /// The parts of failover that are known to fail.
+    var failures: [TagFailure] {
+        let ownerless = tags.filter { $0.owner == nil && $0.activeOn.isEmpty && !isOutOfSight($0) }.map {
+            TagFailure.noOwner("\($0.flag.name)", hasMajority: hasMajority(for: $0), causes: causes($0))
+        }
+        return ownerless + ownFailures + (planProblems + differentPlans).map(TagFailure.plan)
+    }
+
+    /// Returns why each server does not take a tag, as sentences.
+    private func causes(_ tag: Tag) -> [String] {
+        tag.flag.preferred.compactMap { server -> String? in
             let absence = hasMajority(for: tag) ? "its failover process is not heard" : nil
             let reason =
                 isAlive(server) ? remarks[server]?[.cannot, tag.flag.name]?.text ?? obstacle(for: server) : absence
-            return reason.map { "; server \(server) does not take it, because \($0)" }
+            return reason.map { "server \(server) does not take it, because \($0)" }
         }
-        return causes.joined()
     }
 
     /// The states that need attention although each tag has its owner, as sentences.
@@ -135,18 +149,21 @@ struct FailoverStatus: Sendable {
             let reason = String(decoding: text, as: UTF8.self)
             notes.append("the script of server \(member.node) cannot use the shared state, because \(reason)")
         }
-        let plans = Dictionary(grouping: members.filter { $0.status == .alive }) { $0.value(FailoverSite.planKey) }
-        if case let known = plans.compactMap({ plan, members in
-            plan.map { (text: String(decoding: $0, as: UTF8.self), nodes: members.map(\.node)) }
-        }), known.count > 1 {
-            let parts = known.map { "\($0.text) on \(Self.list($0.nodes))" }.sorted()
-            notes.append("the plans differ: \(parts.joined(separator: "; "))")
-        }
+        notes += differentPlans
         let unsound = Set(tags.flatMap { $0.states.filter { !$0.value.isSound }.keys }).filter {
             obstacle(for: $0) == nil
         }.sorted()
         return notes
             + unsound.map { "server \($0) fails its SIP probe, its check, the command 'started' or its trunks" }
+    }
+
+    /// A sentence if the nodes have different plans.
+    private var differentPlans: [String] {
+        let plans = Dictionary(grouping: members.filter { $0.status == .alive }) { $0.value(FailoverSite.planKey) }
+        let parts = plans.compactMap { plan, members in
+            plan.map { "\(String(decoding: $0, as: UTF8.self)) on \(Self.list(members.map(\.node)))" }
+        }
+        return parts.count > 1 ? ["the plans differ: \(parts.sorted().joined(separator: "; "))"] : []
     }
 
     /// The first reason why a tag may not move after the next failure; nil without such a reason.

@@ -21,6 +21,7 @@ struct AgentState: Sendable {
     let findings: [Finding]
     let blindSpots: [String]
     let verdict: Verdict
+    let takeovers: [JSONValue]
 
     init(from call: HTTPCall) async throws {
         func get(_ name: String) async throws -> JSONValue {
@@ -47,6 +48,7 @@ struct AgentState: Sendable {
         findings = (diagnosis["findings"]?.array ?? []).compactMap(Finding.init(json:))
         blindSpots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
         verdict = Verdict(json: diagnosis["ledger"])
+        takeovers = diagnosis["takeovers"]?.array ?? []
         counts = try await get("counts")["nodes"]?.array ?? []
     }
 

@@ -12,11 +12,11 @@ struct StatusCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin status
 
-            Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, and what \
-            was not checked. 'opensips-bin doctor' adds evidence and remedies.
+            Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, whether \
+            each backup could take over, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
 
             With --json it prints one object with state (healthy, unproved or faulty), view, nodes, links, tags, counts, \
-            findings, notChecked and ledger. /openapi.json of the agent describes them.
+            findings, takeovers, notChecked and ledger. /openapi.json of the agent describes them.
 
             Exit status: 0 healthy, 1 the agent does not answer, 2 wrong usage, 3 there is a warning or a critical finding, \
             4 there is none, but a part of the cluster was not checked.
@@ -40,6 +40,7 @@ struct StatusCommand: AsyncParsableCommand {
                     "links": .array(state.list("links")), "tags": .array(state.list("tags")),
                     "counts": .array(state.counts), "findings": .array(state.findings.map(\.json)),
                     "notChecked": .array(state.blindSpots.map { .string($0) }), "ledger": state.verdict.json,
+                    "takeovers": .array(state.takeovers),
                 ])
         } else {
             write(state, verdict, to: output)
@@ -63,8 +64,20 @@ struct StatusCommand: AsyncParsableCommand {
             output.append("\n")
             table.write(to: output)
         }
-        if !state.unchecked.isEmpty { output.append("\n") }
+        if !state.unchecked.isEmpty || !state.takeovers.isEmpty { output.append("\n") }
+        for takeover in state.takeovers { output.append("takeover: \(sentence(about: takeover).printable)\n") }
         for spot in state.unchecked { output.append("not checked: \(spot.printable)\n") }
+    }
+
+    private func sentence(about takeover: JSONValue) -> String {
+        let node = "node \(takeover.plain("node"))"
+        let subjects = (takeover["of"]?.array ?? []).compactMap(\.string).listed(atMost: 4)
+        return switch Takeover.State(rawValue: takeover.plain("state")) {
+        case .ready?: "\(node) is ready for \(subjects)"
+        case .impossible?: "\(node) is not ready for \(subjects). \(takeover.plain("reason"))"
+        case .unproved?, nil:
+            "\(node) is not shown to be ready for \(subjects); not checked: \(takeover.plain("reason"))"
+        }
     }
 
     private func row(of node: JSONValue, in state: AgentState) -> [String] {

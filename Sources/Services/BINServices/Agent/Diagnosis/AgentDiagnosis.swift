@@ -1,0 +1,72 @@
+import BINAnalysis
+import BINCapture
+import BINMember
+import BINQuestions
+import BINReplica
+import BINSources
+import Scheduling
+
+/// Turns the picture of one host into that of the whole service. It runs once a second.
+final class AgentDiagnosis: Sendable {
+    private struct State {
+        var failures = LastingFailures()
+        var survey = SocketSurvey()
+        /// The end of the latest survey, and the version of the replica at its start.
+        var surveyed: (time: TimePoint, version: Int)?
+        var surveyVersion: Int?
+    }
+
+    private let own: LocalServer
+    private let others: PeerAgents
+    private let parts: SharedValue<AgentConsole.Parts>
+    private let state = SharedValue(State())
+
+    /// The number of records whose sockets are read per second.
+    private static let surveyStep = 2000
+    /// The pause between two surveys while records change, and while they only expire.
+    private static let surveyPause = (busy: Duration.seconds(3), idle: Duration.seconds(60))
+
+    init(_ own: LocalServer, _ others: PeerAgents, parts: SharedValue<AgentConsole.Parts>) {
+        self.own = own
+        self.others = others
+        self.parts = parts
+    }
+
+    /// Adds the failures of this agent and the findings of the others, and leaves one finding per cause.
+    /// - Parameter cluster: the observations that the picture shows.
+    @Sendable func complete(_ picture: inout ClusterPicture, of cluster: ObservedCluster) {
+        surveySockets()
+        let parts = parts.act { $0 }
+        let review = DutyReview(of: own, beside: others, parts, at: picture.time)
+        let failures = state.act { $0.failures.confirm(review.failures, at: picture.time) }
+        for failure in failures.map(\.finding) {
+            // The failover knows why a tag has no owner.
+            picture.findings.removeAll {
+                $0.rule == failure.rule && $0.place.tag != nil && $0.place.tag == failure.place.tag
+            }
+        }
+        picture.findings += failures.map(\.finding)
+        others.complete(&picture, of: cluster)
+        picture.blindSpots += parts.blindSpots(besides: Set(failures.map(\.duty)))
+        picture.takeovers = cluster.takeovers(in: picture)
+        picture.findings = RootCauses(in: cluster).reduce(picture.findings)
+    }
+
+    private func surveySockets() {
+        let version = own.replica.version
+        let result: RecordSockets? = state.act { state in
+            if state.surveyVersion == nil, let last = state.surveyed {
+                let pause = last.version == version ? Self.surveyPause.idle : Self.surveyPause.busy
+                guard .now - last.time >= pause else { return nil }
+            }
+            state.surveyVersion = state.surveyVersion ?? version
+            let seconds = CaptureTime.now.secondsSinceEpoch
+            let result = own.replica.follower.act {
+                state.survey.advance(in: $0.replica, by: Self.surveyStep, at: seconds)
+            }
+            if result != nil { state.surveyed = (.now, state.surveyVersion.take() ?? version) }
+            return result
+        }
+        if let result { for doctor in own.doctors { doctor.note(result) } }
+    }
+}

@@ -1,0 +1,219 @@
+import AgentProtocol
+import BINAnalysis
+import BINCapture
+import BINHealing
+import BINManagement
+import BINMember
+import BINMessages
+import BINQuestions
+import BINSources
+import BINWeb
+import BINWire
+import ManagementProtocol
+import Scheduling
+
+/// Finds the duties of an agent that are known to fail at present. Those that are only not proved are blind spots.
+struct DutyReview {
+    private let own: LocalServer
+    private let others: PeerAgents
+    private let parts: AgentConsole.Parts
+    private let time: CaptureTime
+
+    /// The seconds in which a server or an agent restarts, and gets its links back.
+    private static let restartTime = 30.0
+    /// The seconds after which a failure counts that no restart explains.
+    private static let shortTime = 5.0
+    /// The time for which a refused packet counts. An agent tries a silent peer every few seconds.
+    private static let refusalMemory = Duration.seconds(30)
+    private static let check = "opensips-bin agent check"
+
+    init(of own: LocalServer, beside others: PeerAgents, _ parts: AgentConsole.Parts, at time: CaptureTime) {
+        self.own = own
+        self.others = others
+        self.parts = parts
+        self.time = time
+    }
+
+    var failures: [DutyFailure] { peers + loopback + failover + healing + mirror + scriptState }
+
+    private var node: String { "node \(own.node)" }
+
+    private func failure(
+        _ duty: DutyFailure.Duty, _ rule: DiagnosticRule, _ severity: Finding.Severity = .warning,
+        at place: Finding.Place? = nil, after delay: Double, _ summary: String, effect: String, evidence: String,
+        remedy: String, commands: [String] = []
+    ) -> DutyFailure {
+        let finding = Finding(
+            reported: rule.name, severity, place ?? Finding.Place(node: own.node), since: time, summary: summary,
+            effect: effect, evidence: [Finding.Evidence(time, nil, evidence)], remedy: remedy, commands: commands)
+        return DutyFailure(duty: duty, finding: finding, delay: delay)
+    }
+
+    // MARK: The other agents
+
+    private var peers: [DutyFailure] {
+        let table = others.table.act { $0 }
+        let servers = (own.listedPeers ?? [:]).filter { $1.isEnabled && $1.isReachable }.keys.sorted()
+        let unheard = servers.filter { table.absence(of: $0) != nil }
+        let silent = unheard.filter { table.hosts[$0]?.heard != nil }.map { id in
+            failure(
+                .gossip, .silentAgent, at: Finding.Place(node: id), after: Self.restartTime,
+                "The agent of node \(id) does not answer, although its server runs.",
+                effect: "That server is neither checked nor healed, and its agent does not vote.",
+                evidence: "\(table.absence(of: id) ?? .notAskedYet)",
+                remedy: "Look at the agent on that host. If it runs, check the firewall between the agents:",
+                commands: ["systemctl status opensips-bin"])
+        }
+        let refusals = parts.refusals.filter { .now - $1 < Self.refusalMemory }.keys
+        return silent
+            + GossipMistake.allCases.filter(refusals.contains).compactMap { failure(for: $0, unheard: unheard) }
+    }
+
+    /// Anybody can send a packet that is refused, so it counts only while an agent is not heard.
+    private func failure(for mistake: GossipMistake, unheard: [Int32]) -> DutyFailure? {
+        guard !unheard.isEmpty || mistake == .sameID else { return nil }
+        let place = Finding.Place(node: unheard.count == 1 ? unheard[0] : nil)
+        let names = "node\(unheard.count == 1 ? "" : "s") \(unheard.map(String.init).listed(atMost: 6))"
+        let effect = "These agents neither compare nor heal each other's servers, and do not count each other's votes."
+        return switch mistake {
+        case .wrongKey:
+            failure(
+                .gossip, .wrongKey, at: place, after: 0, "The agent of \(node) has another key than that of \(names).",
+                effect: effect, evidence: mistake.description,
+                remedy: "Copy the same key file to each host, and restart the agent whose file has changed.")
+        case .wrongClock:
+            failure(
+                .gossip, .silentAgent, at: place, after: 0,
+                "The agent of \(node) refuses that of \(names), because their clocks differ by more than five minutes.",
+                effect: effect, evidence: mistake.description, remedy: "Synchronise the clocks of the hosts.")
+        case .sameID:
+            failure(
+                .gossip, .silentAgent, at: Finding.Place(), after: 0, "Two agents call themselves \(node).",
+                effect: effect, evidence: mistake.description, remedy: "Run exactly one agent beside each server.")
+        }
+    }
+
+    // MARK: The own server
+
+    private var loopback: [DutyFailure] {
+        let members = own.logs.members
+        guard own.report.listing != nil else { return [] }
+        return members.rows.sorted { $0.key < $1.key }.compactMap { cluster, row in
+            guard let obstacle = members.obstacle(in: cluster) else { return nil }
+            switch obstacle.cause {
+            case .noAnswerYet, .noRow, .addressHidden, .awaitsOtherLink, .gap: return nil
+            case .failed, .rowRemoved, .rowChanged, .addressNotFound, .unlisted, .disabled, .unlinked: break
+            }
+            let fitting = own.server?.clusters[cluster].flatMap { row.corrected(for: $0, at: own.binAddress) }
+            let reason = fitting.map { "its server cannot connect to \(row.url), and needs \($0.url)" } ?? "\(obstacle)"
+            return failure(
+                .loopback, .missingLoopbackNode, after: fitting == nil ? Self.restartTime : Self.shortTime,
+                "The agent of \(node) is not a node of its server, because \(reason).",
+                effect: "The agent cannot heal its server, or take a sharing tag from it.", evidence: "\(obstacle)",
+                remedy: "This prints the next step on that host:", commands: [Self.check])
+        }
+    }
+
+    private var failover: [DutyFailure] {
+        func stopped(_ reason: String, after delay: Double) -> DutyFailure {
+            failure(
+                .failover, .failoverStopped, after: delay,
+                "The agent of \(node) cannot move sharing tags reliably: \(reason).",
+                effect: "Its server may not take over after a failure.", evidence: reason,
+                remedy:
+                    "Give all agents the same lines for 'tags' and 'failover'. This prints the next step on that host:",
+                commands: [Self.check])
+        }
+        let obstacle = parts.tagObstacle.map { stopped($0, after: Self.restartTime) }
+        return [obstacle].compactMap(\.self)
+            + parts.tagFailures.map { tagFailure in
+                switch tagFailure {
+                case .noOwner(let tag, let hasMajority, let causes): ownerless(tag, hasMajority: hasMajority, causes)
+                case .command(let tag, let reason, let state): failedCommand(of: tag, reason, state)
+                case .check(let sentence):
+                    failure(
+                        .failover, .failedCheck, .critical, after: Self.shortTime, "On \(node), \(sentence).",
+                        effect: "The server may not serve phones, and gets no sharing tag while another one is sound.",
+                        evidence: sentence, remedy: "Look at the log and the routing script of that server.")
+                case .plan(let sentence): stopped(sentence, after: Self.restartTime)
+                }
+            }
+    }
+
+    private func ownerless(_ tag: String, hasMajority: Bool, _ causes: [String]) -> DutyFailure {
+        failure(
+            .failover, .tagActiveNowhere, .critical, at: Finding.Place(node: hasMajority ? nil : own.node, tag: tag),
+            after: 0,
+            hasMajority
+                ? "The sharing tag \(tag) has no owner, because no server takes it."
+                : "The sharing tag \(tag) has no known owner, because the agent of \(node) sees no majority of the voters.",
+            effect: DiagnosticRule.idleDuties,
+            evidence: causes.isEmpty ? "no agent has a lease" : causes.joined(separator: "; "),
+            remedy: (hasMajority ? "" : "Start the missing agents, or mend the network between them. ")
+                + "The agents would undo an activation by hand. This shows the voters and their reasons:",
+            commands: [ObservedCluster.failoverStatus])
+    }
+
+    private func failedCommand(of tag: String, _ reason: String, _ state: TagFailure.CommandState) -> DutyFailure {
+        let effect =
+            switch state {
+            case .owner: "The server has the tag, but the work of the command is missing, such as the floating address."
+            case .adopted: "None if the work of the command was in place before. Otherwise it is missing."
+            case .backup: "The tag has moved on. A takeover by this server will probably fail."
+            }
+        return failure(
+            .failover, .failedCommand, state == .owner ? .critical : .warning,
+            at: Finding.Place(node: own.node, tag: tag), after: 0,
+            "The command 'started' of the tag \(tag) fails on \(node).",
+            effect: effect, evidence: "on \(node), it has ended with: \(reason)",
+            remedy: "Correct the command, which must also succeed if its work is in place. The journal has its output:",
+            commands: ["journalctl -u opensips-bin --since -10min"])
+    }
+
+    private var healing: [DutyFailure] {
+        guard let state = parts.healing?.state.act({ $0 }) else { return [] }
+        var found: [DutyFailure] = []
+        if let problem = state.problem, problem.isFailure {
+            var link: NodePair?
+            if case .obstacle(.unloggedPeer(let peer, _), _) = problem { link = NodePair(own.node, peer) }
+            found.append(
+                failure(
+                    .healing, .healingStopped, at: Finding.Place(node: own.node, link: link),
+                    after: state.isStopped ? 0 : Self.restartTime,
+                    "The agent of \(node) does not heal, because \(problem).",
+                    effect: "Its server stays different from the others after a split or a restart.",
+                    evidence: "\(problem)",
+                    remedy: "This prints the next step on that host, with its cost:", commands: [Self.check]))
+        }
+        if let reason = state.fileFailure, found.isEmpty {
+            found.append(
+                failure(
+                    .healingLog, .healingStopped, after: Self.shortTime,
+                    "The agent of \(node) cannot save its log of changes.",
+                    effect: "After a restart of the agent, it cannot heal what happened before.", evidence: reason,
+                    remedy: "This prints the next step on that host:", commands: [Self.check]))
+        }
+        return found
+    }
+
+    private var mirror: [DutyFailure] {
+        guard let reason = parts.mirror?.failure else { return [] }
+        return [
+            failure(
+                .mirror, .mirrorStopped, after: Self.shortTime, "The mirror of \(node) is not written: \(reason).",
+                effect: "Programs that read the mirror get outdated records.", evidence: reason,
+                remedy: "Mend that cause. The agent then writes the missing changes by itself.")
+        ]
+    }
+
+    private var scriptState: [DutyFailure] {
+        guard let reason = parts.scriptState?.problem else { return [] }
+        return [
+            failure(
+                .scriptState, .scriptStateStopped, after: Self.restartTime,
+                "The routing script of \(node) cannot use the shared state, because \(reason).",
+                effect: "The script reads outdated values, or its writes reach no other server.", evidence: reason,
+                remedy: "This shows the state on that host:", commands: [Self.check])
+        ]
+    }
+}
