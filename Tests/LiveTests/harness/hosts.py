@@ -32,7 +32,7 @@ route {
   if (is_method("REGISTER")) { setbflag("NAT"); save("%(table)s"); exit; }
   if (is_method("PUBLISH")) { t_newtran(); handle_publish(); exit; }
   if (is_method("INVITE")) {
-    record_route(); create_dialog(); set_dlg_sharing_tag("host%(node)d"); $dlg_val(subject) = $hdr(Subject);
+    record_route(); create_dialog(); %(tag)s $dlg_val(subject) = $hdr(Subject);
     set_dlg_profile("calls%(calls)s"); %(tenant)s t_relay(); exit;
   }
   $var(answer) = "no";
@@ -68,7 +68,8 @@ class Host:
             "anycast": f"udp:{SHARED}:5060 anycast",
             "bin": f"bin:{self.ip}:5555",
         }
-        self.script = {"table": "location", "calls": "/b", "tenant": 'set_dlg_profile("tenant/b", "acme");'}
+        self.script = {"table": "location", "calls": "/b", "tenant": 'set_dlg_profile("tenant/b", "acme");',
+                       "tag": f'set_dlg_sharing_tag("host{node}");'}
         self.parameters = self.usual_parameters()
 
     def usual_parameters(self):
@@ -138,7 +139,7 @@ class Host:
             module, name = key.split(".")
             text += parameters(module, **{name: value})
         elsewhere = "t_anycast_replicate();" * ("tm.tm_replication_cluster" in self.parameters)
-        return text + ROUTES % {**self.script, "node": self.node, "shared": SHARED, "elsewhere": elsewhere}
+        return text + ROUTES % {**self.script, "shared": SHARED, "elsewhere": elsewhere}
 
     def start(self):
         """Returns whether the server accepts its configuration."""
@@ -161,6 +162,8 @@ class Traffic:
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind((OUTSIDE, 5060))
         self.numbers, self.answers, self.senders = itertools.count(1), {}, collections.defaultdict(set)
+        # The source of the latest request to each URI.
+        self.latest = {}
         self.held, self.repeated, self.counted, self.gateway_numbers = {}, set(), [], iter(GATEWAYS)
         # The length of a variable in each call. A long one needs large segments.
         self.padding = 1
@@ -176,6 +179,7 @@ class Traffic:
                     self.answers[fields["Call-ID"], fields["CSeq"]] = {**fields, "status": first.split()[1]}
             elif not first.startswith("ACK"):
                 self.senders[first.split()[0]].add(server[0])
+                self.latest[first.split()[1]] = server
                 copied = [line for line in lines if line.startswith(("Via", "From", "Call-ID", "CSeq", "Record-Route"))]
                 contact = fields["Contact"] if first.startswith("REGISTER") else f"<sip:callee@{OUTSIDE}>"
                 reply = ["SIP/2.0 200 OK", *copied, f"To: {fields['To'].split(';')[0]};tag=b", f"Contact: {contact}"]
@@ -299,13 +303,14 @@ class Traffic:
         self.repeated.discard(call)
         return not happens(lambda: call in self.repeated, 2.5)
 
-    def faults(self, hosts):
-        """Returns the names of the probes that fail in any direction."""
+    def faults(self, hosts, both_ways=True):
+        """Returns the names of the probes that fail from the first host to the second, or the other way."""
+        pairs = [hosts, hosts[::-1]][:1 + both_ways]
         probes = [self.phones, self.limits, self.gateways, self.cache, self.presence, self.sessions, self.anycast]
         failed = set()
 
         def run(*series):
-            failed.update(probe.__name__ for probe in series for pair in (hosts, hosts[::-1]) if not probe(*pair))
+            failed.update(probe.__name__ for probe in series for pair in pairs if not probe(*pair))
 
         threads = [threading.Thread(target=run, args=[probe]) for probe in probes]
         # Calls would change the counts while these are compared.
