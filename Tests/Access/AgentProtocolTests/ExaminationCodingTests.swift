@@ -1,4 +1,5 @@
 import BINFormats
+import BINWire
 import ManagementProtocol
 import ServerFacts
 import Testing
@@ -18,6 +19,10 @@ import Testing
             ["short": short, "long": long], settings, .init(total: 9, free: 3)
         )
         (report.examination, report.reached) = (examination, [2, 3])
+        report.examination?.sockets = ["udp:[2001:db8::1]:5060"]
+        report.examination?.holdings = .init(contacts: 8, dialogs: 2)
+        report.examination?.load = WorkerLoad(saturated: ["TCP"], waitingBytes: 5, messages: 1 << 40)
+        report.addresses = [IPAddress(192, 0, 2, 50): .missing, IPAddress(ipv6High: 1, low: 1): .announced]
         let bytes = try AgentMessage(.report(report), number: 1, node: 1).encoded()
         #expect(!String(decoding: bytes, as: UTF8.self).contains("hush"))
         report.examination?.lists["long"] = long.folded

@@ -245,7 +245,7 @@ extension [Finding] {
     }
 }
 
-@Suite struct RemedyTests {
+@Suite struct InformedRemedyTests {
     @Test(arguments: [Int32(1), 2], [false, true]) func `a new seed is chosen by what the nodes hold`(
         full: Int32, hasTable: Bool
     ) throws {

@@ -139,6 +139,43 @@ import Testing
         #expect(table.settle([twice], at: .seconds(13)) == [twice])
     }
 
+    @Test func `the last report of a host that is cut off shows no second owner`() {
+        var table = HostTable(absence: .noKey)
+        let twice = finding("tag-active-twice", .init(tag: "vip"))
+        table.note(HostReport(), of: peer(2), at: .zero)
+        #expect(table.settle([twice], at: .seconds(1)) == [] && table.settle([twice], at: .seconds(8)) == [])
+        table.note(nil, of: peer(2), at: .seconds(8))
+        #expect(table.settle([twice], at: .seconds(8)) == [twice])
+    }
+
+    @Test func `a failure is a finding after its delay, and anew after a pause`() {
+        var failures = LastingFailures()
+        let failure = DutyFailure(duty: .mirror, finding: finding("mirror-stopped", .init(node: 1)), delay: 5)
+        let counts = [(0, true), (4, true), (5, true), (6, false), (7, true), (12, true)].map { second, isPresent in
+            failures.confirm(isPresent ? [failure] : [], at: CaptureTime(nanosecondsSinceEpoch: second * 1_000_000_000))
+                .count
+        }
+        #expect(counts == [0, 0, 1, 0, 0, 1])
+    }
+
+    @Test(arguments: [false, true]) func `a cluster on IPv6 gets a row on IPv6`(hasWrongRow: Bool) {
+        var listing = ClusterListing()
+        listing.peers[2] = .init(
+            url: BINEndpoint(host: "2001:db8::2", port: 5555), link: .up, isEnabled: true, isReachable: true)
+        let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
+        let used: [Int32: LoopbackRow] =
+            hasWrongRow ? [1: LoopbackRow(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))] : [:]
+        let step = steps.row(of: 1, [1: listing], used: used, beside: []) { _ in "no link" }
+        #expect(step.next?.contains { $0.contains("'bin:[::1]:5566'") } == true)
+    }
+
+    @Test func `no step is proposed that the agent would refuse`() {
+        let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .none)
+        #expect(steps.tags(["vip/1"], servers: [1, 2], hasRow: false, obstacle: nil).next == nil)
+        #expect(AgentSteps.heal(nil, limit: .unsupported(Release(3, 2, 19))).next == nil)
+        #expect(AgentSteps.heal(nil, limit: nil).next?.last == "heal: on")
+    }
+
     @Test(arguments: [7, 1000]) func `the pages of a search have each match once`(limit: Int) throws {
         let users = (0..<(limit == 7 ? 60 : 1200)).map { "\($0 % 2 == 0 ? "even" : "odd")\($0)" }
         let all = data(2, users)

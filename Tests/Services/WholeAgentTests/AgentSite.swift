@@ -1,3 +1,4 @@
+import BINFormats
 import BINMember
 import BINMessages
 import BINReplica
@@ -92,8 +93,9 @@ actor AgentSite {
         await servers.removeValue(forKey: id)?.process.kill()
     }
 
-    func startAgent(_ id: Int32) throws {
-        agents[id] = try SimulatedAgent(on: network.host(id), folder: folder.appendingPathComponent("\(id)")) {
+    func startAgent(_ id: Int32, key: String = "07") throws {
+        agents[id] = try SimulatedAgent(on: network.host(id), folder: folder.appendingPathComponent("\(id)"), key: key)
+        {
             self.note("agent \(id): \($0)")
         }
     }
@@ -167,6 +169,19 @@ actor AgentSite {
             servers.keys.sorted().filter { records(on: $0) != wanted.sorted() }.map {
                 "server \($0) has \(records(on: $0)), not \(wanted.sorted())"
             }
+        }
+    }
+
+    /// Waits until the warnings and critical findings of some agents have exactly these rules.
+    func expectFindings(_ rules: [String], at ids: [Int32], within limit: Duration) async throws {
+        try await settle(within: limit) {
+            var faults: [String] = []
+            for id in ids {
+                let findings = try await agents[id]?.get("/v1/findings")?.first?["findings"]?.array ?? []
+                let found = findings.filter { $0["severity"] != "notice" }.compactMap { $0["rule"]?.string }
+                if found != rules { faults.append("agent \(id) has \(findings.map(\.text)), not \(rules)") }
+            }
+            return faults
         }
     }
 

@@ -31,8 +31,10 @@ final class SimulatedAgent: Sendable {
     private let call: HTTPCall
     private let store: StoreLocation
 
-    /// - Parameter note: gets what the agent prints.
-    init(on host: SimulatedHost, folder: URL, note: @escaping @Sendable (String) -> Void) throws {
+    /// - Parameters:
+    ///   - key: each byte of the key, in hexadecimal digits.
+    ///   - note: gets what the agent prints.
+    init(on host: SimulatedHost, folder: URL, key: String, note: @escaping @Sendable (String) -> Void) throws {
         var service = AgentService(Provisioning())
         service.settings.heal.mode = .on
         // Clients with the same address wait for each other's lists, also those of other simulations.
@@ -43,7 +45,7 @@ final class SimulatedAgent: Sendable {
         service.prepareMember = { $0.logger = .silent }
         service.prepareGossip = { configuration in
             configuration.logger = .silent
-            configuration.keys = try GossipKeys(parsing: String(repeating: "07", count: 32))
+            configuration.keys = try GossipKeys(parsing: String(repeating: key, count: 32))
         }
         let site = SharedValue<ServicePart.Site?>(nil)
         call = HTTPCall(HostAndPort("\(host.address)", 5580), timeout: .seconds(60))

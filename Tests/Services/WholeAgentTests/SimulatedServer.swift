@@ -18,9 +18,14 @@ final class SimulatedServer: Sendable {
         var registrations = 0
         /// The number of syncs of contacts that the agent has got.
         var syncsForAgent = 0
+        /// The state of the sharing tag `vip`; nil for a server without one.
+        var hasTag: Bool?
+        var areWorkersBlocked = false
     }
 
     static let loopbackNode = NodeConfiguration(node: 9, url: BINEndpoint(host: "127.0.0.1", port: 5566))
+    /// The address at which a server with a sharing tag takes SIP.
+    static let floatingAddress = IPAddress(192, 0, 2, 50)
     static let port: UInt16 = 5555
     private static let capabilities = [CapabilityName.contacts, CapabilityName.dialogs]
 
@@ -118,7 +123,9 @@ final class SimulatedServer: Sendable {
                 "Up since": .string("\(startTime)"), "Up time": .string("\((.now - start).components.seconds) [sec]"),
             ]
         case "arg": return ["opensips", "-f", .string(configurationFile)]
-        case "ps": return ["Processes": [["Type": .string("SIP receiver udp:\(SimulatedSite.address(of: id)):5060")]]]
+        case "ps":
+            let address = state.act { $0.hasTag } == nil ? SimulatedSite.address(of: id) : Self.floatingAddress
+            return ["Processes": [["ID": 5, "Type": .string("SIP receiver udp:\(address):5060")]]]
         case "get_statistics": return statistics
         case "sr_list_reports": return syncReports(snapshot, of: parameters?["identifier"]?.string)
         case "list_tcp_conns":
@@ -140,7 +147,9 @@ final class SimulatedServer: Sendable {
                 snapshot.capabilities.map {
                     ["name": .string("\($0.name)"), "state": $0.isSynced ? "Ok" : "not synced"]
                 })
-        case "clusterer_list_shtags": return []
+        case "clusterer_list_shtags":
+            return state.act { $0.hasTag }.map { [["Tag": "vip", "Cluster": 1, "State": $0 ? "active" : "backup"]] }
+                ?? []
         case "ul_show_contact": return .null
         default: return nil
         }
@@ -152,7 +161,8 @@ final class SimulatedServer: Sendable {
             "shmem:total_size": .of(32 << 20), "shmem:free_size": .of(30 << 20),
             "usrloc:location-contacts": .of(state.records.contacts.count),
             "dialog:active_dialogs": .of(state.records.dialogs.count),
-            "registrar:accepted_regs": .of(state.registrations),
+            "registrar:accepted_regs": .of(state.registrations), "core:rcv_requests": .of(state.registrations),
+            "load:load-proc-5": state.areWorkersBlocked ? 100 : 0,
         ]
     }
 

@@ -6,7 +6,7 @@ import ServerFacts
 extension ObservedCluster {
     /// The parts of the cluster about which the observations say too little, as phrases after "not checked".
     package func blindSpots(beside findings: [Finding]) -> [String] {
-        limits(beside: findings) + verdict(beside: findings).blindSpots(of: [.link, .capability])
+        limits(beside: findings) + verdict(beside: findings).blindSpots(of: [.node, .link, .capability])
     }
 
     private func limits(beside findings: [Finding]) -> [String] {

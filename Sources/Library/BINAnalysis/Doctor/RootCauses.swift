@@ -173,8 +173,11 @@ package struct RootCauses: Sendable {
         for effect in findings.filter(isEffect) {
             let index = kept.firstIndex { cause in
                 let isOfLinks = isLinkSymptom(cause) || [.nodeDown, .disabledNode].contains(where: cause.isOf)
+                // A node that is cut off misses the agents of all others.
+                let isCutOff = effect.isOf(.silentAgent) && isLinkSymptom(cause) && cause.place.link == nil
                 return isOfLinks && cause.severity == .critical
-                    && (effect.place.nodes.isEmpty || !effect.place.nodes.isDisjoint(with: cause.place.nodes))
+                    && (isCutOff || effect.place.nodes.isEmpty
+                        || !effect.place.nodes.isDisjoint(with: cause.place.nodes))
             }
             guard let index else {
                 kept.append(effect)

@@ -20,6 +20,8 @@ struct HostTable: Sendable {
         var readAt: Duration?
         /// The time of the latest report.
         var heard: Duration?
+        /// The time of its first report after a silence, as long as its findings may still describe that silence.
+        var returnedAt: Duration?
         /// Why the latest request had no answer.
         var failure = PeerFailure.notAskedYet
         /// Whether the report is recent enough to count.
@@ -37,6 +39,9 @@ struct HostTable: Sendable {
     private static let reportLifetime = Duration.seconds(8)
     /// The age at which reports show a tag that has just moved on both servers, or on neither.
     private static let tagDelay = Duration.seconds(6)
+
+    /// The time in which an agent notices that a partition has ended.
+    private static let returnDelay = Duration.seconds(4)
 
     init(absence: PeerFailure) { self.absence = absence }
 
@@ -76,6 +81,8 @@ struct HostTable: Sendable {
             host.findings = report.findings.compactMap(Finding.init(json:))
             host.readAt = report.readingAge.map { now - $0 }
         }
+        if !host.isKnown, host.heard != nil { host.returnedAt = now }
+        if now - (host.returnedAt ?? now) >= Self.returnDelay { host.returnedAt = nil }
         host.url = peer.url
         host.heard = now
         host.isKnown = true
@@ -173,7 +180,7 @@ struct HostTable: Sendable {
         _ picture: inout ClusterPicture, seenFrom own: Int32, further: Set<Int32> = [],
         doubt: (ClusterRecord.Kind) -> ComparisonObstacle?
     ) {
-        for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown {
+        for (_, host) in hosts.sorted(by: { $0.key < $1.key }) where host.isKnown && host.returnedAt == nil {
             for finding in host.findings
             where !picture.findings.contains(where: { $0.rule == finding.rule && $0.place == finding.place }) {
                 picture.findings.append(finding)
@@ -204,6 +211,7 @@ struct HostTable: Sendable {
         guard let host = hosts[id], host.isKnown else {
             return [Gap(subject: "data and sharing tags", reason: "\(hosts[id]?.failure ?? absence)")]
         }
+        if host.returnedAt != nil { return [Gap(subject: "findings", reason: "its agent has just returned")] }
         // A copy that has become stale counts at once, and not only at the next comparison.
         func obstacle(to kind: ClusterRecord.Kind) -> ComparisonObstacle? {
             guard let comparison = host.comparisons[kind] else { return nil }

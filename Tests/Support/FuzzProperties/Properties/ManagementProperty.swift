@@ -28,6 +28,7 @@ extension FuzzProperty {
             for list in SharedData.all.flatMap(\.lists) { reading.add(value, of: list) }
             examination.note(reports: value)
             _ = (reading.folded, ServerArgumentList(value).path, ServerExamination.Memory(statistics: value))
+            _ = WorkerLoad(statistics: value, of: ServerProcesses(value))
             _ = ClusterListing.clusters(nodes: value, topology: value, capabilities: value, tags: value)
         }
         var search = CallSearch(callID: "c", pageSize: 4)
@@ -60,6 +61,7 @@ extension FuzzProperty {
         #"{"state":3,"caller_sent_sdp":"o=a 1","CALLEES":[{"callee_tag":"a","callee_sdp":"o=a 1"},{"callee_sdp":"o="}]}"#,
         #"{"Contacts":[{"KV-Store":"{\"_st\":\"vip\"}"}],"registrar:accepted_regs":1,"sql:sql_total_queries":9}"#,
         #"{"Server":"OpenSIPS (3.6.8 (x86_64/linux))","usrloc:location-contacts":2147483647}"#,
+        #"{"Processes":[{"ID":5,"Type":"SIP receiver udp:[::1]:5060"}],"core:rcv_requests":1,"load:load-proc-5":100}"#,
         #"[{"Tag":"vip","Cluster":1,"State":"active"}]"#,
         "[default]\ncommunication_type: datagram\ndatagram_port = 80\n",
         "https://u:p%40@[::1]:1/mi?trust=a&password-file=b", "fifo:/a?reply-dir=/b",

@@ -32,9 +32,12 @@ public struct FindingWatch: Sendable {
     /// Lets a symptom of a failed link take the place of earlier ones, which changes as connections time out.
     private mutating func succeed(by subject: Subject, of severity: Finding.Severity, besides present: Set<Subject>) {
         guard RootCauses.linkSymptoms.contains(subject.rule) else { return }
-        let former = order.filter {
-            !present.contains($0) && RootCauses.linkSymptoms.contains($0.rule)
-                && $0.place.cluster == subject.place.cluster && !$0.place.nodes.isDisjoint(with: subject.place.nodes)
+        let former = order.filter { old in
+            // A node that is cut off has failed links to all others.
+            let isCutOff = old.rule == DiagnosticRule.missingLink.name && old.place.link == nil
+            return !present.contains(old) && RootCauses.linkSymptoms.contains(old.rule)
+                && old.place.cluster == subject.place.cluster
+                && (isCutOff || !old.place.nodes.isDisjoint(with: subject.place.nodes))
         }
         guard let first = former.first(where: { known[$0]?.finding.severity ?? .notice >= severity }) else { return }
         known[subject] = known[first]

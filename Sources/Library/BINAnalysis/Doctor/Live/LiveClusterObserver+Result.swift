@@ -93,7 +93,10 @@ extension LiveClusterObserver {
             (node.aors, node.dialogSockets, node.starts, node.sent) = (
                 seen.aors, seen.dialogSockets, seen.starts, seen.sent
             )
-            (node.clockOffset, node.runs) = (seen.likeliestClockOffset, seen.runs)
+            node.runs = seen.runs
+            // One update that a cut has delayed looks like a slow clock. The agent on a slow host sees fast peers instead.
+            let isDoubtful = lastingDifferences != nil && seen.clockOffset ?? 0 < -2
+            node.clockOffset = isDoubtful ? seen.clock.offset : seen.likeliestClockOffset
             // A node without a management interface announces its capabilities when a link comes up.
             if live.isPassive, live.servers[id] == nil, !live.hasReported.contains(id) {
                 (node.capabilities, node.hasAnnouncedAll) = (seen.capabilities, seen.hasAnnouncedAll)

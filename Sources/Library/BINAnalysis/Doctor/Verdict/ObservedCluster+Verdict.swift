@@ -37,6 +37,13 @@ extension ObservedCluster {
         if let fault = faults.first(where: { $0.place == place && !$0.isFromFile }) {
             return Entry(.node, place, .broken, fault.summary)
         }
+        if let load = live.examined[id]?.latest.load {
+            guard load.saturated.isEmpty else {
+                return unchecked(.node, place, "all workers of a socket were busy at the latest look", isImplied: false)
+            }
+            return Entry(
+                .node, place, .works, "its management interface answers, and each SIP socket has an idle worker")
+        }
         if live.servers[id] != nil { return Entry(.node, place, .works, "its management interface answers") }
         if isRecent(isCaptured ? nodes[id]?.lastSign : live.heard[id]) {
             return Entry(.node, place, .works, "it sends packets")
