@@ -314,6 +314,14 @@ extension Bench {
         #expect(bench.act { $0.acquired("vip", fence: 7, at: $1) } == [.started("vip", fence: 7)])
     }
 
+    @Test func `only work from before the first lease counts as adopted`() {
+        var bench = Bench.adopting(isActive: true)
+        _ = bench.look() + bench.act { $0.acquired("vip", fence: 7, at: $1) }
+        #expect(bench.keeper.tags[0].hasAdoptedWork && !Bench.active().keeper.tags[0].hasAdoptedWork)
+        _ = bench.act { $0.lost("vip", at: $1) }
+        #expect(!bench.keeper.tags[0].hasAdoptedWork)
+    }
+
     @Test func `without the lease, it stops before another server asks`() {
         var (holder, other) = (Bench.adopting(isActive: true), Bench.adopting(isActive: false))
         _ = holder.look()

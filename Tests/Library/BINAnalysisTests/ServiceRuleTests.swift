@@ -53,6 +53,7 @@ private struct Pair {
             3 - id: BINEndpoint(host: "192.0.2.\(3 - id)", port: 5555), 9: BINEndpoint(host: "127.0.0.1", port: 5566),
         ]
         report.capabilities = [CapabilityName.contacts: host.isSynced, CapabilityName.dialogs: host.isSynced]
+        report.neighbours = host.links[3 - id] == "Up" ? [1: [2], 2: [1]] : [:]
         report.tags = host.tags
         report.hasTable = host.hasTable
         var examination = ServerExamination()

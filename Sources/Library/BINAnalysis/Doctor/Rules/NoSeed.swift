@@ -49,6 +49,9 @@ extension DiagnosticRule {
     ) {
         let counts = ids.compactMap { id in cluster.live.examined[id]?.latest.holdings.map { (id: id, held: $0) } }
         let number = cluster.id ?? cluster.links.keys.min() ?? 1
+        func seedLine(of id: Int32) -> String {
+            "modparam(\"clusterer\", \"my_node_info\", \"cluster_id=\(number), url=\(cluster.url(of: id)), flags=seed\")"
+        }
         // A sync only adds phones, but deletes calls. So the calls decide.
         let ranked = counts.sorted {
             ($0.held.dialogs, $0.held.contacts, $1.id) > ($1.held.dialogs, $1.held.contacts, $0.id)
@@ -59,7 +62,7 @@ extension DiagnosticRule {
                 + "node with most calls the flag seed, and reload the table there. Otherwise add flags=seed to my_node_info "
                 + "of the node that holds least, and restart it when no calls run: it loses its own records, and the other "
                 + "nodes then delete all their calls."
-            return (text, [], [.countPhones])
+            return (text, ids.prefix(4).map { "\(seedLine(of: $0))    # only if node \($0) holds least" }, [.countPhones])
         }
         let others = ranked.dropFirst().reduce(0) { $0 + Int($1.held.dialogs) }
         if cluster.live.servers.values.contains(where: { $0.hasTable == true }) {
@@ -79,7 +82,6 @@ extension DiagnosticRule {
             + (calls == 0
                 ? ", of which there are none now. " : ", \(calls) at present, so wait until these have ended. ")
             + "Once they are synced, sync the phones on the seed:"
-        let info = "cluster_id=\(number), url=\(cluster.url(of: emptiest.id)), flags=seed"
-        return (text, ["modparam(\"clusterer\", \"my_node_info\", \"\(info)\")"], [.syncPhones])
+        return (text, [seedLine(of: emptiest.id)], [.syncPhones])
     }
 }

@@ -159,6 +159,8 @@ extension ObservedCluster {
     }
 
     private func settingsEntries(_ ids: [Int32], _ faults: [Finding]) -> [Entry] {
+        let logged = configurations.isEmpty ? [] : logs.flatMap { $0.findings(at: end) }
+        let faults = faults.filter { !logged.contains($0) }
         let known = configurations.map { file -> Entry in
             let place = Finding.Place(node: file.node)
             if let fault = faults.first(where: { $0.isFromFile && $0.place.node ?? file.node == file.node }) {
