@@ -103,7 +103,8 @@ extension ServerSettings {
 
     /// Returns the names for which the server is known to have no socket.
     package func lacking(_ names: [String]) -> Set<String> {
-        guard let sockets = possibleSockets else { return [] }
+        // Sockets can also come from the command line.
+        guard let sockets = possibleSockets, !sockets.isEmpty else { return [] }
         return Set(names).subtracting(sockets.compactMap(\.replicatedName)).sorted().prefix(64).reduce(into: []) {
             if hasSocket(named: $1, among: sockets) == false { $0.insert($1) }
         }

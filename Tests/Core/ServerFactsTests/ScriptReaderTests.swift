@@ -58,6 +58,7 @@ import Testing
             "ifdef(`SHARED', `modparam(\"usrloc\", \"use_domain\", 1)')",
             "usrloc.use_domain in etc/a.cfg is known only after preprocessing"
         ),
+        ("SOCKET=udp:10.0.0.1", "line 2 of etc/a.cfg needs a preprocessor, or is not understood"),
         ("MORE_SETTINGS", "line 2 of etc/a.cfg needs a preprocessor, or is not understood"),
         (
             #"modparam("usrloc", "use_domain", USE_DOMAIN)"#,

@@ -97,7 +97,8 @@ package struct ScriptReader {
             tokens.removeFirst()
             load(Self.module(in: file), token)
         case ("modparam", .symbol("(")?): parameter(arguments(), token)
-        case (_, .symbol("=")?) where braces == 0: setting(word)
+        // The server knows no setting with capitals.
+        case (_, .symbol("=")?) where braces == 0 && !word.contains(where: \.isUppercase): setting(word)
         case ("socket_out", .symbol("=")?), ("fs", .symbol("=")?):
             if case .text(let socket)? = tokens.dropFirst().first?.kind, literals.isLiteral(socket),
                 !socket.contains("$")
