@@ -2,39 +2,20 @@
 
 import shutil
 import signal
-import subprocess
 import time
 
 import pytest
 from harness.cluster import joining, named
-from harness.configuration import edited, modules, parameters, without
 from harness.faults import RESET, firewall
 from harness.mi import BOTH
-from harness.network import MEMBER, address, url
+from harness.network import MEMBER, address
+from harness.remedies import diagnose, node_table, run_remedy
 from harness.server import CAPABILITY
 from harness.stores import execute
 from harness.waiting import wait
 
 pytestmark = [pytest.mark.cluster(calls=True),
               pytest.mark.skipif(not shutil.which("opensips-cli"), reason="needs opensips-cli (PyPI: opensipscli)")]
-
-
-def diagnose(cluster, *source):
-    tool = cluster.launch("doctor", "--json", *(source or (*BOTH, "--seconds", "3")))
-    assert tool.finish() in (0, 3), tool.errors
-    return {finding["rule"]: finding for finding in tool.objects}
-
-
-def run_remedy(cluster, finding, node):
-    """Runs the commands of a finding on a server, as they are printed."""
-    cluster.choose_local_server(node)
-    foreign = "# before 4.0" if cluster.release >= "4" else "# from 4.0 on"
-    for command in finding["remedy"].splitlines()[1:]:
-        if command.strip().startswith("INSERT"):
-            execute(cluster.servers[node - 1].directory / "nodes", command)
-        elif not command.endswith(foreign):
-            done = subprocess.run(command, shell=True, capture_output=True, text=True, timeout=30)
-            assert done.returncode == 0 and "ERROR" not in done.stdout + done.stderr, f"{command}: {done}"
 
 
 def cure(cluster, rule, node, *source, ending=None):
@@ -110,15 +91,7 @@ def test_a_disabled_node_is_enabled(cluster):
 
 
 def test_a_missing_row_is_added(cluster):
-    def with_table(text, server):
-        table = parameters("clusterer", db_url=f"sqlite://{server.directory}/nodes")
-        return edited(text, server, without('_node_info|"db_mode"'), modules("db_sqlite"), table)
-
-    for server in cluster.servers:
-        server.create_database(server.directory / "nodes", ["clusterer"], f"""
-            INSERT INTO clusterer (cluster_id, node_id, url, flags)
-            VALUES (1, 1, '{url(1)}', 'seed'), (1, 2, '{url(2)}', '')""")
-    cluster.start(with_table)
+    cluster.start(node_table(cluster))
     execute(cluster.servers[0].directory / "nodes", "DELETE FROM clusterer WHERE node_id = 2")
     cluster.servers[0].ask("clusterer_reload")
     assert "ADDRESS" not in diagnose(cluster, *BOTH, "--seconds", "12")["half-configured-node"]["remedy"]

@@ -268,6 +268,17 @@ extension [Finding] {
         }
     }
 
+    @Test(arguments: [false, true]) func `calls are synced only to a node that has none of its own`(hasOwn: Bool) {
+        var pair = Pair()
+        pair.look()
+        pair.observer.lastingDifferences = (hasOwn ? [1, 2] : [1]).map {
+            .init(
+                node: $0, capability: CapabilityName.dialogs, time: .now, missing: ["of \(3 - $0)"], surplus: [],
+                count: 1)
+        }
+        #expect(pair.look().flatMap(\.commands).contains { $0.contains("dlg_cluster_sync") } == !hasOwn)
+    }
+
     @Test func `a restart says what it loses`() {
         var pair = Pair()
         #expect(pair.observer.cluster().restartLoss(of: 1).hasSuffix("their number is unknown."))

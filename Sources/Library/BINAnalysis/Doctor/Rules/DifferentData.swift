@@ -35,7 +35,7 @@ extension DiagnosticRule {
             var result = finding(
                 difference.node, difference.capability, at: difference.time,
                 "\([lacks, keeps, routes].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty,
-                hasSurplus: !difference.surplus.isEmpty, evidence, in: cluster)
+                evidence, in: cluster)
             guard difference.isLasting, difference.capability == CapabilityName.contacts else { return result }
             // Whichever side is right, one of them may fail to reach a registered phone.
             (result.severity, result.outlastsCause) = (.critical, true)
@@ -74,8 +74,8 @@ extension DiagnosticRule {
         return counts.filter { isFewer($0.value, than: most) }.sorted { $0.key < $1.key }.map { node, count in
             var finding = finding(
                 node, CapabilityName.contacts, at: cluster.end, "has \(count.counted("phone")), another node \(most)",
-                hasMissing: true, hasSurplus: false,
-                counts.sorted { $0.key < $1.key }.map { "node \($0) has \($1.counted("phone"))" }, in: cluster)
+                hasMissing: true, counts.sorted { $0.key < $1.key }.map { "node \($0) has \($1.counted("phone"))" },
+                in: cluster)
             finding.effect += " In a federation, sites normally have different phones."
             finding.severity = mayBeSites ? .notice : .warning
             return finding
@@ -84,11 +84,11 @@ extension DiagnosticRule {
 
     private static func finding(
         _ node: Int32, _ capability: String, at time: CaptureTime, _ difference: String, hasMissing: Bool,
-        hasSurplus: Bool, _ evidence: [String], in cluster: ObservedCluster
+        _ evidence: [String], in cluster: ObservedCluster
     ) -> Finding {
         let isAboutCalls = capability == CapabilityName.dialogs
         // A sync of calls would delete those that only this node has. Any sync brings back what agents remove.
-        let canSync = hasMissing && !(isAboutCalls && hasSurplus) && !cluster.isHealed
+        let canSync = hasMissing && !(isAboutCalls && cluster.syncMayDeleteCalls(on: node)) && !cluster.isHealed
         // The copies of the agents spare the server a list.
         let usesAgents = !canSync && cluster.live.hasAgents
         let mending =

@@ -27,11 +27,11 @@ extension DiagnosticRule {
             else { return nil }
             let noun = found.capability == CapabilityName.dialogs ? "call" : "phone"
             // A sync of calls would delete those that have begun on the seed since its start.
-            let canSync = found.capability != CapabilityName.dialogs || found.surplus.isEmpty
+            let canSync = found.capability != CapabilityName.dialogs || !cluster.syncMayDeleteCalls(on: id)
             let advice =
                 canSync
                 ? "Let its next start wait longer, and sync \(cluster.name(id)) now:"
-                : "Do not sync, which would delete \(found.surplus.count.counted("call")) that only the seed has. The "
+                : "Do not sync, which would delete the calls that only the seed has. The "
                     + "difference ends with the missing calls. Let its next start wait longer:"
             return Finding(
                 "empty-seed", .critical, Finding.Place(node: id, capability: found.capability), since: start,

@@ -17,7 +17,9 @@ extension DiagnosticRule {
             """
     ) { cluster in
         let signs = cluster.allLinks.compactMap { starvation(of: $0.pair, $0.link, in: $0.cluster, cluster) }
-        let byLink = Dictionary(grouping: signs + cluster.live.stalls) { $0.link.map { min($0, $0.reversed) } }
+        // A node that does not call its link up is silent for that reason. The rule stuck-link says more then.
+        let stalls = cluster.live.stalls.filter { $0.link.flatMap { cluster.live.missingLinks[$0]?.state } == nil }
+        let byLink = Dictionary(grouping: signs + stalls) { $0.link.map { min($0, $0.reversed) } }
         return byLink.keys.compactMap { $0 }.sorted().map { pair in
             Finding(
                 "stalled-link", .critical, Finding.Place(link: pair), since: byLink[pair]?.map(\.time).min(),

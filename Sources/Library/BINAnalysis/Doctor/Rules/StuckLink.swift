@@ -1,5 +1,6 @@
 import BINCapture
 import BINMessages
+import ManagementProtocol
 
 extension DiagnosticRule {
     package static let stuckLink = DiagnosticRule(
@@ -25,12 +26,17 @@ extension DiagnosticRule {
             guard let missing = cluster.live.missingLinks[pair], cluster.live.missingLinks[pair.reversed] == nil,
                 cluster.end.seconds(since: missing.since) > 15
             else { return nil }
-            return finding(
+            var stuck = finding(
                 pair, in: cluster.links.keys.min() ?? 1, since: missing.since,
                 [
                     evidence(pair, missing),
                     Finding.Evidence(cluster.end, pair.reversed, "node \(pair.to) uses the link"),
                 ], cluster)
+            if missing.state.map(ListedLink.init) == .down {
+                stuck.remedy =
+                    "It calls the link Down, so it was disabled, or it waits for node_timeout after a failure. \(stuck.remedy)"
+            }
+            return stuck
         }
     }
 

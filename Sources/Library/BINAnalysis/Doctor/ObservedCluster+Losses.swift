@@ -2,11 +2,22 @@ import BINMessages
 import BINWire
 import ManagementProtocol
 
+// What a remedy would lose.
+
 extension ObservedCluster {
     /// Returns the records of a server in a sentence, such as `8 phones and 1 call`; nil if their numbers are unknown.
     func holdings(of node: Int32) -> String? {
         live.examined[node]?.latest.holdings.map {
             "\(Int($0.contacts).counted("phone")) and \(Int($0.dialogs).counted("call"))"
+        }
+    }
+
+    /// Returns whether a sync of calls could delete some on a node, because another node lacks them.
+    ///
+    /// A difference names only the minority. So with two nodes, the own calls of one are the missing calls of the other.
+    func syncMayDeleteCalls(on node: Int32) -> Bool {
+        live.differences.contains {
+            $0.capability == CapabilityName.dialogs && !($0.node == node ? $0.surplus : $0.missing).isEmpty
         }
     }
 
