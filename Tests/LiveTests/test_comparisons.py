@@ -143,9 +143,14 @@ def test_changes_that_a_cut_loses_are_differences_until_they_are_made_again(clus
         hang_up = dial(cluster, 1, "lost")
         time.sleep(2)
         close_connections(f"src {first.ip} and dst {cluster.servers[1].ip} and ( sport = 5555 or dport = 5555 )")
-    cluster.free_links()
-    wait("each agent finds three differences", lambda: all(len(differences(node)) == 3 for node in cluster.nodes), 90,
-         explain=lambda: status(cluster, 1))
+
+    def are_found():
+        # After a reset, a link between the servers can stay in the state Probe.
+        if not cluster.is_linked():
+            cluster.free_links()
+        return all(len(differences(node)) == 3 for node in cluster.nodes)
+
+    wait("each agent finds three differences", are_found, 90, explain=lambda: status(cluster, 1)["notChecked"])
     found = differences(2)
     assert "limit" in found["cachedb-local-repl"] and "password" in found["cachedb-local-repl"], found
     assert "sip:new@test" in found["presence"] and "lost" in found["b2be-entities-repl"] and "secret" not in str(found)

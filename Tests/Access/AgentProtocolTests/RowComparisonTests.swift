@@ -137,6 +137,16 @@ import Testing
         #expect(try walk(own, other).ids == [SharedRow.id(Array("B2B.2".utf8))])
     }
 
+    @Test func `an open result does not bring a snapshot forward while a link settles`() {
+        var schedule = RowSchedule(isSynced: true)
+        schedule.noteEnd(at: .zero, cost: .zero, hasFailed: false)
+        schedule.ask(.link, since: .seconds(100), delay: .seconds(5))
+        let reasons = [101, 105].map {
+            schedule.begin(at: .seconds($0), confirmation: nil, differs: true, isDisputed: false)?.reason
+        }
+        #expect(reasons == [nil, .link])
+    }
+
     @Test(arguments: [(false, false, 6), (true, false, 12), (false, true, 60)])
     func `syncs stay rare for an hour`(isDisputed: Bool, differs: Bool, most: Int) {
         var schedule = RowSchedule(isSynced: true)

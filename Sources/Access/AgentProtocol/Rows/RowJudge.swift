@@ -75,8 +75,8 @@ package struct RowJudge: Sendable {
     /// The rows whose names are needed.
     package var wanted: Set<Int64> { Set(suspects.keys) }
     package var differs: Bool { suspects.values.contains(where: \.isConfirmed) }
-    /// Whether the latest comparison has left the result open, although no suspect waits.
-    package var isOpen: Bool { doubt != nil && suspects.isEmpty }
+    /// Whether the latest comparison has left the result open. A suspect that has expired goes long before its time.
+    package var isOpen: Bool { doubt != nil }
     package var isEqual: Bool { doubt == nil && suspects.isEmpty }
     /// The time at which the next suspect can be confirmed; nil if there is none, or if a difference is known.
     package var nextConfirmation: Duration? { differs ? nil : suspects.values.map(\.confirmedAt).min() }

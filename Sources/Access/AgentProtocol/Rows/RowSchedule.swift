@@ -50,7 +50,8 @@ package struct RowSchedule: Sendable {
             let since = open.reason == .difference ? open.since : now - .seconds(open.reason == .start ? 10 : 1)
             return (open.reason, since)
         }
-        guard let (end, cost) = latest else { return nil }
+        // A snapshot before an open request is due would not satisfy it.
+        guard request == nil, let (end, cost) = latest else { return nil }
         if let confirmation, now >= confirmation + .seconds(1) { return (.difference, now) }
         // Routine takes at most a five-hundredth of the time.
         let routine = max(.seconds(isSynced ? 600 : 30), cost * 500)
