@@ -42,7 +42,7 @@ import Testing
     @Test(arguments: [
         (removal, "", Finding.Severity.critical, "nathelper"), (pings, "", .warning, "nathelper"),
         (removal + "\nusrloc pinging_mode='ownership'", "", .critical, "save() names no tag"),
-        (removal + tagged, "", .notice, "only its share"),
+        (removal + tagged, "", .warning, "only its share"),
         (probes + " cluster_id=1", "", .critical, "no cluster_sharing_tag"),
         (probes + tagged, "", .warning, "cluster_probing_mode is all"),
         (probes + tagged + " cluster_probing_mode='distributed'", "", .warning, "distributed"),

@@ -96,6 +96,13 @@ extension [Finding] {
         #expect(pair.takeovers == [#"2 ready ["vip/1", "192.0.2.50"]"#])
     }
 
+    @Test func `a backup whose file is not read is not shown to be ready`() {
+        var pair = Pair()
+        pair.hosts[2]?.configured = nil
+        #expect(pair.look().isEmpty)
+        #expect(pair.takeovers == [#"2 unproved ["vip/1", "192.0.2.50"]"#])
+    }
+
     @Test func `an address that moves without its tag is a finding until the tag follows`() throws {
         var pair = Pair()
         pair.look()

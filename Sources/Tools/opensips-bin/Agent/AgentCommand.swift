@@ -29,8 +29,8 @@ struct AgentRunCommand: AsyncParsableCommand {
             With the same key on all hosts, the agents find each other by the servers' lists of nodes, at UDP and TCP port \
             5581. Each then shows all servers, searches their phones and calls, and reports those that differ.
 
-            If the servers list one node at bin:127.0.0.1:PORT, each agent joins its own server as that node. It then needs \
-            neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
+            If the servers list one node at bin:127.0.0.1:PORT, or bin:[::1]:PORT with IPv6, each agent joins its own server as \
+            that node. It then needs neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
 
             The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'programs', 'tags' and \
             'failover':

@@ -20,16 +20,18 @@ extension ObservedCluster {
         let addresses = floatingAddresses
         let faults = picture.findings.filter { $0.severity > .notice }
         return live.servers.sorted { $0.key < $1.key }.compactMap { id, server in
-            let subjects =
-                server.tags.filter { !$1 }.keys.sorted()
-                + addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
+            let missing = addresses.filter { $0.states[id] == .missing }.map { "\($0.address)" }
+            let subjects = server.tags.filter { !$1 }.keys.sorted() + missing
             guard !subjects.isEmpty else { return nil }
             if let fault = faults.first(where: { $0.hindersTakeover(by: id) }) {
                 return Takeover(node: id, subjects: subjects, state: .impossible, reason: fault.summary)
             }
             let unknown = neededSockets(of: id).first { sockets(of: id)?.has($0.name) == nil }
+            // Only its file shows whether a backup leaves the work that needs the address to the owner.
+            let isUnread = !missing.isEmpty && !configurations.contains { $0.node == id }
             let doubt =
                 picture.blindSpots.first
+                ?? (isUnread ? "the duties of node \(id) as a backup, which only its configuration can show" : nil)
                 ?? unknown.map { "whether node \(id) has the socket \($0.name), which only its configuration can show" }
             return Takeover(node: id, subjects: subjects, state: doubt == nil ? .ready : .unproved, reason: doubt)
         }

@@ -89,7 +89,7 @@ struct DutyCheck: SettingsCheck {
         guard followed.isEmpty else {
             // The owner still takes only its share, and no node pings the rest.
             let fault = SettingsFault(
-                severity: .notice, capability: CapabilityName.contacts,
+                severity: .warning, capability: CapabilityName.contacts,
                 text:
                     "the owner of the tag \(followed) pings only its share of the phones, because usrloc divides them among the nodes",
                 effect:
