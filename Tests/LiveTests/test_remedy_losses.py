@@ -1,4 +1,4 @@
-"""Follows each remedy that restarts, syncs or disables on servers with unequal data, and compares its losses with its words."""
+"""Follows each remedy that restarts, syncs or disables on servers with unequal data, and checks what it loses."""
 
 import shutil
 import time
@@ -120,7 +120,8 @@ def test_freeing_a_stuck_link_keeps_the_records_of_the_peer(cluster):
     add_users(cluster, 1, 3)
     flag = cluster.directory / "slow"
     flag.touch()
-    cluster.restart_with(cluster.servers[1], SLOW_SEND.replace("count == 46", f'!access("{flag}", F_OK) && count == 46'))
+    slow_while_flagged = SLOW_SEND.replace("count == 46", f'!access("{flag}", F_OK) && count == 46')
+    cluster.restart_with(cluster.servers[1], slow_while_flagged)
     finding = find(cluster, "stuck-link", 20)
     flag.unlink()
     run_remedy(cluster, finding, finding["where"]["node"])

@@ -27,7 +27,8 @@ EVENTS = {
     "address-twice": lambda pair: pair.give_address(*pair.hosts),
     "tag-moves": lambda pair: pair.backup.ask("clusterer_shtag_set_active", tag=f"{TAG}/1"),
     "backup-disabled": lambda pair: pair.backup.ask("clusterer_set_status", cluster_id=1, status=0),
-    "backup-disabled-on-master": lambda pair: pair.master.ask("clusterer_set_status", cluster_id=1, node_id=2, status=0),
+    "backup-disabled-on-master": lambda pair: pair.master.ask(
+        "clusterer_set_status", cluster_id=1, node_id=2, status=0),
     "calls-disabled": lambda pair: pair.backup.ask(
         "clusterer_set_cap_status", cluster_id=1, capability="dialog-dlg-repl", status=0),
     "backup-frozen": lambda pair: pair.backup.server.send_signal("", signal.SIGSTOP),
@@ -68,7 +69,7 @@ def test_a_healthy_pair_survives_a_takeover(cluster, name, record_property):
 
     findings = {(one["severity"], one["rule"]) for one in status["findings"] if one["severity"] != "notice"}
     is_ready = any(one["node"] == 2 and one["state"] == "ready" for one in status["takeovers"])
-    print(f"{status['state']} {sorted(findings)} {status.get('notChecked')}; fails {sorted(faults)}; {sorted(complaints)}")
+    print(status["state"], sorted(findings), status.get("notChecked"), "fails", sorted(faults), sorted(complaints))
     result = "failed" if complaints else "worked beside another fault" if faults else "worked"
     record_property("tally", f"{status['state']}, and the takeover {result}")
     if complaints:

@@ -56,7 +56,8 @@ class Pair:
     # MARK: Phones and calls
 
     def register(self, user):
-        return self.traffic.request(FLOATING, "REGISTER", user, "Expires: 3600", call=user, number=next(self.traffic.numbers))
+        number = next(self.traffic.numbers)
+        return self.traffic.request(FLOATING, "REGISTER", user, "Expires: 3600", call=user, number=number)
 
     def call(self):
         name = f"call{next(self.traffic.numbers)}"

@@ -1,5 +1,6 @@
 import BINWire
 import ManagementProtocol
+import ServerFacts
 
 /// The answer to the question whether a backup could do the work of the present owner.
 package struct Takeover: Hashable, Sendable {
