@@ -25,7 +25,7 @@ PARSERS = {
     "answers of servers": r"ManagementProtocol/(AnswerReader|Listed|ClusterListing|ListReading)",
     "configurations and logs of servers": r"ServerFacts/Script|Doctor/Files/Log",
     "provisioning in YAML": r"BINProvisioning/(YAML|Provisioning\+YAML)",
-    "messages between agents": r"AgentProtocol/.*\+Coding",
+    "messages between agents": r"AgentProtocol/(.*\+Coding|Rows/)",
     "the healing log": r"LedgerEntry\+|PackedEntries",
     "frames for programs": r"BINReplica/Streams/(ChangeFrame|FrameFields)",
     "HTTP request bodies": r"ProgramBody|Contact\+JSON|OpenSIPSBIN/JSON/Settings",

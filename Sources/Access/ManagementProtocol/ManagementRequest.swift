@@ -29,7 +29,7 @@ package struct ManagementRequest: Sendable {
             case (.profiles, let name?): ["profile": .string(name + "/b")]
             default: nil
             }
-        self.init(list.command.former, list.command.qualified, parameters)
+        self.init(list.command.former, list.command.qualified, parameters, list: list.longArray)
     }
 
     /// Returns whether a server has the command, by the result of `which`.

@@ -106,7 +106,8 @@ package struct SharedList: Sendable {
         key: ["name"], fields: ["has value"],
         effect: "If the profile is shared, a count without a value crashes each server on which it has values.",
         role: .check, hasLocalRows: true,
-        remedy: "Compare profiles_with_value and profiles_no_value, and restart the node that differs.")
+        remedy: "Compare profiles_with_value and profiles_no_value, and restart the node that differs. "
+            + "That ends the calls which no other node has.")
     static let pipes = SharedList(
         name: "pipes", command: ("rl_list", "ratelimit:list"), path: ["Pipes"], key: ["id"],
         fields: ["algorithm", "limit"], effect: "If the pipe is shared, the limit depends on the node.", role: .sign,

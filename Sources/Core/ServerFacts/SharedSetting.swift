@@ -241,7 +241,9 @@ package struct SharedSetting: Sendable {
             "usrloc.db_mode", "topology_hiding.th_contact_encode_param", "topology_hiding.th_contact_encode_scheme",
             "nathelper.natping_interval", "nat_traversal.keepalive_interval", "dispatcher.ds_ping_interval",
             "dispatcher.ds_probing_mode", "dispatcher.ds_probing_sock", "drouting.probing_interval",
-            "drouting.probing_socket", "load_balancer.probing_interval", "presence.fallback2db", "core.mhomed",
+            "drouting.probing_socket", "load_balancer.probing_interval", "presence.fallback2db",
+            "presence.clean_period",
+            "core.mhomed",
         ] + ServerSettings.Socket.defaultPorts.keys.filter { !$0.hasPrefix("bin") }.map { "proto_\($0).\($0)_port" })
 
     /// The parameters that are read from a file. None of the others is kept, since they may hold passwords.

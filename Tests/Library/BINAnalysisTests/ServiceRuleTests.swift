@@ -283,7 +283,8 @@ extension [Finding] {
                 node: $0, capability: CapabilityName.dialogs, time: .now, missing: ["of \(3 - $0)"], surplus: [],
                 count: 1)
         }
-        #expect(pair.look().flatMap(\.commands).contains { $0.contains("dlg_cluster_sync") } == !hasOwn)
+        let commands: [String] = pair.look().flatMap(\.commands)
+        #expect(commands.contains { $0.contains("dlg_cluster_sync") } == !hasOwn, "\(commands)")
     }
 
     @Test func `a restart says what it loses`() {

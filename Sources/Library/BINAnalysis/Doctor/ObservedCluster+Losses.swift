@@ -5,6 +5,9 @@ import ManagementProtocol
 // What a remedy would lose.
 
 extension ObservedCluster {
+    static let unknownRestartLoss =
+        "A restart loses the phones and calls that no other node has; their number is unknown."
+
     /// Returns the records of a server in a sentence, such as `8 phones and 1 call`; nil if their numbers are unknown.
     func holdings(of node: Int32) -> String? {
         live.examined[node]?.latest.holdings.map {
@@ -24,7 +27,7 @@ extension ObservedCluster {
     /// Returns what a restart of a server would lose, or that this is unknown, as sentences.
     func restartLoss(of node: Int32?) -> String {
         guard let node, let counts = live.examined[node]?.latest.holdings, let holdings = holdings(of: node) else {
-            return "A restart loses the phones and calls that no other node has; their number is unknown."
+            return Self.unknownRestartLoss
         }
         func isSafe(_ count: Int32, _ capability: String) -> Bool {
             count == 0

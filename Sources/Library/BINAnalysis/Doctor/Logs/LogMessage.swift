@@ -113,7 +113,7 @@ extension LogMessage {
     static let compare = "Give the configuration files of the nodes to 'opensips-bin doctor'."
     static let releases = "Compare the releases with 'opensips-bin compat'."
     static let diff = "'opensips-bin diff' shows what differs now."
-    static let restartCost = "A restart loses the phones and calls that no other node has."
+    static let restartCost = ObservedCluster.unknownRestartLoss
     static let syncCost =
         "A sync of calls deletes those that its donor lacks, and the log does not show which node has more: "
         + "compare them first with 'opensips-bin diff'."
