@@ -190,7 +190,7 @@ public struct ClusterObserver: CollectingSink, Sendable {
             route: Route(from: origin.destination.address, to: origin.source.address), port: origin.source.port)
         connections[service]?.noteClosure(of: origin.destination.port, at: origin.time)
         connections[Service(route: service.route.reversed, port: origin.destination.port)]?
-            .noteWithdrawal(of: origin.source.port)
+            .noteWithdrawal(of: origin.source.port, at: origin.time)
         guard let node = located[origin.source.address], let peer = located[origin.destination.address] else { return }
         for (key, sync) in syncs where key.requester == node && sync.donor == peer && sync.abortedAt == nil {
             guard let last = sync.lastPacket, origin.time.seconds(since: last) < ClusterObserver.syncTimeout else {

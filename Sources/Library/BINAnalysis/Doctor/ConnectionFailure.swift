@@ -8,6 +8,8 @@ struct ConnectionFailure: Sendable {
         case refused
         /// The answer takes this many seconds, which is longer than servers wait for a PONG.
         case late(Double)
+        /// The answer takes this many seconds, and the client has given up by then.
+        case abandoned(Double)
         /// The other side accepts each connection, and ends it at once.
         case dropped
         /// Segments of this many bytes are lost, and smaller ones arrive.
@@ -23,6 +25,8 @@ struct ConnectionFailure: Sendable {
         case .unanswered: "get no answer"
         case .refused: "are refused"
         case .late(let seconds): "are answered after \(String(tenths: seconds)) s"
+        case .abandoned(let seconds):
+            "are answered after \(String(tenths: seconds)) s, which is too late for the client"
         case .dropped: "are accepted, and closed at once"
         case .oversized(let size): "lose segments of \(size) bytes, while smaller ones arrive"
         }
@@ -37,6 +41,9 @@ struct ConnectionFailure: Sendable {
             "Nothing listens at \(place), or a firewall rejects it. If the server runs, compare its socket= line with this URL."
         case .late:
             "Look for loss or overload on the way to \(place). If the way is that long, raise ping_timeout on all nodes."
+        case .abandoned:
+            "Raise tcp_connect_timeout on all nodes above the round trip to \(place). Its default is 100 ms. "
+                + ObservedCluster.unknownRestartLoss
         case .dropped:
             "Check that \(place) belongs to proto_bin, and not to a proxy, another service, or bins:. "
                 + "A server at its tcp_max_connections also closes new connections."

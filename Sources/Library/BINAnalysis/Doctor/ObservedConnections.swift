@@ -16,12 +16,19 @@ public struct ObservedConnections: Sendable {
     /// Requests in a row that were answered after the timeout of a PING, with the delay of the latest.
     var late: (attempts: Attempts, seconds: Double)?
     var lateAnswers: Attempts?
+    /// Requests in a row that the client gave up before the answer came, with the delay of the latest.
+    var abandoned: (attempts: Attempts, seconds: Double)?
+    /// The time of the request for the newest connection, if its answer was slow and it has carried nothing yet.
+    var slowRequest: CaptureTime?
     /// Retransmissions of a large segment that smaller ones have overtaken.
     var oversized: (attempts: Attempts, size: Int)?
     /// The first request from each of the latest ports that wait for an answer.
     var requests: [(port: UInt16, time: CaptureTime)] = []
     /// The port of the latest accepted connection; nil after the client has ended it, or the destination did so at once.
     var newest: UInt16?
+
+    /// The default of `tcp_connect_timeout` in seconds, less a margin.
+    private static let connectTimeout = 0.09
 
     /// Adds the state of another port of the same host.
     mutating func merge(_ other: ObservedConnections) {
@@ -31,6 +38,7 @@ public struct ObservedConnections: Sendable {
         }
         unacknowledged = unacknowledged ?? other.unacknowledged
         (dropped, late, oversized) = (dropped ?? other.dropped, late ?? other.late, oversized ?? other.oversized)
+        abandoned = abandoned ?? other.abandoned
         lastAccepted = [lastAccepted, other.lastAccepted].compactMap { $0 }.max()
     }
 
@@ -54,6 +62,9 @@ public struct ObservedConnections: Sendable {
         if let lost = lost ?? unanswered.flatMap({ $0.count > 1 && $0.duration > 1 ? $0 : nil }) {
             return ConnectionFailure(kind: .unanswered, attempts: lost)
         }
+        if let (attempts, seconds) = abandoned, attempts.count > 2, attempts.duration > 1 {
+            return ConnectionFailure(kind: .abandoned(seconds), attempts: attempts)
+        }
         return late.map { ConnectionFailure(kind: .late($0.seconds), attempts: $0.attempts) }
     }
 
@@ -72,7 +83,10 @@ public struct ObservedConnections: Sendable {
         lateAnswers = delay > 0.9 * ClusterObserver.pingTimeout ? attempts : nil
         late = lateAnswers.flatMap { $0.count > 1 ? ($0, delay) : nil }
         // The previous connection has lasted.
-        if newest != nil { dropped = nil }
+        if newest != nil { (dropped, abandoned) = (nil, nil) }
+        // In captures of both hosts, the answer shows after half of the round trip.
+        slowRequest = delay > Self.connectTimeout / 2 ? requests.first { $0.port == port }?.time : nil
+        if slowRequest == nil { abandoned = nil }
         (unanswered, refused, lastAccepted, newest) = (nil, nil, time, port)
         requests.removeAll { $0.port == port }
     }
@@ -85,7 +99,16 @@ public struct ObservedConnections: Sendable {
     }
 
     /// Notes that the client has ended the connection from a port, as a probe does. The server's end is then no failure.
-    mutating func noteWithdrawal(of port: UInt16) { if port == newest { newest = nil } }
+    mutating func noteWithdrawal(of port: UInt16, at time: CaptureTime) {
+        guard port == newest else { return }
+        newest = nil
+        guard let delay = slowRequest.take().map({ time.seconds(since: $0) }), let lastAccepted,
+            delay > Self.connectTimeout, time.seconds(since: lastAccepted) < 1.5
+        else { return abandoned = nil }
+        var attempts = abandoned?.attempts
+        attempts.add(time)
+        abandoned = attempts.map { ($0, delay) }
+    }
 
     /// Notes that the connection from a port carries bytes.
     mutating func noteUse(of port: UInt16, at time: CaptureTime) {
@@ -93,13 +116,16 @@ public struct ObservedConnections: Sendable {
             requests.remove(at: index)
             unanswered = nil
         }
+        (slowRequest, abandoned) = (nil, nil)
         if dropped != nil, let lastAccepted, time.seconds(since: lastAccepted) > 3 { dropped = nil }
     }
 
     /// Returns the state at a later time. An idle connection that has lasted proves as much as one that carries bytes.
     func aged(to time: CaptureTime) -> ObservedConnections {
         var state = self
-        if newest != nil, let lastAccepted, time.seconds(since: lastAccepted) > 3 { state.dropped = nil }
+        if newest != nil, let lastAccepted, time.seconds(since: lastAccepted) > 3 {
+            (state.dropped, state.abandoned) = (nil, nil)
+        }
         return state
     }
 

@@ -100,7 +100,7 @@ extension DiagnosticRule {
         "failed-connection", needsAnswers: true, consequences: ["unanswered-ping"],
         explanation: """
             Connections to a node fail, and nothing more is known: they get no answer, are refused, or are answered so late \
-            that the PING behind them has timed out. This needs no BIN packet.
+            that the node has given up, or the PING behind them has timed out. This needs no BIN packet.
 
             The nodes do not exchange phones and calls.
 
@@ -164,6 +164,8 @@ extension ObservedCluster {
             guard let failure = path.state.failure, path.from == nil || path.from != path.to else { return nil }
             switch failure.kind {
             case .oversized: return (path, failure)
+            // A distant host that is no node can be a probe of the port.
+            case .abandoned where path.from == nil && !nodes.isEmpty: return nil
             default:
                 return path.link.map { delivers($0, after: failure.attempts.first) } == true ? nil : (path, failure)
             }
