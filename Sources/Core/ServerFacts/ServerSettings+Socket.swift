@@ -114,6 +114,11 @@ extension ServerSettings {
             guard name.contains(":") else { return tag == Self.unknown ? nil : tag?.lowercased() == name.lowercased() }
             let wanted = Self.parts(of: name[...])
             guard wanted.transport == transport else { return false }
+            // Packets name a socket with a tag as `udp:TAG`.
+            if wanted.port == nil, IPAddress(wanted.host) == nil {
+                if tag == Self.unknown { return nil }
+                if tag?.lowercased() == wanted.host { return true }
+            }
             let wantedPort = wanted.port.flatMap { Int($0) }
             let hasPort = wantedPort == nil || [port, advertised?.port].contains(wantedPort)
             if hasPort, [host, advertised?.host ?? globalHost].contains(wanted.host) { return true }

@@ -86,7 +86,7 @@ class Host:
             },
             "usrloc": {
                 "working_mode_preset": "full-sharing-cluster", "location_cluster": 1, "use_domain": 1,
-                "nat_bflag": "NAT",
+                "nat_bflag": "NAT", "pinging_mode": "ownership",
             },
             "registrar": {"case_sensitive": 0},
             "nathelper": {

@@ -28,7 +28,7 @@ VALUES = {
     "proto_bin.bin_max_msg_chunks": [4],
     "usrloc.working_mode_preset": [None], "usrloc.use_domain": [None, 0], "usrloc.matching_mode": [1],
     "usrloc.cseq_delay": [0],
-    "usrloc.hash_size": [4], "usrloc.nat_bflag": [None], "usrloc.pinging_mode": ["ownership"],
+    "usrloc.hash_size": [4], "usrloc.nat_bflag": [None], "usrloc.pinging_mode": ["cooperation"],
     "usrloc.skip_replicated_db_ops": [1],
     "registrar.case_sensitive": [None],
     "dialog.hash_size": [1024], "dialog.rr_param": ["call"], "dialog.cluster_auto_sync": [0],
