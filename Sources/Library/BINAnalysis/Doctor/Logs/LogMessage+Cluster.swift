@@ -173,9 +173,9 @@ extension LogMessage {
             "Another node has no link to NODE, and the server may not pass its packets on.", effect: lost,
             next: "Repair that link, or set enable_rerouting alike on all nodes."),
         Self(
-            "clusterer:*", "too many hops for message with source [#]", "missing-link", .warning,
-            "A packet of NODE has gone round in circles, and is dropped.",
-            effect: "The nodes disagree about their links.",
+            "clusterer:*", "too many hops for message with source [#]", "missing-link", .notice,
+            "A packet of NODE has passed too many nodes, and is dropped.",
+            effect: "None while a node joins. At other times, the nodes disagree about their links.",
             next: "'opensips-bin topology' shows the links that each node knows."),
         Self(
             "proto_bin*:* core:call_callbacks", "invalid packet marker|invalid bin packet|bin packet size * exceeds",

@@ -63,7 +63,6 @@ struct LogReader: Sendable {
         case .agent: hasAgent = true
         case .otherProgram: break
         case .text:
-            if line.starts(with: "-- No entries".utf8) { hasServer = true }
             guard lines <= Self.pasteLimit else { return }
             let text = LogLine.cleaned(line).drop { !$0.isLetter }
             var message = LogLine(.warning, LogLine.unknownOrigin, process: nil, text: text, source: text)
