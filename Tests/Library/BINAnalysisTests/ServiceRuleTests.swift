@@ -195,6 +195,60 @@ extension [Finding] {
         #expect(findings.first?.place.node == 2 && pair.takeovers.first?.hasPrefix("2 impossible") == true)
     }
 
+    @Test func `an address for anycast must stay on each host`() {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.addresses = ["192.0.2.50": .hidden]
+            pair.hosts[id]?.configured = ["udp:192.0.2.50:5060 anycast"]
+        }
+        #expect(pair.look().isEmpty)
+        pair.hosts[2]?.addresses = [:]
+        #expect(pair.look(times: 2).names == ["warning missing-address"])
+        pair.hosts[1]?.addresses = [:]
+        #expect(pair.look(times: 2).names == ["critical missing-address"])
+    }
+
+    @Test(arguments: [true, false]) func `a wildcard socket can advertise a floating address or a NAT`(isHeld: Bool) {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.sockets = ["udp:0.0.0.0:5060"]
+            pair.hosts[id]?.configured = ["udp:0.0.0.0:5060 as 192.0.2.50:5060"]
+        }
+        if !isHeld { pair.hosts[1]?.addresses = [:] }
+        #expect(pair.look().isEmpty)
+        pair.hosts[1]?.addresses = [:]
+        #expect(pair.look(times: 2).names == (isHeld ? ["critical missing-address"] : []))
+    }
+
+    @Test func `an address of IPv6 that another host has kept is not usable`() {
+        let table = """
+            20010db8000000000000000000000050 02 40 00 c8     eth0
+            20010db8000000000000000000000001 02 40 00 80     eth0
+            20010db8000000000000000000000002 02 40 00 44     eth0
+            """
+        #expect(AddressState.tentativeAddresses(in: Array(table.utf8)).map(\.description) == ["2001:db8::50"])
+    }
+
+    @Test func `packets name a socket by its transport and its tag`() {
+        var settings = ServerSettings(file: "opensips.cfg")
+        settings.add("udp:192.0.2.1:5060 tag Phones", to: ServerSettings.sockets)
+        #expect(["udp:phones", "tcp:phones", "udp:trunks"].map(settings.hasSocket) == [true, false, false])
+    }
+
+    @Test(arguments: [("", "", true), ("<sip:192.0.2.1;lr>", "", false), ("", "udp:192.0.2.50:5060", false)])
+    func `a phone behind NAT needs a socket or a Path on each node`(path: String, socket: String, isFault: Bool) {
+        var pair = Pair()
+        let nodes = [Int32(1): "udp:192.0.2.1:5060", 2: socket].map { id, socket in
+            var contact = Contact(AddressOfRecord("alice"), uri: "sip:alice@10.0.0.1", expires: 0)
+            (contact.received, contact.path, contact.socket) = ("sip:198.51.100.1:6000", path, socket)
+            var copy = ExactCopy(release: .newest)
+            copy.insert(.contact(contact))
+            return ClusterData.Node(id: id, name: "", contacts: copy.replica.contacts, dialogs: copy.replica.dialogs)
+        }
+        pair.observer.note(contactsOf: ClusterData(nodes, at: .now))
+        #expect(pair.look().names == (isFault ? ["warning unusable-socket"] : []))
+    }
+
     @Test(arguments: [(["udp:192.0.2.50:5060 tag Phones"], "ready"), ([], "impossible"), (nil, "unproved")])
     func `only a file shows the tag of a socket`(lines: [String]?, state: String) {
         var pair = Pair()

@@ -48,8 +48,7 @@ import Testing
             moveTag(to: 1)
             moveAddress(to: 1)
             try await Player.play(["agents"], at: site)
-            // A simulated server has no configuration file.
-            #expect(try await takeovers() == ["2 unproved"])
+            #expect(try await takeovers() == ["2 ready"])
 
             moveAddress(to: 2)
             try await site.expectFindings(["missing-address"], at: [1, 2], within: .seconds(15))

@@ -1,6 +1,7 @@
 package import BINCapture
 import BINTransport
 package import BINWire
+import LibC
 package import ManagementProtocol
 import NIOCore
 package import Scheduling
@@ -54,7 +55,9 @@ private struct ThisMachine: LocalMachine {
             // Loopback and dummy interfaces have no multicast.
             device.address.map { (IPAddress($0), device.multicastSupported ? .announced : .hidden) }
         }
-        return Dictionary(found) { $0 == .announced ? $0 : $1 }
+        let table = try? WholeFile("/proc/net/if_inet6").contents(upTo: 1 << 20)
+        let tentative = AddressState.tentativeAddresses(in: table ?? [])
+        return Dictionary(found.filter { !tentative.contains($0.0) }) { $0 == .announced ? $0 : $1 }
     }
 
     func sockets(withIPv6: Bool) -> SocketTable? { SocketTable.read(withIPv6: withIPv6) }

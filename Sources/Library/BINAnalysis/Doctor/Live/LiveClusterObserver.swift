@@ -285,6 +285,15 @@ public struct LiveClusterObserver: Sendable {
         }
     }
 
+    /// Replaces what the contacts of the nodes show about their sockets.
+    package mutating func note(contactsOf data: ClusterData) {
+        live.socketlessPhones = [:]
+        for node in data.nodes {
+            live.socketlessPhones[node.id] = SocketlessPhones(
+                on: node, among: data.nodes, at: data.time.secondsSinceEpoch)
+        }
+    }
+
     /// Records that the management interface of a server does not answer. Its last report no longer counts.
     public mutating func noteSilence(of id: Int32) {
         (live.servers[id], live.reached[id]) = (nil, nil)

@@ -86,6 +86,8 @@ public struct LiveObservations: Sendable {
     var hosts = HostAddresses()
     /// The sockets of the records of the local server. Only an agent knows them.
     var recordSockets = RecordSockets()
+    /// The result of the latest comparison, by node id.
+    var socketlessPhones: [Int32: SocketlessPhones] = [:]
     /// The sharing tags that agents move, without their cluster.
     var movedTags: Set<String> = []
     /// The servers that call all their links Down. That was sudden if the link to their own agent fell together with the others.

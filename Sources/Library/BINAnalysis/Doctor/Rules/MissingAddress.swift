@@ -3,6 +3,7 @@ import BINMessages
 import BINReplica
 import BINWire
 import ManagementProtocol
+import ServerFacts
 
 extension DiagnosticRule {
     package static let missingAddress = DiagnosticRule(
@@ -18,7 +19,7 @@ extension DiagnosticRule {
             """
     ) { cluster in
         let addresses = cluster.floatingAddresses
-        guard !addresses.isEmpty else { return [] }
+        guard !addresses.isEmpty else { return withdrawnAnycast(in: cluster) }
         let owners = cluster.live.tagStates.sorted { $0.key < $1.key }.flatMap { tag, states in
             states.filter(\.value).keys.sorted().compactMap {
                 owner -> (finding: Finding, lacking: [FloatingAddress])? in
@@ -30,6 +31,24 @@ extension DiagnosticRule {
         let rest = addresses.filter { !named.contains($0.address) }
         return owners.map(\.finding) + holdersWithoutTag(of: rest, in: cluster)
             + unheldAddresses(rest, isAnyHeld: addresses.contains { !$0.holders.isEmpty }, in: cluster)
+            + withdrawnAnycast(in: cluster)
+    }
+
+    private static func withdrawnAnycast(in cluster: ObservedCluster) -> [Finding] {
+        let addresses = cluster.withdrawnAnycastAddresses
+        let lacking = Set(addresses.flatMap { $0.states.filter { $1 == .missing }.keys })
+        guard !lacking.isEmpty else { return [] }
+        let isLost = cluster.knowsAllHosts && addresses.contains(where: \.holders.isEmpty)
+        return [
+            Finding(
+                "missing-address", isLost ? .critical : .warning,
+                Finding.Place(node: lacking.count == 1 ? lacking.first : nil), since: nil,
+                summary: "For anycast, \(addresses.phrase) must be on each host, but \(cluster.names(lacking)) "
+                    + "lack\(lacking.count == 1 ? "s" : "") that.",
+                effect: "Requests that the routers send to such a host reach no server.",
+                evidence: addresses.evidence(in: cluster),
+                remedy: "Add the address to these hosts, unless you have withdrawn it there for maintenance.")
+        ]
     }
 
     private static func finding(
@@ -57,6 +76,10 @@ extension DiagnosticRule {
                 "Whatever moves the address must also move the tag, as notify_master of keepalived can. "
                 + remedy.text
             finding.calls = remedy.calls
+            if cluster.configurations.contains(where: { $0.node == owner && $0.knownTags[name] == true }) {
+                finding.addToRemedy(
+                    "The file of \(cluster.name(owner)) takes the tag at each start, so declare it as backup there.")
+            }
         } else if !cluster.knowsAllHosts {
             finding.remedy = "If another host has the address, activate the tag there. Otherwise: " + restoration
         }

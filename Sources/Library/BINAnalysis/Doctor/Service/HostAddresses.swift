@@ -11,6 +11,10 @@ struct HostAddresses: Sendable {
     /// The addresses that have left a host or arrived there.
     private(set) var haveMoved: Set<IPAddress> = []
 
+    func wasHeld(_ address: IPAddress) -> Bool {
+        haveMoved.contains(address) || states.values.contains { $0[address] ?? .missing != .missing }
+    }
+
     /// - Parameter present: nil if nothing is known of the host.
     mutating func note(_ present: [IPAddress: AddressState]?, of node: Int32) {
         let former = exchange(&states[node], with: present)
@@ -47,9 +51,12 @@ extension ObservedCluster {
             uniqueKeysWithValues: known.keys.compactMap { id in self.sockets(of: id).map { (id, $0) } })
         // With ip_nonlocal_bind, servers may also list each other's own addresses, so that they accept each other's calls.
         let fixed = Set(live.servers.values.flatMap(\.urls.values).compactMap { IPAddress($0.host) })
-            .union(sockets.values.flatMap(\.fixedAddresses))
+            .union(sockets.values.flatMap(\.fixedAddresses)).union(sockets.values.flatMap(\.anycastAddresses))
+        let advertised = Set(sockets.values.flatMap(\.advertisedAddresses))
         return Set(known.values.flatMap(\.keys)).subtracting(fixed).sorted { $0.isBefore($1) }.compactMap { address in
             let states = known.compactMapValues { $0[address] }
+            // An advertised address that no host has ever had belongs to a NAT.
+            guard !advertised.contains(address) || live.hosts.wasHeld(address) else { return nil }
             let isNamedTwice =
                 states.count > 1 && states.keys.allSatisfy { sockets[$0]?.namedAddresses.contains(address) == true }
             let isFloating =
@@ -62,6 +69,16 @@ extension ObservedCluster {
             }
             return isFloating && !mayBeAnycast ? FloatingAddress(address: address, states: states) : nil
         }
+    }
+
+    /// The addresses for anycast that some hosts lack. One that no host has ever had is idle, unless it is the only address.
+    var withdrawnAnycastAddresses: [FloatingAddress] {
+        let known = live.hosts.states
+        let addresses = Set(known.keys.flatMap { sockets(of: $0)?.anycastAddresses ?? [] })
+        let isServed = known.values.contains { $0.values.contains { $0 != .missing } }
+        return addresses.sorted { $0.isBefore($1) }.filter { live.hosts.wasHeld($0) || !isServed }
+            .map { address in FloatingAddress(address: address, states: known.compactMapValues { $0[address] }) }
+            .filter { $0.states.values.contains(.missing) }
     }
 
     /// Whether the addresses of all hosts are known, so that no other host can have one.

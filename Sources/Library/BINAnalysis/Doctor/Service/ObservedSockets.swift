@@ -24,11 +24,21 @@ struct ObservedSockets: Sendable {
         Set((configured ?? []).filter(isWanted).compactMap { IPAddress($0.host) })
     }
 
-    /// The addresses of the sockets, without wildcards, loopback addresses and those that only serve anycast.
+    /// The addresses of the sockets, without wildcards and loopback addresses.
     var addresses: Set<IPAddress> {
-        let plain = configuredAddresses { $0.isSIP && !$0.isAnycast }
-        return Set(running.map(\.endpoint.address)).subtracting(configuredAddresses(where: \.isAnycast)).union(plain)
+        Set(running.map(\.endpoint.address)).union(namedAddresses).union(advertisedAddresses)
             .filter { !$0.isLoopback && $0 != .unspecified && $0 != IPAddress(ipv6High: 0, low: 0) }
+    }
+
+    /// The addresses that only serve anycast.
+    var anycastAddresses: Set<IPAddress> {
+        configuredAddresses(where: \.isAnycast).subtracting(configuredAddresses { $0.isSIP && !$0.isAnycast })
+    }
+
+    /// The addresses that wildcard sockets advertise. Each belongs to a host, or to a NAT in front of it.
+    var advertisedAddresses: Set<IPAddress> {
+        let hosts = (configured ?? []).filter { $0.isSIP && $0.isWildcard }.compactMap(\.advertised?.host)
+        return Set(hosts.compactMap { IPAddress($0) }).subtracting(namedAddresses)
     }
 
     /// The addresses that the configuration names for SIP. A socket on an interface or on `*` names none.
