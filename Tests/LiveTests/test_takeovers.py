@@ -56,7 +56,9 @@ def test_a_healthy_pair_survives_a_takeover(cluster, name, record_property):
     pair.start_agents()
     pair.add_users()
     pair.traffic.padding = 1500
-    faults = pair.traffic.faults(pair.hosts, both_ways=False)
+    faults = pair.other_faults()
+    if name.endswith("cluster_sharing_tag=host2"):
+        faults.add("the backup follows a tag that no server has")
     if name in EVENTS:
         wait("the pair is healthy", pair.is_healthy, 90)
         EVENTS[name](pair)
@@ -77,7 +79,7 @@ def test_a_healthy_pair_survives_a_takeover(cluster, name, record_property):
     elif not faults:
         assert not [rule for severity, rule in findings if severity == "critical"], status["findings"]
     if name == "none":
-        assert status["state"] == "healthy" and is_ready and not complaints and not faults
+        assert status["state"] == "healthy" and is_ready and not complaints and not faults and len(pair.users) == 3
     if name in EVENTS:
         assert status["state"] == "faulty" and len(findings) == 1, status["findings"]
 
@@ -87,7 +89,8 @@ def start_keepalived(host, priority, notifies):
     folder = host.server.directory
     request = f'{{"jsonrpc":"2.0","id":1,"method":"clusterer_shtag_set_active","params":["{TAG}/1"]}}'
     (folder / "notify.py").write_text(
-        f"import urllib.request\nurllib.request.urlopen({host.server.interface!r}, {request.encode()!r})\n")
+        "from urllib.request import Request, urlopen\n"
+        f"urlopen(Request({host.server.interface!r}, {request.encode()!r}, {{'Content-Type': 'application/json'}}))\n")
     notify = f'notify_master "{sys.executable} {folder}/notify.py" root' * notifies
     (folder / "keepalived.conf").write_text(f"""vrrp_instance sip {{
         interface eth0

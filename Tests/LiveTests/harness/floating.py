@@ -68,9 +68,15 @@ class Pair:
 
     def add_users(self, count=3):
         for _ in range(count):
-            self.users.append(f"Phone{next(self.traffic.numbers)}")
-            self.register(self.users[-1])
-            self.calls.append(self.call())
+            user = f"Phone{next(self.traffic.numbers)}"
+            if self.register(user).get("status") == "200":
+                self.users.append(user)
+                self.calls.append(self.call())
+
+    def other_faults(self):
+        """Returns the probes that fail before any takeover. The master also pings from the floating address."""
+        failed = self.traffic.faults(self.hosts, both_ways=False)
+        return failed if len(self.traffic.senders["OPTIONS"] - {FLOATING}) > 1 else failed - {"pings"}
 
     def take_over(self):
         """Kills the master, and does what keepalived would do."""
