@@ -46,11 +46,9 @@ struct AgentState: Sendable {
         view = cluster["view"] ?? .null
         let diagnosis = try await get("findings")
         findings = (diagnosis["findings"]?.array ?? []).compactMap(Finding.init(json:))
+        blindSpots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
         verdict = Verdict(json: diagnosis["ledger"])
         takeovers = diagnosis["takeovers"]?.array ?? []
-        let spots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
-        let doubts = takeovers.filter { $0["state"]?.string == Takeover.State.unproved.rawValue }
-        blindSpots = spots + doubts.compactMap { $0["reason"]?.string }.filter { !spots.contains($0) }
         counts = try await get("counts")["nodes"]?.array ?? []
     }
 
