@@ -70,6 +70,20 @@ import Testing
         #expect(apart.allSatisfy { $0.severity == .notice })
     }
 
+    @Test(arguments: ["nathelper natping_interval=#", "load_balancer probing_interval=#"])
+    func `a backup must be able to do the work of the owner`(line: String) {
+        func findings(_ intervals: [String]) -> [String] {
+            var cluster = pair()
+            cluster.configurations = intervals.enumerated().map { index, interval in
+                let modules = line.replacing("#", with: interval) + Self.tagged + "\nusrloc pinging_mode='ownership'"
+                return pair(modules).configurations[index]
+            }
+            return cluster.findings().map { "\($0.severity) \($0.place.node ?? 0) \($0.summary.contains("sends no"))" }
+        }
+        #expect(findings(["30", "0"]) == ["warning 2 true"])
+        #expect(findings(["30", "10"]).isEmpty)
+    }
+
     @Test(arguments: [
         (removal + tagged + "\nusrloc pinging_mode='ownership'", ""),
         (probes + tagged + " cluster_probing_mode='By-Shtag'", ""),

@@ -35,6 +35,11 @@ import Testing
         }
     }
 
+    @Test func `a server that hangs is one finding`() {
+        let views = [finding("stalled-link", link: NodePair(2, 1)), finding("silent-server", node: 2, .warning)]
+        #expect(reduce(views).map { "\($0.severity) \($0.rule)" } == ["critical silent-server"])
+    }
+
     @Test func `a partition names both sides`() {
         let cut = [NodePair(1, 3), NodePair(1, 4), NodePair(3, 2), NodePair(2, 4)].map {
             finding("stalled-link", link: $0)

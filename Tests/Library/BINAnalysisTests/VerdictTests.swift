@@ -169,6 +169,16 @@ import Testing
         #expect(rules(cluster) == (faulty == 1 ? ["critical unregistered-trunks"] : []))
     }
 
+    @Test(arguments: [("not tried", "notice"), ("refused", "critical")])
+    func `trunks may wait for the timer of their new owner`(reason: String, severity: String) {
+        let cluster = cluster { node, _, report, examination in
+            report.tags = ["trunks/1": node == 1]
+            examination.settings = ServerSettings(file: "\(node).cfg")
+            examination.unregisteredTrunks = ["trunks/1": "2 of 2 trunks: sip:a (not tried) and sip:b (\(reason))"]
+        }
+        #expect(rules(cluster).filter { $0.hasSuffix("trunks") } == ["\(severity) unregistered-trunks"])
+    }
+
     @Test func `a row that differs only once is neither a finding nor, at first, a proof`() {
         for rounds in [1, 3] {
             let cluster = cluster(rounds: rounds) { node, round, _, examination in

@@ -35,13 +35,26 @@ package struct RootCauses: Sendable {
     /// Returns the findings that remain, the most harmful first.
     package func reduce(_ findings: [Finding]) -> [Finding] {
         let clusters = Dictionary(grouping: findings) { $0.place.cluster ?? 0 }.sorted { $0.key < $1.key }
-        return clusters.flatMap { joiningHosts(withoutLinkEffects(joiningLinks(withoutConsequences($1)))) }
-            .sorted { $0.severity > $1.severity }
+        return clusters.flatMap {
+            joiningHosts(withoutLinkEffects(joiningLinks(withoutConsequences(joiningHangs($1)))))
+        }
+        .sorted { $0.severity > $1.severity }
     }
 
     private func isLinkSymptom(_ finding: Finding) -> Bool {
         Self.linkSymptoms.contains(finding.rule) && !finding.place.nodes.isEmpty
             && (!finding.isOf(.nodeDown) || !finding.place.nodes.isDisjoint(with: running))
+    }
+
+    /// Leaves one finding for a server that is silent both to its agent and on its links.
+    private func joiningHangs(_ findings: [Finding]) -> [Finding] {
+        let silent = findings.filter { $0.isOf(.silentServer) }
+        func isStall(_ finding: Finding, of server: Finding) -> Bool {
+            [.stalledLink, .muteNode].contains(where: finding.isOf)
+                && server.place.node.map(finding.place.nodes.contains) == true
+        }
+        return silent.map { server in Self.join([server] + findings.filter { isStall($0, of: server) }) }
+            + findings.filter { other in !other.isOf(.silentServer) && !silent.contains { isStall(other, of: $0) } }
     }
 
     private func withoutConsequences(_ findings: [Finding]) -> [Finding] {

@@ -22,11 +22,18 @@ extension DiagnosticRule {
                     cluster.id.map({ name.hasSuffix("/\($0)") }) ?? true
                 else { return nil }
                 let tag = String(name[..<slash])
+                // After a takeover, the provider keeps the former registration while the server waits for its timer.
+                let isWaiting =
+                    server.latest.settings?.ignoresTagsOfTrunks == false
+                    && faults.ranges(of: " (").count == faults.ranges(of: " (not tried)").count
                 return Finding(
-                    "unregistered-trunks", .critical, Finding.Place(node: id, tag: tag), since: nil,
+                    "unregistered-trunks", isWaiting ? .notice : .critical, Finding.Place(node: id, tag: tag),
+                    since: nil,
                     summary:
                         "\(cluster.name(id).capitalizedFirst) has the tag \(tag), but has not registered its trunks.",
-                    effect: "Calls from the provider do not arrive.",
+                    effect: isWaiting
+                        ? "It does so at its next timer. Until then, the provider calls the contact of the former owner."
+                        : "Calls from the provider do not arrive.",
                     evidence: [Finding.Evidence(server.time, nil, "not registered: \(faults)")],
                     remedy: server.latest.settings?.ignoresTagsOfTrunks == true
                         ? "\(Trunk.remedyForIgnoredTags.capitalizedFirst)."

@@ -29,8 +29,10 @@ extension DiagnosticRule {
         let users = [lacking.contains(where: \.forPhones) ? "phones" : nil, hasCalls ? "calls" : nil].compactMap(
             \.self)
         let names = lacking.map(\.name)
+        // The owner of all tags has nothing to take over at present.
+        let isOwner = cluster.live.servers[id].map { !$0.tags.isEmpty && !$0.tags.values.contains(false) } == true
         return Finding(
-            "unusable-socket", hasCalls ? .critical : .warning,
+            "unusable-socket", hasCalls && !isOwner ? .critical : .warning,
             Finding.Place(node: id, capability: hasCalls ? CapabilityName.dialogs : CapabilityName.contacts),
             since: nil,
             summary: "\(cluster.name(id).capitalizedFirst) lacks the socket\(names.count == 1 ? "" : "s") "

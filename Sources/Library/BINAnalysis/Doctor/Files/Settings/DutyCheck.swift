@@ -35,7 +35,7 @@ struct DutyCheck: SettingsCheck {
             let floating = floatingSockets(of: file)
             let duties =
                 phones(of: file) + calls(of: file) + Self.probers.flatMap { gateways($0, of: file, floating) }
-                + others(of: file)
+                + others(of: file) + dutiesLeftUndone(by: file)
             guard floating.isEmpty else { return duties.map(\.fault) }
             return duties.filter { $0.concernsAnyBackup && !file.knownTags.isEmpty }.map { duty in
                 var fault = duty.fault
@@ -60,6 +60,28 @@ struct DutyCheck: SettingsCheck {
         // Servers on one host differ in their ports.
         let others = Set(files.filter { $0 != file }.flatMap(hosts).map(\.address))
         return hosts(file).filter { others.contains($0.address) }
+    }
+
+    /// Returns the pings and probes that another server sends as the owner, and that this one would not send.
+    private func dutiesLeftUndone(by file: ServerSettings) -> [Duty] {
+        let pings = Prober(module: "nathelper", interval: ("natping_interval", 0), socket: nil)
+        return ([pings] + Self.probers).compactMap { prober in
+            let (module, parameter) = (prober.module, prober.interval.parameter)
+            func interval(_ file: ServerSettings) -> Int32? {
+                file.loads(module) ? file.number("\(module).\(parameter)", default: prober.interval.fallback) : nil
+            }
+            guard interval(file) == 0, let usual = files.compactMap(interval).max(), usual > 0 else { return nil }
+            let isPing = module == pings.module
+            let fault = SettingsFault(
+                severity: .warning, capability: isPing ? CapabilityName.contacts : nil,
+                text: "\(module) sends no \(isPing ? "pings" : "probes"), unlike on the other node with that address",
+                effect: isPing
+                    ? "While this node has the floating address, phones behind NAT can become unreachable."
+                    : "While this node has the floating address, failed gateways are neither found nor taken back.",
+                remedy: "Give it the interval of the other node:",
+                commands: [SettingsFault.line(module, parameter, "\(usual)")])
+            return Duty(fault: fault)
+        }
     }
 
     /// The tag to propose in a remedy.
