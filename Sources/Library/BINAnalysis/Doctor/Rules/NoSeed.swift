@@ -62,7 +62,9 @@ extension DiagnosticRule {
                 + "node with most calls the flag seed, and reload the table there. Otherwise add flags=seed to my_node_info "
                 + "of the node that holds least, and restart it when no calls run: it loses its own records, and the other "
                 + "nodes then delete all their calls."
-            return (text, ids.prefix(4).map { "\(seedLine(of: $0))    # only if node \($0) holds least" }, [.countPhones])
+            return (
+                text, ids.prefix(4).map { "\(seedLine(of: $0))    # only if node \($0) holds least" }, [.countPhones]
+            )
         }
         let others = ranked.dropFirst().reduce(0) { $0 + Int($1.held.dialogs) }
         if cluster.live.servers.values.contains(where: { $0.hasTable == true }) {
