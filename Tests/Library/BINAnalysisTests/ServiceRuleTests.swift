@@ -229,6 +229,16 @@ extension [Finding] {
         #expect(AddressState.tentativeAddresses(in: Array(table.utf8)).map(\.description) == ["2001:db8::50"])
     }
 
+    @Test(arguments: [true, false]) func `lists name a tagged socket by its address`(isFileKnown: Bool) {
+        var pair = Pair()
+        for id: Int32 in [1, 2] {
+            pair.hosts[id]?.sockets = ["udp:192.0.2.\(id):5060"]
+            pair.hosts[id]?.configured = isFileKnown ? ["udp:192.0.2.\(id):5060 tag sip"] : nil
+        }
+        pair.use("udp:192.0.2.1:5060", forCalls: true)
+        #expect(pair.look().isEmpty)
+    }
+
     @Test func `packets name a socket by its transport and its tag`() {
         var settings = ServerSettings(file: "opensips.cfg")
         settings.add("udp:192.0.2.1:5060 tag Phones", to: ServerSettings.sockets)

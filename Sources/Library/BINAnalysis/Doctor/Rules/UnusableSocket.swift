@@ -75,7 +75,10 @@ extension ObservedCluster {
         guard let server = live.servers[id], !live.recordSockets.uses.isEmpty else { return [] }
         let takesPhones = takesPhonesOver(id)
         let takesCalls = server.capabilities[CapabilityName.dialogs] != nil
+        // A copy that comes from a list does not show the tags of sockets. The files are compared for those.
+        let others = live.servers.keys.filter { $0 != id }.compactMap(sockets(of:))
         return live.recordSockets.uses.sorted { $0.key < $1.key }
+            .filter { use in !others.contains { $0.mayHaveTag(use.key) } }
             .map { (name: $0, forPhones: takesPhones && $1.hasContacts, forCalls: takesCalls && $1.hasDialogs) }
             .filter { $0.forPhones || $0.forCalls }
     }

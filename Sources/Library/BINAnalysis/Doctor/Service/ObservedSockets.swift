@@ -49,6 +49,16 @@ struct ObservedSockets: Sendable {
 
     var isConfigurationKnown: Bool { configured != nil }
 
+    /// Returns whether the server may send a socket of its own by a tag. Its lists name that socket by its address.
+    func mayHaveTag(_ socket: String) -> Bool {
+        let (transport, rest) = Self.parts(of: socket)
+        guard IPEndpoint(rest) != nil, has(socket) != false else { return false }
+        guard let configured else { return has(socket) == true }
+        return configured.contains { own in
+            own.tag != nil && own.transport == transport && (own.ip == nil || own.isNamed(socket))
+        }
+    }
+
     /// Returns whether the server has the socket that a record names; nil if that is unknown.
     func has(_ socket: String) -> Bool? {
         let (transport, rest) = Self.parts(of: socket)
