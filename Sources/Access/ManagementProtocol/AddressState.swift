@@ -5,7 +5,7 @@ package enum AddressState: String, Hashable, Sendable {
     case missing
     /// The address is on an interface of a network, where the host answers ARP or neighbour discovery for it.
     case announced
-    /// The address is on a loopback or dummy interface, as it is for anycast and behind a load balancer.
+    /// The address is on a loopback or dummy interface. Anycast and load balancers use such addresses.
     case hidden
 
     /// Returns the addresses in the text of `/proc/net/if_inet6` that take no packets, because another host may have them.

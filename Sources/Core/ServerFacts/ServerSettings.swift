@@ -117,7 +117,7 @@ package struct ServerSettings: Equatable, Sendable {
     /// The settings if the unread parts set no parameter, and all conditions of a template hold.
     package var asWritten: ServerSettings {
         var result = self
-        // Routes are what includes hold most often, and lists of nodes what they differ in.
+        // Includes mostly hold routes, or the node lists that differ between servers.
         let likely = [Self.functions, Self.modules, Self.sockets, Self.ownEntries].filter(hides)
         if !gaps.isEmpty { result.hidden = Set(likely) }
         for (key, values) in conditional {

@@ -13,7 +13,7 @@ import Testing
         var survey = SocketSurvey()
         let results = (0..<200).map { _ in survey.advance(in: copy.replica, by: step, at: 20) }
         let first = try #require(results.firstIndex { $0 != nil })
-        // The expired phone is no step.
+        // The survey skips the expired phone.
         #expect(first == (99 - 1) / step)
         #expect(results.allSatisfy { $0.map { Set($0.uses.keys) == ["udp:phones", "tcp:192.0.2.1:5060"] } ?? true })
     }

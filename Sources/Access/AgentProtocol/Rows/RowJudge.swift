@@ -78,7 +78,7 @@ package struct RowJudge: Sendable {
     /// Whether the latest comparison has left the result open. A suspect that has expired goes long before its time.
     package var isOpen: Bool { doubt != nil }
     package var isEqual: Bool { doubt == nil && suspects.isEmpty }
-    /// The time at which the next suspect can be confirmed; nil if there is none, or if a difference is known.
+    /// The time at which the next suspect can be confirmed; nil without suspects, or after a confirmed difference.
     package var nextConfirmation: Duration? { differs ? nil : suspects.values.map(\.confirmedAt).min() }
 
     /// Call this when changes may have been lost.

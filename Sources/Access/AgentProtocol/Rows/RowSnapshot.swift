@@ -6,7 +6,7 @@ package struct SharedRow: Equatable, Sendable {
     /// The hash of the name; never negative.
     package let id: Int64
     package var value: Int32
-    /// The remaining seconds when the snapshot began; ``endless`` if there is no limit, or none is known.
+    /// The remaining lifetime at the start of the snapshot, in seconds; ``endless`` if it is unlimited or unknown.
     package var lifetime: Int32
     /// Whether the value can be a counter, whose changes are not replicated (CD-2).
     package var isNumber: Bool

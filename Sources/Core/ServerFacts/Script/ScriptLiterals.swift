@@ -22,7 +22,7 @@ struct ScriptLiterals {
         !word.contains(where: \.isLowercase) && ScriptMacros.hasCapitals(word) || word.hasPrefix("__")
     }
 
-    /// Returns a number in the way in which the server reads it; nil if the word is none.
+    /// Parses a number as the server does. Returns nil if the word is not a number.
     static func number(_ word: String) -> String? {
         if ["yes", "true", "on", "enable"].contains(word) { return "1" }
         if ["no", "false", "off", "disable"].contains(word) { return "0" }

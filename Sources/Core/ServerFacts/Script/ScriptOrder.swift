@@ -2,7 +2,7 @@ import BINWire
 
 /// Finds the lines that a server refuses or ignores because of their order, or because their module is not loaded.
 ///
-/// A server carries out each line when it parses it, so a line can only use what stands above it.
+/// A server executes each line while parsing, so a line can depend only on earlier lines.
 struct ScriptOrder {
     private typealias Fault = ServerSettings.Fault
 

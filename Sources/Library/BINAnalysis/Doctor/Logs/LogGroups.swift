@@ -54,7 +54,7 @@ struct LogGroups: Sendable {
     private static let limit = 512
 
     private var groups: [Key: Group] = [:]
-    /// The warnings and errors that are no known message, by origin.
+    /// The unrecognised warnings and errors, by origin.
     private(set) var unknown: [String: Sample] = [:]
     private var latest: [LogMessage.Topic: (key: Key, line: LogLine)] = [:]
     /// The last line that has ended each trouble.
@@ -80,7 +80,7 @@ struct LogGroups: Sendable {
         let message = entry.message
         let subject = Self.subject(of: entry)
         for topic in message.ends {
-            // A link comes up once after each start, which is no flapping.
+            // A link comes up once after each start. That does not count as flapping.
             if topic == .flapping { groups = groups.filter { $0.value.message.topic != topic } }
             let ending = Ending(topic: topic, subject: subject)
             if endings[ending] != nil || endings.count < Self.limit { endings[ending] = entry.line.number }
@@ -102,7 +102,7 @@ struct LogGroups: Sendable {
         if let topic = message.topic { latest[topic] = (key, entry.line) }
     }
 
-    /// Adds a warning or error that is no known message.
+    /// Adds an unrecognised warning or error.
     mutating func add(unknown line: LogLine) {
         // After a syntax error, the server prints lines of its configuration, which can have secrets.
         if line.origin == LogLine.script, latest[.start].map({ line.number - $0.line.number <= Self.reach }) == true {

@@ -24,7 +24,7 @@ package struct LogMessage: Sendable {
 
     private let origins: LogOrigins
     private let patterns: [LogPattern]
-    /// The name of the rule that explains the cause; nil if the message is no fault.
+    /// The name of the rule that explains the cause; nil for a routine message.
     package let rule: String?
     let severity: Finding.Severity
     let topic: Topic?

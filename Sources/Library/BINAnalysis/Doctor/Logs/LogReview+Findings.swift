@@ -58,7 +58,7 @@ extension LogReview {
         return "No error in the \(lines.counted("line")) of \(name).\(warnings)"
     }
 
-    /// The meaning and the next step for each cause, or else for the last line that is no fault.
+    /// The meaning and the next step for each cause, or otherwise for the last routine line.
     var explanations: [(rule: String?, text: String)] {
         let findings = findings(at: CaptureTime(nanosecondsSinceEpoch: 0))
         guard findings.isEmpty else { return findings.map { ($0.rule, "\($0.summary) \($0.effect)\n\n\($0.remedy)") } }

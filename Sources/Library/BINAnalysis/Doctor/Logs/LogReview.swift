@@ -4,7 +4,7 @@
 /// from them. ``LogReader`` finds the messages, ``LogMessage`` knows their meaning, and ``LogGroups`` joins those of one cause.
 package struct LogReview: Sendable {
     package let name: String
-    /// The number of warnings that are no known message, and are not about replication.
+    /// The number of unrecognised warnings that are not about replication.
     private(set) var otherWarnings = 0
     /// Whether the log has lines of level INFO, without which it does not show that a trouble has ended.
     private(set) var showsEndings = false

@@ -54,7 +54,7 @@ struct QuotedSIP: Sendable {
         messages.append(line)
     }
 
-    /// Takes a line that is no message.
+    /// Takes a line that is not a log message.
     mutating func note(_ bytes: [UInt8]) {
         guard start?.kind == .buffer, bytes.reversed().starts(with: "parsed:".utf8.reversed()) else { return }
         buffered.formUnion(exchange(&waiting, with: []).map(\.text))

@@ -1,7 +1,7 @@
 import BINCapture
 import BINWire
 
-/// The errors of a log that are no known message. Only their origin tells what they are about.
+/// The unrecognised errors of a log. Only their origin shows their subject.
 enum UnknownErrors: CaseIterable {
     case replication, other, sip
 

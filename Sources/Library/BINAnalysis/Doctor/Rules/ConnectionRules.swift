@@ -164,7 +164,7 @@ extension ObservedCluster {
             guard let failure = path.state.failure, path.from == nil || path.from != path.to else { return nil }
             switch failure.kind {
             case .oversized: return (path, failure)
-            // A distant host that is no node can be a probe of the port.
+            // A distant host outside the cluster may only be probing the port.
             case .abandoned where path.from == nil && !nodes.isEmpty: return nil
             default:
                 return path.link.map { delivers($0, after: failure.attempts.first) } == true ? nil : (path, failure)
