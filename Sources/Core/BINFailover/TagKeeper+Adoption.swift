@@ -46,7 +46,7 @@ extension TagKeeper {
         case .ending(let time):
             guard time <= now else { return }
             tags[index].adoption = nil
-            end(index)
+            if !isPaused { end(index) }
         }
     }
 }

@@ -7,6 +7,7 @@ extension TagKeeper {
     func obstacle(_ index: Int) -> String? {
         let tag = tags[index]
         if isStopping { return "it stops" }
+        if isPaused, !isCandidate(index) { return "failover is paused" }
         if isDrained { return "it is drained" }
         switch readiness {
         case .ready: break

@@ -13,6 +13,10 @@ extension TagKeeper {
 
     func isCandidate(_ index: Int) -> Bool {
         let tag = tags[index]
+        guard !isPaused else {
+            let returns = tag.awaitsReturn && (tag.peers.isIdle || tag.lease != nil) && canOwnTags
+            return answers && !isStopping && (tag.isActive == true || returns) && mayAdopt(index)
+        }
         return canOwnTags && tag.reservedUntil == nil && tag.lookalike == nil && !yields(index) && mayAdopt(index)
     }
 
@@ -77,9 +81,11 @@ extension TagKeeper {
             tags[index].failedUntil = tags[index].failedUntil.filter { $0.value > now }
             continueAdoption(index, at: now)
             if tags[index].isOffered != isCandidate(index) { offer(index) }
-            if isWanted(index), !canKeepTags || yields(index) { handOver(index, to: nil, at: now) }
+            if isWanted(index), !isPaused, !canKeepTags || yields(index) { handOver(index, to: nil, at: now) }
             guard tags[index].adoption == nil else { continue }
-            if isWanted(index) {
+            if followsServer(index) {
+                follow(index, at: now)
+            } else if isWanted(index) {
                 activate(index, at: now)
             } else {
                 fence(index, at: now)
@@ -88,7 +94,7 @@ extension TagKeeper {
         }
     }
 
-    private mutating func activate(_ index: Int, at now: Instant) {
+    mutating func activate(_ index: Int, at now: Instant) {
         guard let lease = tags[index].lease else { return }
         if tags[index].isActive == true {
             (tags[index].fences, tags[index].isStuck) = (nil, false)

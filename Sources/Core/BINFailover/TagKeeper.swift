@@ -16,6 +16,8 @@ public struct TagKeeper: Sendable {
     public private(set) var isDrained = false
     /// Whether the keeper gives up its tags for good (``stop(at:)``).
     public private(set) var isStopping = false
+    /// Whether an operator has paused failover. The keeper then follows the server, and never takes a tag away (FO-15).
+    package internal(set) var isPaused = false
 
     private let node: Int32
     let timing: Timing
@@ -83,6 +85,8 @@ public struct TagKeeper: Sendable {
         /// During an adoption, the time from which the voters that have just started can vote; nil afterwards.
         var votersReadyAt: Instant?
         var peers = PeerView()
+        /// Whether the server has ended with the tag during the present pause, and has not had it since.
+        var awaitsReturn = false
         /// The value of the latest ``TagAction/setCandidate(_:_:)``.
         var isOffered = false
 
@@ -157,7 +161,7 @@ public struct TagKeeper: Sendable {
         tags[index].adoption = nil
         tags[index].handover = nil
         // The node may have asked for the lease before it stopped being a candidate.
-        if !isCandidate(index) { handOver(index, to: nil, at: now) }
+        if !isCandidate(index), !isPaused { handOver(index, to: nil, at: now) }
         update(at: now)
     }
 
@@ -165,9 +169,13 @@ public struct TagKeeper: Sendable {
     public mutating func lost(_ tag: WireName, at now: Instant) {
         guard let index = index(of: tag), tags[index].lease != nil else { return }
         tags[index].lease = nil
-        tags[index].handover = nil
-        requireFence(index)
-        end(index)
+        if followsServer(index) {
+            keepWork(index)
+        } else {
+            tags[index].handover = nil
+            requireFence(index)
+            end(index)
+        }
         update(at: now)
     }
 
@@ -221,7 +229,7 @@ public struct TagKeeper: Sendable {
         tags[index].isActive = nil
         tags[index].changedAt = now
         // The server may have activated the tag after the lease ended.
-        if !isWanted(index) { requireFence(index) }
+        if !isWanted(index), !isPaused { requireFence(index) }
         update(at: now)
     }
 
@@ -237,7 +245,7 @@ public struct TagKeeper: Sendable {
 
     /// Moves a tag to a node. All nodes must call this, because each of them then leaves the tag to that node for a while.
     public mutating func move(_ tag: WireName, to successor: Int32, at now: Instant) {
-        guard let index = index(of: tag) else { return }
+        guard let index = index(of: tag), !isPaused else { return }
         tags[index].reservedUntil = successor == node ? nil : now.advanced(by: timing.reservation)
         if successor == node { tags[index].failedUntil = [:] }
         offer(index)

@@ -63,6 +63,16 @@
     extension GossipKeys {
         private static let isReady = sodium_init() >= 0
 
+        /// The names by which people and other nodes tell the keys apart, in their order (AG-27).
+        package var fingerprints: [String] {
+            _ = Self.isReady
+            return keys.map { key in
+                var hash = [UInt8](repeating: 0, count: 32)
+                _ = unsafe crypto_generichash(&hash, 32, key, UInt64(key.count), nil, 0)
+                return Array(hash.prefix(4)).hexadecimal
+            }
+        }
+
         fileprivate func encrypt(_ plain: [UInt8], _ nonce: [UInt8]) -> [UInt8] {
             _ = Self.isReady
             var box = [UInt8](repeating: 0, count: plain.count + Int(crypto_aead_xchacha20poly1305_ietf_ABYTES))
@@ -84,5 +94,10 @@
             }
             return nil
         }
+    }
+#else
+    extension GossipKeys {
+        /// Empty, because this build cannot use keys.
+        package var fingerprints: [String] { [] }
     }
 #endif

@@ -346,3 +346,47 @@ extension Bench {
         #expect(bench.see { $0.isIdle = true } == [.setCandidate("vip", true)])
     }
 }
+
+@Suite struct PauseTests {
+    private func paused() -> Bench {
+        var bench = Bench.active()
+        #expect(bench.act { $0.setPaused(true, at: $1) } == [])
+        return bench
+    }
+
+    @Test func `a tag and its work outlast the lease and the keeper`() {
+        var bench = paused()
+        #expect(bench.act { $0.move("vip", to: 2, at: $1) } + bench.act { $0.lost("vip", at: $1) } + bench.look() == [])
+        #expect(bench.act { $0.acquired("vip", fence: 8, at: $1) } == [.started("vip", fence: 8)])
+        #expect(bench.act { $0.stop(at: $1) } == [.setCandidate("vip", false), .giveUp("vip", for: nil)])
+    }
+
+    @Test(arguments: [false, true]) func `after a start, only the holder asks for the lease`(hasTag: Bool) {
+        var bench = Bench()
+        bench.isActive = hasTag
+        _ = bench.act { $0.setPaused(true, at: $1) }
+        #expect(bench.look() == [.readinessChanged(.ready), .setCandidate("vip", hasTag)])
+    }
+
+    @Test func `the work ends when the server loses the tag`() {
+        var bench = paused()
+        bench.isActive = false
+        #expect(bench.look() == [.setCandidate("vip", false), .ended("vip", fence: 7), .giveUp("vip", for: nil)])
+    }
+
+    @Test(arguments: [false, true]) func `a server that restarts gets its tag back`(isIdle: Bool) {
+        var bench = paused()
+        var peers = PeerView()
+        peers.isIdle = isIdle
+        _ = bench.act { $0.see(peers, of: "vip", at: $1) } + bench.act { $0.serverSilent(isDown: true, at: $1) }
+        bench.isActive = false
+        #expect(bench.look().contains(.setCandidate("vip", true)) == isIdle)
+        if isIdle { #expect(bench.act { $0.acquired("vip", fence: 8, at: $1) } == [.activate("vip", fence: 8)]) }
+    }
+
+    @Test func `a holder without a lease loses the tag at the end of the pause`() {
+        var bench = paused()
+        _ = bench.act { $0.lost("vip", at: $1) }
+        #expect(bench.act { $0.setPaused(false, at: $1) } == [.ended("vip", fence: 0), .fence("vip")])
+    }
+}

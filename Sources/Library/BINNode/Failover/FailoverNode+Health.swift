@@ -12,7 +12,10 @@ extension FailoverNode {
     package var problems: [String] { failedChecks + planProblems }
 
     package var failedChecks: [String] {
-        keeper.failedChecks.map { $0 == .sip ? "the server does not answer SIP requests" : "the check fails" }
+        keeper.failedChecks.map {
+            $0 == .sip
+                ? "the server does not answer SIP requests" : configuration.causeOfFailedCheck() ?? "the check fails"
+        }
     }
 
     /// The commands that fail at present, or for which the server still leaves their tag to others.

@@ -37,6 +37,10 @@ public actor FailoverNode: Service {
         package var lastResortLimit = Duration.zero
         /// Whether tags stay as they are until their first lease (FO-12).
         package var adopts = false
+        /// Returns whether an operator has paused failover (FO-15).
+        package var isPaused: @Sendable () -> Bool = { false }
+        /// Returns why ``check`` fails, as a sentence; nil if that is unknown.
+        package var causeOfFailedCheck: @Sendable () -> String? = { nil }
         /// The file that keeps drained servers over a restart of all nodes.
         package var orderFile: String?
         /// The file that lists trunks while they are switched off and on.
@@ -112,6 +116,7 @@ public actor FailoverNode: Service {
     /// Whether the server can have tags now, and the reason if it cannot.
     public var readiness: TagKeeper.Readiness { keeper.readiness }
     public var tags: [TagKeeper.Tag] { keeper.tags }
+    package var isPaused: Bool { keeper.isPaused }
 
     /// Call this when the work that depended on a tag has ended after ``FailoverEvent/ended(_:fence:)``.
     public func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
@@ -126,7 +131,7 @@ public actor FailoverNode: Service {
     package func hasAdoptedWork(of name: WireName) async -> Bool {
         while configuration.adopts, !Task.isCancelled {
             if hasBegun, let tag = keeper.tags.first(where: { $0.name == name }) {
-                guard tag.isBeingAdopted else { return tag.hasAdoptedWork }
+                guard tag.isBeingAdopted || keeper.isPaused else { return tag.hasAdoptedWork }
                 if let isActive = tag.isActive { return isActive }
                 // A server that seems to be down may only have another management address.
                 if keeper.isStopping { return true }
@@ -145,6 +150,7 @@ public actor FailoverNode: Service {
         for tag in configuration.tags where configuration.adopts {
             if await !gossip.wasRequested(tag) { keeper.adopt(tag) }
         }
+        keeper.setPaused(configuration.isPaused(), at: clock.now)
         hasBegun = true
         await withDiscardingTaskGroup { group in
             group.addTask { await self.perform() }
@@ -166,6 +172,7 @@ public actor FailoverNode: Service {
     }
 
     private func handOverAll() async {
+        act { $0.setPaused(configuration.isPaused(), at: $1) }
         act { $0.stop(at: $1) }
         let end = clock.now.advanced(by: configuration.lease + configuration.workLimit)
         while !keeper.hasStopped, clock.now < end { try? await Task.wait(for: .milliseconds(5)) }
@@ -197,6 +204,7 @@ public actor FailoverNode: Service {
 
     private func keepTime() async {
         while !Task.isCancelled {
+            act { $0.setPaused(configuration.isPaused(), at: $1) }
             act { $0.tick(at: $1) }
             await checkLeases()
             await exchangeReports()
@@ -238,7 +246,7 @@ public actor FailoverNode: Service {
             let askedAt = clock.now
             do throws(ManagementError) {
                 let report = try await look()
-                if keeper.readiness == .unknown { noteTagsWithoutLease(in: report) }
+                if keeper.readiness == .unknown, !keeper.isPaused { noteTagsWithoutLease(in: report) }
                 metrics.noteAnswer(after: clock.now.nanoseconds - askedAt.nanoseconds)
                 act { $0.serverAnswered(report, askedAt: askedAt, at: $1) }
                 if case .refused = lastFailure {} else { lastFailure = nil }

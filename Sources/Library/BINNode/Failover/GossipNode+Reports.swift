@@ -1,6 +1,6 @@
 package import BINFailover
 import BINGossip
-import BINMessages
+package import BINMessages
 
 extension GossipNode {
     /// Returns the state of the tags on the server of a node; nil if the node is not alive, or reports none.
@@ -8,7 +8,7 @@ extension GossipNode {
         isAlive(node) ? value(TagReport.key, of: node).map(TagReport.init) : nil
     }
 
-    func wasRequested(_ tag: WireName) -> Bool { member.wasRequested(tag) }
+    package func wasRequested(_ tag: WireName) -> Bool { member.wasRequested(tag) }
 
     func peerViews() -> [(WireName, PeerView)] {
         let flags = configuration.member.flags.filter { !$0.isOfPrograms }

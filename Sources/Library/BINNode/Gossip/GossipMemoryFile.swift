@@ -50,11 +50,19 @@ struct GossipMemoryFile: Sendable {
     }
 
     /// Replaces the content of the file, and returns when it is on disk.
-    func write(_ bytes: [UInt8]) throws(GossipMemoryError) {
+    ///
+    /// On a full disk, it removes the file instead, which is as safe: the next start then waits before it votes (GS-35).
+    /// - Returns: the reason for such a removal.
+    func write(_ bytes: [UInt8]) throws(GossipMemoryError) -> GossipMemoryError? {
         do throws(SystemError) {
             try WholeFile(path).replace(with: bytes, mode: 0o600)
+            return nil
         } catch {
-            throw .unwritable(path: path, reason: "\(error)")
+            let failure = GossipMemoryError.unwritable(path: path, reason: "\(error)")
+            guard error.isDiskFull, !WholeFile(path).isSpecial, (try? WholeFile(path).remove()) != nil else {
+                throw failure
+            }
+            return failure
         }
     }
 }

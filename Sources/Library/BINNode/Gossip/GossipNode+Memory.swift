@@ -9,8 +9,11 @@ import Scheduling
 /// The outcome of the latest write of a memory file.
 package struct DiskState: Hashable, Sendable {
     package var writeTime = Duration.zero
-    /// Why the write failed, as a sentence.
+    /// Why the write failed, as a sentence. The node does not vote then.
     package var failure: String?
+    /// Why the node votes without a file, as a sentence.
+    package var shortage: String?
+    var triedAt: TimePoint?
 }
 
 // The memory file is written beside all other work. Only votes and new ownerships wait for it (GS-34).
@@ -41,6 +44,14 @@ extension GossipNode {
         if gate.beginWrite() { tasks.start { await self.writeMemory() } }
     }
 
+    /// Tries again after a failed write, so that the failure ends with its cause.
+    func repeatFailedWrite() {
+        guard disk.shortage ?? disk.failure != nil, let last = disk.triedAt, .now - last > .seconds(5), !gate.isWriting
+        else { return }
+        gate.noteChange()
+        if gate.beginWrite() { tasks.start { await self.writeMemory() } }
+    }
+
     private func writeMemory() async {
         repeat {
             await store(remembered)
@@ -57,8 +68,13 @@ extension GossipNode {
         guard let memory else { return }
         let start = TimePoint.now
         do {
-            try await NIOThreadPool.singleton.offload { try memory.write(bytes) }
-            if disk.failure != nil { configuration.logger.notice("the memory file can be written again") }
+            let shortage = try await NIOThreadPool.singleton.offload { try memory.write(bytes) }
+            if let shortage, disk.shortage == nil {
+                configuration.logger.error("\(shortage); the node votes without that file")
+            } else if shortage == nil, disk.shortage ?? disk.failure != nil {
+                configuration.logger.notice("the memory file can be written again")
+            }
+            disk.shortage = shortage?.description
             disk.failure = nil
         } catch {
             if disk.failure == nil {
@@ -67,6 +83,7 @@ extension GossipNode {
             disk.failure = "\(error)"
         }
         disk.writeTime = .now - start
+        disk.triedAt = .now
         metrics.noteWrite(taking: disk.writeTime, isSlow: isDiskSlow)
     }
 

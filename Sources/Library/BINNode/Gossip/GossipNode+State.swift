@@ -56,8 +56,10 @@ extension GossipNode {
     /// - Throws: ``BINGossip/GossipStateError`` if the key is reserved or too long, or if the state would exceed the
     ///   limits in ``BINGossip/GossipLimits``.
     public func set(_ key: [UInt8], to value: [UInt8]?) throws(GossipStateError) {
+        let node = configuration.member.node
+        let before = member.value(key, of: node)
         try act { member, now throws(GossipStateError) in try member.set(key, to: value, at: now) }
-        tellChanges(of: configuration.member.node, [key])
+        if value != before { tellChanges(of: node, [key]) }
     }
 
     /// Sets a key of a user, in the state or in the table of this node. A nil value deletes the key.

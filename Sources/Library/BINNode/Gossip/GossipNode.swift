@@ -236,7 +236,10 @@ public actor GossipNode: Service, MemberNode {
 
     package var hasChores: Bool { false }
 
-    package func timePassed() { connections.closeIdle(after: .seconds(10)) }
+    package func timePassed() {
+        connections.closeIdle(after: .seconds(10))
+        repeatFailedWrite()
+    }
 
     package func receive(
         _ bytes: RawSpan, _ header: PacketHeader, from source: PacketSource, at now: Instant,
