@@ -13,7 +13,7 @@ package import BINMessages
 package struct Healer: Sendable {
     package typealias Kind = RecordVersion.Kind
 
-    package struct Settings: Sendable {
+    package struct Settings: Equatable, Sendable {
         package var node: Int32
         /// The kinds of records that the server shares.
         package var kinds = Kind.allCases
@@ -452,6 +452,13 @@ package struct Healer: Sendable {
     }
 
     // MARK: The operator
+
+    /// Takes other settings for the same node and kinds. The log has no gap, so all that was only reported can be repaired.
+    package mutating func adopt(_ settings: Settings) {
+        guard settings != evidence.settings else { return }
+        evidence.settings = settings
+        noteDifference(for: .operator)
+    }
 
     /// Lets the removals go on after they have stopped, without a limit for ten minutes.
     package mutating func resume(at now: Instant) {

@@ -2,7 +2,7 @@
 struct Evidence: Sendable {
     typealias Kind = RecordVersion.Kind
 
-    let settings: Healer.Settings
+    var settings: Healer.Settings
     let packets: RecordPackets
     var clock: ClusterClock
     var own = OwnLog()
