@@ -93,6 +93,7 @@ let access = [
     module("Access/BINHTTPClient", ["BINFormats", "BINTransport", .nio("NIOHTTP1")]),
     module("Access/ManagementProtocol", ["BINReplica", "BINFormats", "ServerFacts"]),
     module("Access/AgentProtocol", ["ManagementProtocol", "BINHealing"]),
+    module("Access/AgentOperations", ["ManagementProtocol"]),
     module("Access/BINManagement", ["ManagementProtocol", "BINHTTPClient"]),
     module(
         "Access/BINStore",
@@ -127,7 +128,7 @@ let services = [
     module("Services/BINHTTP", ["BINWeb"]),
     module(
         "Services/BINServices",
-        ["BINWeb", "BINMirror", "BINProvisioning", .signals, .subprocess, .system],
+        ["BINWeb", "BINMirror", "BINProvisioning", "AgentOperations", .signals, .subprocess, .system],
         embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
 ]
 
@@ -171,6 +172,7 @@ let checks = [
     tests("Access/BINTransportTests", ["BINTransport", "BINWeb", .nio("NIOEmbedded")]),
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
     tests("Access/AgentProtocolTests", ["AgentProtocol"]),
+    tests("Access/AgentOperationsTests", ["AgentOperations"]),
     tests("Access/BINStoreTests", ["BINStore", "StoreVictim"]),
     tests("Access/BINProvisioningTests", ["BINProvisioning"]),
     tests("Library/BINSourcesTests", ["OpenSIPSBIN", "SimulatedHosts"], data: ["Scenarios"]),
@@ -196,8 +198,8 @@ let checks = [
     .target(
         name: "FuzzProperties",
         dependencies: [
-            "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "BINStore", "TestSupport",
-            .nio("NIOEmbedded"),
+            "AgentOperations", "Bindings", "BINAnalysis", "BINFailover", "BINProvisioning", "BINRelay", "BINStore",
+            "TestSupport", .nio("NIOEmbedded"),
         ],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
