@@ -14,10 +14,12 @@ extension AgentMessage {
     /// Returns the bytes of the message. A report that is too long loses its last findings, and then its examination.
     package func encoded() throws(AgentFault) -> [UInt8] {
         let (type, members) = fields
-        let head: Members = [
+        var head: Members = [
             ("version", .of(Self.version)), ("type", .string(type)), ("answer", .bool(content.isAnswer)),
             ("number", .of(number)), ("node", .of(node)),
         ]
+        if let cluster { head.append(("inCluster", .of(cluster))) }
+        if let run { head.append(("inRun", .of(run))) }
         var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
@@ -31,7 +33,9 @@ extension AgentMessage {
         }
         if report.findings.isEmpty { report.examination = nil }
         report.findings.removeLast((report.findings.count + 1) / 2)
-        return try AgentMessage(.report(report), number: number, node: node).encoded()
+        var shorter = self
+        shorter.content = .report(report)
+        return try shorter.encoded()
     }
 
     private var fields: (type: String, Members) {
@@ -100,6 +104,8 @@ extension AgentMessage {
         else { throw .malformed }
         let known = version == Self.version ? try Self.content(of: object, bytes[end...].dropFirst()) : nil
         self.init(known ?? .unknown(isAnswer: object["answer"] == .bool(true)), number: number, node: node)
+        cluster = object["inCluster"]?.int32
+        run = object["inRun"]?.int32
     }
 
     /// Returns nil for an unknown type or kind of records.

@@ -67,6 +67,9 @@ package struct AgentMessage: Equatable, Sendable {
     /// The node that is asked, also in the answer.
     package var node: Int32
     package var content: Content
+    /// The cluster of the gossip, and the process run of the agent that is asked (AG-25). Earlier versions send neither.
+    package var cluster: Int32?
+    package var run: Int32?
 
     package init(_ content: Content, number: Int32, node: Int32) {
         self.content = content

@@ -12,7 +12,7 @@ package struct AgentFailover: Sendable {
     /// The address at which the server takes SIP over UDP: nil to guess it, and `.some(nil)` for no probe.
     package private(set) var sip: HostAndPort??
     /// The servers that only vote.
-    private var voters: [Int32] = []
+    private(set) var voters: [Int32] = []
 
     package init() {}
 
@@ -53,14 +53,17 @@ package struct AgentFailover: Sendable {
             }
         }
         cluster = tags.lazy.compactMap { $0["name"]?.clusterOfTag }.first ?? stated
-        for item in tags { common.tags.append(try FailoverPlan.Tag(item, in: cluster ?? 1)) }
-        try common.validateTags(among: servers)
+        for item in tags {
+            common.tags.append(try FailoverPlan.Tag(item, in: cluster ?? 1))
+            do { try common.validateTags(among: servers) } catch { throw item.error(error.description) }
+        }
+        guard let place = settings?["witnesses"] ?? settings ?? tags.first else { return }
         voters += Set(common.sites.flatMap(\.nodes)).subtracting(all).sorted()
         guard all.count <= FailoverPlan.mostNodes else {
-            throw ProvisioningError("more than \(FailoverPlan.mostNodes) nodes vote")
+            throw place.error("more than \(FailoverPlan.mostNodes) nodes vote")
         }
         if let twice = all.first(where: { id in all.count { $0 == id } > 1 }) {
-            throw ProvisioningError("the witness \(twice) is listed twice, or is in the preference of a tag")
+            throw place.error("the witness \(twice) is listed twice, or is in the preference of a tag")
         }
     }
 

@@ -7,6 +7,8 @@ package struct AgentSettings: Hashable, Sendable {
     package var http: HostAndPort?
     package var keyFile: String?
     package var tokenFile: String?
+    /// Whether only requests that change something need the token.
+    package var opensReads = false
     /// The address at which other agents reach this one.
     package var url: BINEndpoint?
     /// The addresses of agents that the server's list of nodes does not lead to.
@@ -25,12 +27,14 @@ package struct AgentSettings: Hashable, Sendable {
 
     package init() {}
 
+    enum Key: String, CaseIterable {
+        case http, listen, neighbours, row, site, groups, sip
+        case keyFile = "key-file"
+        case tokenFile = "token-file"
+        case tokenFor = "token-for"
+    }
+
     init(_ item: YAMLValue) throws(ProvisioningError) {
-        enum Key: String, CaseIterable {
-            case http, listen, neighbours, row, site, groups, sip
-            case keyFile = "key-file"
-            case tokenFile = "token-file"
-        }
         try item.forEach(Key.self, of: "agent") { (key, value) throws(ProvisioningError) in
             switch key {
             case .http:
@@ -51,6 +55,11 @@ package struct AgentSettings: Hashable, Sendable {
             case .listen: url = try value.url()
             case .neighbours: neighbours = try value.list { (item) throws(ProvisioningError) in try item.url() }
             case .keyFile: keyFile = value.isNull ? nil : try value.text()
+            case .tokenFor:
+                guard value.isNull || ["all", "writes"].contains(value.word?.lowercased()) else {
+                    throw value.error("token-for needs all or writes")
+                }
+                opensReads = value.word?.lowercased() == "writes"
             case .tokenFile: tokenFile = value.isNull ? nil : try value.text()
             }
         }

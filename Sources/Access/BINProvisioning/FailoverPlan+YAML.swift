@@ -6,11 +6,13 @@ import ManagementProtocol
 extension FailoverPlan {
     /// Reads a YAML or JSON file.
     /// - Throws: ``ProvisioningError``, whose description begins with the path of the file.
-    package init(path: String) throws(ProvisioningError) {
+    package init(path: String) throws(ProvisioningError) { try self.init(ProvisioningFile(path: path)) }
+
+    package init(_ file: ProvisioningFile) throws(ProvisioningError) {
         do throws(ProvisioningError) {
-            try self.init(yaml: ProvisioningFile(path: path).contents())
+            try self.init(yaml: file.contents())
         } catch {
-            throw ProvisioningError("\(path): \(error)")
+            throw ProvisioningError("\(file.path): \(error)")
         }
     }
 
@@ -73,6 +75,13 @@ extension FailoverPlan {
             if tags[..<index].contains(where: { $0.name == tag.name }) {
                 throw ProvisioningError("the tag \(tag.name) is listed twice")
             }
+            if let address = tag.address?.address {
+                guard !tags[..<index].contains(where: { $0.address?.address == address }) else {
+                    throw ProvisioningError("two tags have the address \(address)")
+                }
+                guard !nodes.contains(where: { $0.gossip.address == address || $0.server?.url.address == address })
+                else { throw ProvisioningError("the address \(address) belongs to a node, so it cannot move") }
+            }
             guard Set(tag.preference).count == tag.preference.count, !tag.preference.isEmpty else {
                 throw ProvisioningError("the preference of the tag \(tag.name) must name each server once")
             }
@@ -84,7 +93,9 @@ extension FailoverPlan {
 }
 
 extension FailoverPlan.Tag {
-    private enum Key: String, CaseIterable { case name, preference, backAfter = "back-after", started, ended, policy }
+    enum Key: String, CaseIterable {
+        case name, preference, backAfter = "back-after", started, ended, policy, address, interface
+    }
 
     init(_ item: YAMLValue, in cluster: Int32) throws(ProvisioningError) {
         var name: WireName?
@@ -99,6 +110,7 @@ extension FailoverPlan.Tag {
             case .backAfter: handBack = try value.seconds(0...86_400)
             case .started: commands.started = try value.text()
             case .ended: commands.ended = try value.text()
+            case .address, .interface: break
             case .policy:
                 guard let named = FlagConfiguration.Policy(rawValue: try value.text().lowercased()) else {
                     throw value.error("policy is quorum or available")
@@ -109,7 +121,7 @@ extension FailoverPlan.Tag {
         guard let name, name.bytes.count <= 64 else { throw item.error("a tag needs a name of at most 64 bytes") }
         self.init(
             name: name, preference: preference, handBack: handBack, started: commands.started, ended: commands.ended,
-            policy: policy)
+            policy: policy, address: try TagAddress(of: item))
     }
 }
 

@@ -18,7 +18,7 @@ package import ManagementProtocol
 ///     member: 11
 /// ```
 package struct FailoverPlan: Sendable {
-    package struct Tag: Sendable {
+    package struct Tag: Hashable, Sendable {
         package var name: WireName
         /// The servers that can have the tag, the best one first.
         package var preference: [Int32]
@@ -29,6 +29,10 @@ package struct FailoverPlan: Sendable {
         /// The shell command that runs after the server has lost the tag.
         package var ended: String?
         package var policy = FlagConfiguration.Policy.quorum
+        package var address: TagAddress?
+
+        /// Whether the host has something to do when its server gets or loses the tag.
+        package var hasWork: Bool { started != nil || ended != nil || address != nil }
     }
 
     package struct Node: Sendable {

@@ -23,7 +23,7 @@ extension Provisioning {
         enum Key: String, CaseIterable {
             case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
             case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover, heal
-            case state, programs
+            case state, programs, notify
             case sipAddress = "sip-address"
             case pingRetries = "ping-retries"
             case bridgesIn = "bridges-in"
@@ -34,7 +34,14 @@ extension Provisioning {
             case dialogHashSize = "dialog-hash-size"
         }
         var moved: (tags: [YAMLValue], settings: YAMLValue?, planFile: String?) = ([], nil, nil)
-        try YAMLReader.document(bytes).forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
+        let document = try YAMLReader.document(bytes)
+        for name in document.keys where Key(rawValue: name) == nil && AgentSettings.Key(rawValue: name) != nil {
+            throw ProvisioningError(
+                "line \(document[name]?.keyLine ?? 1): the key '\(name)' belongs below 'agent:', and is indented there")
+        }
+        for name in document["agent"]?.keys ?? [] { lines["agent.\(name)"] = document["agent"]?[name]?.keyLine }
+        try document.forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
+            lines[key.rawValue] = value.keyLine
             switch key {
             case .version: try value.checkVersion()
             case .cluster: cluster = try value.id()
@@ -53,7 +60,7 @@ extension Provisioning {
             case .tags:
                 for item in try value.list({ (item) throws(ProvisioningError) in item }) {
                     let isMoved = item.keys.contains {
-                        $0.nearest(in: ["preference", "back-after", "started", "ended", "policy"]) != nil
+                        $0.nearest(in: FailoverPlan.Tag.Key.allCases.filter { $0 != .name }.map(\.rawValue)) != nil
                     }
                     if isMoved { moved.tags.append(item) } else { tags.append(try TagConfiguration(item)) }
                 }
@@ -79,6 +86,7 @@ extension Provisioning {
             case .agent: agent = try AgentSettings(value)
             case .state: state = try StateSettings(value)
             case .programs: programs = try ProgramSettings(value)
+            case .notify: notify = try NotifySettings(value)
             case .heal: heal = try HealSettings(value)
             case .mirror: mirror = value.isNull ? nil : try value.text()
             case .relays: relays = try value.list(NodeConfiguration.init)

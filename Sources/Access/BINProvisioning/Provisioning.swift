@@ -56,6 +56,9 @@ package struct Provisioning: Sendable {
     package var programs = ProgramSettings()
     /// The store that an agent keeps equal to its server.
     package var mirror: String?
+    package var notify: NotifySettings?
+    /// The line of each key at the top of the file, and of those below `agent`, such as `agent.http`.
+    package internal(set) var lines = KeyLines()
 
     package init() {}
 
@@ -83,6 +86,16 @@ package struct Provisioning: Sendable {
         member.bridgesOut = bridgesOut
         member.permissions = permissions ?? member.permissions
         return member
+    }
+}
+
+/// The lines on which a file has its keys.
+package struct KeyLines: Sendable {
+    private var entries: [(key: String, line: Int)] = []
+
+    package internal(set) subscript(key: String) -> Int? {
+        get { entries.first { $0.key == key }?.line }
+        set { if let newValue { entries.append((key, newValue)) } }
     }
 }
 

@@ -4,6 +4,8 @@ import LibC
 /// A file with the configuration of a member: either YAML, or an SQLite database with the table `clusterer`.
 package struct ProvisioningFile: Sendable {
     package let path: String
+    /// The content that takes the place of the present one.
+    private var saved: [UInt8]?
 
     /// The maximum size of a YAML file, in bytes.
     package static let longest = 1 << 20
@@ -11,6 +13,11 @@ package struct ProvisioningFile: Sendable {
     private static let magic = Array("SQLite format 3\0".utf8)
 
     package init(path: String) { self.path = path }
+
+    package init(path: String, contents: [UInt8]) {
+        self.path = path
+        saved = contents
+    }
 
     /// Reads the file. Only databases need the parameters, because a YAML file contains these values.
     /// - Parameters:
@@ -43,6 +50,7 @@ package struct ProvisioningFile: Sendable {
 
     /// Returns the content of the file. If it is longer than ``longest``, the last bytes are missing.
     func contents() throws(ProvisioningError) -> [UInt8] {
+        if let saved { return saved }
         do throws(SystemError) {
             return try WholeFile(path).contents(upTo: Self.longest + 1)
         } catch {

@@ -143,7 +143,22 @@ struct YAMLReader: ~Copyable {
         if let index = lines.prefix(line + 1).firstIndex(where: { $0.firstRange(of: ":\u{A0}".utf8) != nil }) {
             return error(index + 1, "a no-break space follows the colon, but YAML needs a plain space")
         }
+        if let (number, key) = Self.disabledParent(of: line, in: lines) {
+            return error(
+                line + 1, "the line belongs below '\(key)', which is a comment: remove the # in line \(number)")
+        }
         return error(line + 1, sentence)
+    }
+
+    /// Returns the comment, such as `#agent:`, below which an indented line stands.
+    private static func disabledParent(of line: Int, in lines: [Slice<UnsafeBufferPointer<UInt8>>]) -> (Int, String)? {
+        guard lines.dropFirst(line).first?.first == UInt8(ascii: " ") else { return nil }
+        for (index, bytes) in lines.prefix(line).enumerated().reversed() {
+            let text = String(decoding: bytes.prefix(200), as: UTF8.self)
+            if let key = text.firstMatch(of: /^# ?([a-z-]+:)\s*(#.*)?$/)?.1 { return (index + 1, String(key)) }
+            if let first = text.first, !first.isWhitespace, first != "#" { return nil }
+        }
+        return nil
     }
 
     private func error(_ line: Int, _ sentence: String) -> ProvisioningError {

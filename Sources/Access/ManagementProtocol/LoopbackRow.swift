@@ -36,7 +36,31 @@ package struct LoopbackRow: Hashable, Sendable, CustomStringConvertible {
         self.init(node, at: url)
     }
 
+    /// Returns a row whose id and port no node of a server has.
+    /// - Parameters:
+    ///   - id: the id that the agent has in another cluster.
+    ///   - taken: the ids that the server does not list, such as its own.
+    package init(
+        freeIn listing: ClusterListing, among clusters: [Int32: ClusterListing], id: Int32? = nil, taken: Set<Int32>,
+        beside binAddress: IPAddress?
+    ) {
+        let peers = clusters.values.flatMap(\.peers)
+        let id = id ?? (9...).first { id in !taken.contains(id) && !peers.contains { $0.key == id } } ?? 9
+        let port = (Self.usualPort...).first { port in !peers.contains { $0.value.url?.port == port } } ?? 0
+        self.init(id, at: listing.loopbackURL(port: port, beside: binAddress))
+    }
+
     package var description: String { "\(node)=\(url)" }
+
+    /// Returns the SQL that adds the row to the table `clusterer`.
+    package func insertion(in cluster: Int32) -> String {
+        "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(cluster), \(node), '\(url)');"
+    }
+
+    /// Returns the line of a script that adds the row.
+    package func parameter(in cluster: Int32) -> String {
+        "modparam(\"clusterer\", \"neighbor_node_info\", \"cluster_id=\(cluster), node_id=\(node), url=\(url)\")"
+    }
 
     /// Returns the row with the address family that the server needs; nil if it has that already.
     /// - Parameter binAddress: the address of the server's BIN socket, if it is known.

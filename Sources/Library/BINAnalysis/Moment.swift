@@ -55,7 +55,7 @@ package enum Moment: Hashable, Sendable {
     }
 
     /// Returns the nanoseconds of a number of seconds, or of numbers with units, such as `1m30s`.
-    private static func duration(_ text: Substring) -> Int64? {
+    package static func duration(_ text: Substring) -> Int64? {
         if let seconds = CaptureTime(seconds: text) { return seconds.nanosecondsSinceEpoch }
         var rest = text.filter { $0 != " " }[...]
         var sum: Int128 = 0

@@ -70,6 +70,10 @@ enum MetricHelp {
         "bin_agent_heal_stopped": "Whether repairs have stopped at the limit of removals (1) or not (0).",
         "bin_agent_repairs_total": "Records that the agent has repaired, by kind, action and reason.",
         "bin_agent_syncs_total": "Syncs that the agent has requested from its server, by capability and reason.",
+        "bin_agent_drained_until_seconds":
+            "The Unix time at which the drain of this host ends; 0 unless it is drained.",
+        "bin_agent_failover_paused": "1 while an operator has paused failover.",
+        "bin_agent_silenced_findings": "Findings that a silence or a drain keeps from raising an alarm.",
         "bin_agent_behind": "Whether changes arrive faster than the agent can process them (1) or not (0).",
         "bin_agent_hosts_unknown": "Servers whose agent does not answer this agent.",
         "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",

@@ -10,7 +10,11 @@
 package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     package let code: CInt
 
+    package init(code: CInt) { self.code = code }
+
     package var description: String { strerror(code).map { String(cString: $0) } ?? "error \(code)" }
+
+    package var isDiskFull: Bool { code == ENOSPC || code == EDQUOT }
 
     /// The reason why the last call on this thread failed.
     package static var last: SystemError { SystemError(code: errno) }
@@ -78,15 +82,7 @@ package struct WholeFile: Sendable {
         guard descriptor >= 0 else { throw .last }
         do throws(SystemError) {
             defer { close(descriptor) }
-            var rest = bytes[...]
-            while !rest.isEmpty {
-                let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-                if count >= 0 {
-                    rest = rest.dropFirst(count)
-                } else if errno != EINTR {
-                    throw .last
-                }
-            }
+            try Self.writeAll(bytes, to: descriptor)
             // Devices and pipes cannot be synchronised.
             guard isInPlace || fsync(descriptor) == 0 else { throw .last }
             guard isInPlace || rename(draft, path) == 0 else { throw .last }
@@ -94,8 +90,40 @@ package struct WholeFile: Sendable {
             if !isInPlace { unlink(draft) }
             throw error
         }
-        guard !isInPlace else { return }
-        // Writes the directory to disk, too. Otherwise a crash could undo the renaming.
+        if !isInPlace { saveFolder() }
+    }
+
+    /// Adds bytes to the end of an existing file, and returns when they are on disk.
+    package func append(_ bytes: [UInt8]) throws(SystemError) {
+        let descriptor = open(path, O_WRONLY | O_APPEND | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .last }
+        defer { close(descriptor) }
+        try Self.writeAll(bytes, to: descriptor)
+        guard fsync(descriptor) == 0 else { throw .last }
+    }
+
+    /// Removes the file if it exists, and returns when that is on disk.
+    package func remove() throws(SystemError) {
+        guard unlink(path) == 0 || errno == ENOENT else { throw .last }
+        saveFolder()
+    }
+
+    package var exists: Bool { status != nil }
+
+    private static func writeAll(_ bytes: [UInt8], to descriptor: CInt) throws(SystemError) {
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+            if count >= 0 {
+                rest = rest.dropFirst(count)
+            } else if errno != EINTR {
+                throw .last
+            }
+        }
+    }
+
+    /// Writes the directory to disk. Otherwise a crash could undo a renaming or a removal.
+    private func saveFolder() {
         let folder = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
         let place = open(folder, O_RDONLY | O_CLOEXEC)
         guard place >= 0 else { return }

@@ -10,6 +10,8 @@ struct RootCommand: AsyncParsableCommand {
         abstract: "Speak, inspect and test BIN, the replication protocol of OpenSIPS servers.",
         discussion: """
             Is the cluster healthy?       opensips-bin status (needs an agent)
+            What happened last night?     opensips-bin history (needs an agent)
+            How do I plan maintenance?    opensips-bin help failover drain
             What is wrong, and why?       sudo opensips-bin doctor
             Which releases run?           sudo opensips-bin topology
             Which node has the duty?      sudo opensips-bin tag
@@ -34,8 +36,8 @@ struct RootCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "Everyday",
                 subcommands: [
-                    StatusCommand.self, DoctorCommand.self, ContactsCommand.self, DialogsCommand.self,
-                    AgentCommand.self,
+                    StatusCommand.self, DoctorCommand.self, HistoryCommand.self, ContactsCommand.self,
+                    DialogsCommand.self, SilenceCommand.self, AgentCommand.self,
                 ]),
             CommandGroup(
                 name: "Captures",
@@ -103,10 +105,11 @@ struct RootCommand: AsyncParsableCommand {
             case .validationFailure:
                 // The help of every command promises status 2 for wrong usage.
                 let message = ParserText.withoutFarSuggestion(fullMessage(for: error))
-                Terminal.write(withoutLogins(message).printableLines + "\n", to: 2)
+                Terminal.write(
+                    JournalPriority.error.marking(withoutLogins(message).printableLines, on: 2) + "\n", to: 2)
                 endProcess(2)
             case .failure where !(error is ExitCode):
-                Terminal.complain(withoutLogins(message(for: error)))
+                Terminal.complain(withoutLogins(message(for: error)), as: .error)
                 endProcess(1)
             case .success where arguments.contains(where: ["help", "--help", "-h"].contains):
                 let wide = fullMessage(for: error, columns: 10_000)

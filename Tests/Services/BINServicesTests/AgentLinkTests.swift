@@ -1,6 +1,7 @@
 #if Sodium
     import AgentProtocol
     import BINGossip
+    import BINMember
     import BINNode
     import BINWire
     import TestSupport
@@ -31,6 +32,25 @@
             let asker = try link(1)
             async let _ = asker.gossip.run()
             #expect(await failure(of: asker) == "its agent does not answer at \(peer(2).url)")
+        }
+
+        @Test func `a request for another run or cluster has no effect`() async throws {
+            let (asker, other, count) = (try link(1), try link(2), SharedValue(0))
+            async let _ = asker.gossip.run()
+            async let _ = other.gossip.run()
+            async let _ = other.serve { _ in
+                count.act { $0 += 1 }
+                return .refusal("\(count.act { $0 })")
+            }
+            #expect(await happens { await failure(of: asker) == "1" })
+            for (cluster, run) in [(1, 0), (2, nil), (nil, nil)] as [(Int32?, Int32?)] {
+                var message = AgentMessage(.askReading, number: 1, node: 2)
+                message.cluster = cluster
+                message.run = run
+                _ = await asker.gossip.send(payload: try message.encoded(), to: 2, at: peer(2).url)
+            }
+            // Only the request of an earlier version has counted.
+            #expect(await failure(of: asker) == "3")
         }
 
         @Test(arguments: [false, true])

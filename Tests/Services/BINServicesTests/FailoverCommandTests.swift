@@ -16,6 +16,7 @@ private actor Holder: TagHolder {
     var ends: [WireName] = []
     var failures: [FailedCommand?] = []
     let adopts: Bool
+    var isPaused = false
 
     init(adopts: Bool = false) { self.adopts = adopts }
 

@@ -28,7 +28,11 @@ final class SimulatedAgent: Sendable {
     }
 
     let process: SimulatedProcess
-    private let call: HTTPCall
+    let call: HTTPCall
+    let folder: URL
+    /// The content that the configuration file has at the next reload.
+    private let file = SharedValue("heal: on")
+    private let reloads = SharedValue<[ServicePart.Action]>([])
     private let store: StoreLocation
 
     /// - Parameters:
@@ -43,25 +47,35 @@ final class SimulatedAgent: Sendable {
         store = try StoreLocation(url: "sqlite:\(folder.path)/mirror.db")
         service.store = store
         service.prepareMember = { $0.logger = .silent }
-        service.prepareGossip = { configuration in
-            configuration.logger = .silent
-            configuration.keys = try GossipKeys(parsing: String(repeating: key, count: 32))
+        service.gossipLogger = .silent
+        service.keys = try GossipKeys(parsing: String(repeating: key, count: 32))
+        self.folder = folder
+        service.reread = { [file, service] _ in
+            var changed = service
+            changed.settings = try Provisioning(yaml: Array(file.act { $0 }.utf8))
+            return changed
         }
         let site = SharedValue<ServicePart.Site?>(nil)
         call = HTTPCall(HostAndPort("\(host.address)", 5580), timeout: .seconds(60))
-        process = host.launch { [service] in
+        process = host.launch { [service, reloads] in
             let runner = ServiceRunner(http: nil, logger: .silent, complain: note)
             do {
-                let part = try await service.part(in: runner, access: ConsoleAccess(), Journal(note: note)) {
+                let part = try await service.part(in: runner, Journal(note: note)) {
                     note("\($0)")
                 }
                 site.act { $0 = part.site }
+                reloads.act { $0 = part.reloads }
                 try await ServiceRunner.run(part.services, logger: .silent)
             } catch {
                 if !Task.isCancelled { Issue.record(error, "an agent has ended") }
             }
         }
         process.serve { request in await site.act { $0 }?(request) ?? .text(.serviceUnavailable, "it starts") }
+    }
+
+    func reload(with settings: String) async {
+        file.act { $0 = settings }
+        await process.run { [reloads] in for reload in reloads.act({ $0 }) { await reload() } }
     }
 
     /// Returns the JSON values in the lines of an answer; nil if the request fails.

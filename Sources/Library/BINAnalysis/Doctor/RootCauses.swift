@@ -16,10 +16,10 @@ package struct RootCauses: Sendable {
     /// The rules whose findings each agent makes about itself, mostly from a configuration that all of them share.
     private static let ofEachAgent: Set<String> = [
         "missing-loopback-node", "failed-command", "failover-stopped", "healing-stopped", "mirror-stopped",
-        "script-state-stopped", "tag-active-nowhere",
+        "script-state-stopped", "tag-active-nowhere", "failed-notification",
     ]
 
-    private let servers: Set<Int32>
+    let servers: Set<Int32>
     /// The servers that are known to run, because their management interface answers.
     private let running: Set<Int32>
 

@@ -48,6 +48,8 @@ public struct ClusterPicture: Sendable {
     public var links: [Link] = []
     public var tags: [Tag] = []
     public var findings: [Finding] = []
+    /// The findings that an operator has silenced, or that planned work explains. Only agents have any.
+    package var silenced: [SilencedFinding] = []
     /// What a capture has shown, as sentences; nil for a live cluster.
     package var scope: String?
     /// What was not observed in a live cluster, as phrases after "not checked".

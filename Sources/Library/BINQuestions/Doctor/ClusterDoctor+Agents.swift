@@ -51,7 +51,7 @@ extension ClusterDoctor {
     /// Replaces the dialogs whose sockets are checked. They must come from a sync.
     package func note(dialogsOf data: ClusterData) { evidence.state.act { $0.observer.note([], dialogsOf: data) } }
 
-    package func noteHealing() { evidence.state.act { $0.observer.isHealed = true } }
+    package func note(isHealed: Bool) { evidence.state.act { $0.observer.isHealed = isHealed } }
 
     /// Replaces the results of the agents' comparisons.
     package func note(lasting differences: [LiveObservations.DataDifference]) {

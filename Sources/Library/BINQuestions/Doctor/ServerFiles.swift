@@ -45,7 +45,7 @@ package struct ServerFiles: Sendable {
             } else if log.isOfAgent {
                 throw ServerFailure(
                     "\(name): this is the log of opensips-bin, and no configuration or log of OpenSIPS; "
-                        + "'opensips-bin status' shows what the agent has found")
+                        + "'opensips-bin status' and 'opensips-bin history' show what the agent has found")
             } else {
                 throw ServerFailure("\(name): this is neither pcap nor pcapng, and no configuration or log of OpenSIPS")
             }

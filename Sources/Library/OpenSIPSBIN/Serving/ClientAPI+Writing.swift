@@ -22,7 +22,7 @@ extension ClientAPI {
     var usesDomains: Bool? { access.follower.act { $0.aorForms?.usesDomains } }
 
     private func requirePermission() throws(ClusterError) {
-        guard !publishes else { return }
+        guard !publishes() else { return }
         let agent = host.node.map { "the agent of node \($0)" } ?? "the agent"
         throw ClusterError(
             .refused, "\(agent) lets no program publish; its configuration file needs 'programs: {publish: true}'")

@@ -14,7 +14,8 @@ import Scheduling
 package final class ClientAPI: Sendable {
     let host: any ProgramHost
     let access: LocalAccess
-    let publishes: Bool
+    /// Returns whether programs may publish at present.
+    let publishes: @Sendable () -> Bool
     let hub: ChangeHub
     let board = SignalBoard()
     let publishers = SharedValue<[Publisher]>([])
@@ -33,8 +34,8 @@ package final class ClientAPI: Sendable {
     ///   - follower: observes the source, and is kept up to date by the caller.
     ///   - history: the memory for the latest changes of each kind, in bytes; nil for the default.
     package init(
-        in host: any ProgramHost, _ follower: LiveFollower, of source: any ClusterSource, publishes: Bool,
-        history: Int? = nil
+        in host: any ProgramHost, _ follower: LiveFollower, of source: any ClusterSource,
+        publishes: @autoclosure @escaping @Sendable () -> Bool, history: Int? = nil
     ) {
         self.host = host
         self.publishes = publishes

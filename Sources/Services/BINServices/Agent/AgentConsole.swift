@@ -1,3 +1,4 @@
+import AgentOperations
 import AgentProtocol
 import BINAnalysis
 import BINCapture
@@ -5,6 +6,7 @@ import BINFormats
 import BINManagement
 import BINMember
 import BINNode
+import BINProvisioning
 import BINQuestions
 import BINReplica
 import BINSources
@@ -36,7 +38,11 @@ final class AgentConsole: ConsoleModel {
         /// Why the tags may not move after a failure, in the same form.
         var tagDoubt: String?
 
+        var tags: [FailoverPlan.Tag] = []
         var tagFailures: [TagFailure] = []
+        var failoverView: FailoverView?
+        /// Why the votes are not stored, as a sentence.
+        var memoryFailure: String?
         /// The latest time at which the gossip showed each mistake.
         var refusals: [GossipMistake: TimePoint] = [:]
 
@@ -64,7 +70,12 @@ final class AgentConsole: ConsoleModel {
     private let start = CaptureTime.now
     private let steps: AgentSteps
 
-    init(_ steps: AgentSteps) { self.steps = steps }
+    let operations: Operations
+
+    init(_ steps: AgentSteps, _ operations: Operations) {
+        self.steps = steps
+        self.operations = operations
+    }
 
     /// Waits until the server has answered.
     @Sendable func hosts() async throws -> (own: LocalServer, others: PeerAgents) {
@@ -87,10 +98,12 @@ final class AgentConsole: ConsoleModel {
 
     var isBehind: Bool { if case .running(let own, _) = state.act({ $0 }) { own.isBehind } else { false } }
 
+    var isWaiting: Bool { if case .waiting = state.act({ $0 }) { true } else { false } }
+
     var isLive: Bool { true }
     var period: ClosedRange<CaptureTime> { live?.period ?? start...max(start, .now) }
     var rates: TrafficRates { live?.rates ?? TrafficRates() }
-    var incidents: [Incident] { live?.incidents ?? [] }
+    var incidents: [Incident] { [Incident](operations.chronicle.entries) }
 
     var staleness: String? {
         guard case .running(let own, let others) = state.act({ $0 }) else { return absence }
@@ -107,23 +120,29 @@ final class AgentConsole: ConsoleModel {
     }
 
     var view: JSONValue? {
+        let failover = parts.act { $0.failoverView?.json } ?? .null
+        let planned = JSONValue.array(operations.planner.active.map(\.json))
         guard case .running(let own, let others) = state.act({ $0 }) else {
             return [
                 "host": .string(LocalServer.name), "node": .null, "cluster": .null, "others": [], "steps": stepList,
+                "failover": failover, "planned": planned,
             ]
         }
         let nodes = own.console.picture(at: nil).nodes.map(\.id).filter { $0 != own.node }
         return [
             "host": .string(LocalServer.name), "node": .of(own.node), "cluster": .of(own.console.doctor.id),
             "otherClusters": .array(own.otherDoctors.map { .of($0.id) }), "steps": stepList,
-            "heals": .bool(parts.act { $0.healing != nil }),
+            "heals": .bool(parts.act { $0.healing != nil }), "failover": failover, "planned": planned,
             "others": .array(others.table.act { $0.json(of: nodes, at: others.uptime) }),
         ]
     }
 
     private var stepList: JSONValue {
         let (parts, state) = (parts.act { $0 }, state.act { $0 })
-        if case .witness = state { return [AgentSteps.Step(name: "tags", isActive: true, state: absence).json] }
+        let token = AgentSteps.token(of: operations.settings.current)
+        if case .witness = state {
+            return [AgentSteps.Step(name: "tags", isActive: true, state: absence).json, token.json]
+        }
         guard case .running(let own, let others) = state else { return [AgentSteps.server(nil, problem: problem).json] }
         let report = own.report
         let members = own.logs.members
@@ -149,7 +168,7 @@ final class AgentConsole: ConsoleModel {
         // A fault of the healing matters more than the steps that an operator has not taken.
         let limit = ServerState.limit(of: own, isFederated: !report.site.isEmpty)
         list.insert(AgentSteps.heal(parts.healing, limit: limit), at: parts.healing == nil ? list.count : 3)
-        return .array(list.map(\.json))
+        return .array((list + [token]).map(\.json))
     }
 
     /// Answers the request of a command to this agent or to another one (AG-15).
@@ -157,7 +176,6 @@ final class AgentConsole: ConsoleModel {
         guard request.method == .POST, var message = try? AgentMessage(decoding: request.body),
             !message.content.isAnswer
         else { return .text(.badRequest, "this path takes the request of an agent, with POST") }
-        // A page of another site can send a POST request.
         if case .askSite = message.content { return .text(.badRequest, "programs have paths of their own") }
         switch (state.act { $0 }, message.content) {
         case (.waiting, _), (.witness, _): message.content = .refusal(absence)
@@ -172,12 +190,25 @@ final class AgentConsole: ConsoleModel {
     func hostNames() -> [Int32: String] { live?.hostNames() ?? [:] }
 
     func picture(at time: CaptureTime?) -> ClusterPicture {
-        if let picture = live?.picture(at: time), !picture.nodes.isEmpty || !picture.findings.isEmpty { return picture }
+        if let picture = live?.picture(at: time),
+            !picture.nodes.isEmpty || picture.findings.count + picture.silenced.count > 0
+        {
+            return picture
+        }
         var picture = ClusterPicture(at: time ?? .now)
         picture.blindSpots = ["the whole cluster, because no server has answered yet"]
         if case .witness = state.act({ $0 }) { picture.blindSpots = ["the whole cluster, because \(absence)"] }
-        guard case .waiting(let reason?) = state.act({ $0 }) else { return picture }
-        picture.findings = [Finding(noServerSince: start, reason)]
+        if case .waiting(let reason?) = state.act({ $0 }) {
+            let finding = Finding(noServerSince: start, reason)
+            if let drain = operations.planner.node.flatMap({ operations.planner.order(for: .drain($0)) }) {
+                picture.silenced = [SilencedFinding(finding, because: drain.phrase)]
+            } else {
+                picture.findings = [finding]
+            }
+        }
+        let failures = operations.failures(memoryFailure: parts.act { $0.memoryFailure }, at: picture.time)
+        picture.findings += failures.map(\.finding)
+        operations.planner.active.applySilences(to: &picture)
         return picture
     }
 

@@ -39,10 +39,10 @@ final class AgentHost: ProgramHost {
     }
 
     /// Returns the API for programs.
-    func clientAPI() -> ClientAPI {
-        let programs = settings.programs
-        return ClientAPI(
-            in: self, own.replica.follower, of: source, publishes: programs.publishes, history: programs.history)
+    /// - Parameter publishes: returns whether they may publish at present.
+    func clientAPI(publishes: @escaping @Sendable () -> Bool) -> ClientAPI {
+        ClientAPI(
+            in: self, own.replica.follower, of: source, publishes: publishes(), history: settings.programs.history)
     }
 
     // MARK: The own server

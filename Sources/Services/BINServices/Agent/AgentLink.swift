@@ -45,7 +45,7 @@ final class AgentLink: Sendable {
     private struct Pending {
         let node: Int32
         let alarm: Alarm
-        var answer: Content?
+        var answer: AgentMessage?
     }
 
     let gossip: GossipNode
@@ -53,6 +53,10 @@ final class AgentLink: Sendable {
     let thread = EventThread.start()
     private let pending = SharedValue<[Int32: Pending]>([:])
     private let queues: [Lane: AsyncStream<Request>]
+    /// The number that requests to this process must name, so that a recorded one has no effect on a later process (AG-25).
+    private let run = Int32.random(in: 1 ... .max)
+    /// The same for each other agent, as its latest answer has told.
+    private let peerRuns = SharedValue<[Int32: Int32]>([:])
 
     /// The number of requests of one lane that may wait for news at once.
     private static let waitingLimit = 1024
@@ -63,16 +67,18 @@ final class AgentLink: Sendable {
                 ($0, AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128)))
             })
         var configuration = configuration
-        configuration.takePayload = { [pending, own = configuration.member.node] bytes, connection in
-            guard let message = try? AgentMessage(decoding: bytes) else { return }
+        configuration.takePayload = { [pending, own = configuration.member] bytes, connection in
+            guard let message = try? AgentMessage(decoding: bytes), message.cluster ?? own.cluster == own.cluster else {
+                return
+            }
             if message.content.isAnswer {
                 let alarm: Alarm? = pending.act { pending in
                     guard pending[message.number]?.node == message.node else { return nil }
-                    pending[message.number]?.answer = message.content
+                    pending[message.number]?.answer = message
                     return pending[message.number]?.alarm
                 }
                 alarm?.ring()
-            } else if message.node == own {
+            } else if message.node == own.node {
                 lanes[Lane(message.content)]?.continuation.yield((message, connection))
             }
         }
@@ -113,7 +119,9 @@ final class AgentLink: Sendable {
     private func serve(_ queue: AsyncStream<Request>, _ answer: @escaping @Sendable (Content) async -> Content) async {
         @Sendable func respond(to request: Request) async {
             var message = request.message
-            message.content = await answer(message.content)
+            message.content =
+                message.run ?? run == run ? await answer(message.content) : .refusal("its agent has just restarted")
+            message.run = run
             guard let bytes = try? message.encoded() else { return }
             await withGossip { await $0.send(payload: bytes, answering: request.connection) }
         }
@@ -138,27 +146,41 @@ final class AgentLink: Sendable {
     /// Fails as soon as the connection breaks. Waiting for the timeout would delay the next writes of programs.
     /// - Parameter timeout: the time for the answer, in addition to that for which the request may wait.
     func ask(_ peer: Peer, _ content: Content, within timeout: Duration) async throws(PeerFailure) -> Content {
-        let message = AgentMessage(content, number: .random(in: 1 ... .max), node: peer.node)
+        let deadline = TimePoint.now + timeout + content.wait
+        let known = peerRuns.act { $0[peer.node] } ?? 0
+        var answer = try await exchange(content, with: peer, in: known, until: deadline)
+        if let told = answer.run, told != known {
+            peerRuns.act { $0[peer.node] = told }
+            answer = try await exchange(content, with: peer, in: told, until: deadline)
+        }
+        switch answer.content {
+        case .refusal(let reason): throw .refused(reason)
+        case .unknown: throw .laterVersion
+        case let content: return content
+        }
+    }
+
+    private func exchange(_ content: Content, with peer: Peer, in run: Int32, until deadline: TimePoint)
+        async throws(PeerFailure) -> AgentMessage
+    {
+        var request = AgentMessage(content, number: .random(in: 1 ... .max), node: peer.node)
+        request.cluster = gossip.settings.cluster
+        request.run = run
+        let message = request
         let bytes: [UInt8]
         do { bytes = try message.encoded() } catch { throw .fault(error) }
-        let deadline = TimePoint.now + timeout + content.wait
         let alarm = Alarm()
         pending.act { $0[message.number] = Pending(node: peer.node, alarm: alarm) }
         defer { pending.act { $0[message.number] = nil } }
         gossip.connectionEvents.add(alarm)
-        var answer: Content? { pending.act { $0[message.number]?.answer } }
+        var answer: AgentMessage? { pending.act { $0[message.number]?.answer } }
         await withGossip { gossip in
             let isLost = await gossip.send(payload: bytes, to: peer.node, at: peer.url)
             while answer == nil, !isLost(), .now < deadline, (try? await alarm.wait(until: deadline)) != nil {}
         }
-        switch answer {
-        case nil:
-            if case .askReport = content, !Task.isCancelled { gossip.disconnect(from: peer.url) }
-            throw .silent(peer.url)
-        case .refusal(let reason)?: throw .refused(reason)
-        case .unknown?: throw .laterVersion
-        case let answer?: return answer
-        }
+        if let answer { return answer }
+        if case .askReport = content, !Task.isCancelled { gossip.disconnect(from: peer.url) }
+        throw .silent(peer.url)
     }
 }
 

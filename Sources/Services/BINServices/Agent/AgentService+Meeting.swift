@@ -25,8 +25,7 @@ extension AgentService {
     /// Returns the service that takes part in the gossip.
     /// - Parameter stated: nil to wait until the server shows the place of this agent.
     func meeting(
-        at stated: Seat?, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ access: ConsoleAccess,
-        _ output: any EventOutput
+        at stated: Seat?, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ output: any EventOutput
     ) -> some Service {
         Stages<Seat> {
             if let stated { return stated }
@@ -35,7 +34,8 @@ extension AgentService {
             return seat(of: own.node, in: own.console.doctor.id, at: try await address(beside: own))
         } then: { seat in
             let configuration = try gossip(at: seat)
-            let link = try AgentLink(configuration)
+            let link = try link(configuration, model.operations.files)
+            await model.operations.settings.useKeys(in: link.gossip)
             for lease in settings.programs.leases { await link.gossip.setCandidate(false, for: lease.name) }
             model.parts.act { $0.gossip = link.gossip }
             output.complain("other agents reach this one at \(seat.url)")
@@ -45,6 +45,8 @@ extension AgentService {
                     service: Hosted(runtime: link.thread, service: link.gossip),
                     failure: "cannot listen for other agents at \(seat.url)"),
             ]
+            services.append(
+                Job { try await model.operations.planner.share(over: link.gossip, movesTags: seat.plan != nil) })
             let reports = Stages(wait: model.hosts) { hosts in
                 try await ServiceRunner.run(
                     hosts.others.jobs(over: link, port: seat.url.port), logger: configuration.logger)
@@ -53,7 +55,7 @@ extension AgentService {
             if let state = settings.state ?? plan?.state, !seat.isWitness {
                 services.append(scriptState(state, over: link.gossip, at: seat, model, output))
             }
-            services += try await failover(at: seat, over: link.gossip, model, metrics, access, output)
+            services += try await failover(at: seat, over: link.gossip, model, metrics, output)
             try await ServiceRunner.run(services, logger: configuration.logger)
         }
     }
@@ -106,8 +108,21 @@ extension AgentService {
         configuration.member.neighbours += settings.agent.neighbours.filter { $0 != seat.url }
         configuration.member.site = settings.agent.site ?? configuration.member.site
         configuration.member.groups += settings.agent.groups
-        try prepareGossip?(&configuration)
+        configuration.logger = gossipLogger
+        #if Sodium
+            configuration.keys = keys
+        #endif
         return configuration
+    }
+
+    /// Starts without a memory that cannot be used. The agent then waits for a moment before it votes (GS-35).
+    private func link(_ configuration: GossipNode.Configuration, _ files: AgentFiles) throws -> AgentLink {
+        guard let path = configuration.memory else { return try AgentLink(configuration) }
+        files.review(path, isDamaged: false)
+        do { return try AgentLink(configuration) } catch is GossipMemoryError {
+            files.review(path, isDamaged: true)
+            return try AgentLink(configuration)
+        }
     }
 
     private func complaints(of gossip: GossipNode, _ model: AgentConsole, _ output: any EventOutput) -> Job {
@@ -118,7 +133,7 @@ extension AgentService {
                 if case .memberUp = event.event { said = [] }
                 guard let mistake = GossipMistake(event.event) else { continue }
                 model.parts.act { $0.refusals[mistake] = .now }
-                if said.insert(mistake).inserted { output.complain(mistake.description) }
+                if said.insert(mistake).inserted { output.complain("warning: \(mistake)") }
             }
         }
     }

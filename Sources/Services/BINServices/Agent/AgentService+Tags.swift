@@ -1,3 +1,4 @@
+import AgentOperations
 import BINFailover
 import BINGossip
 import BINManagement
@@ -17,6 +18,9 @@ import ServiceLifecycle
 extension AgentService {
     /// The cluster of the tags, if the settings state it.
     var tagCluster: Int32? { settings.failover.isEmpty ? nil : plan?.cluster ?? settings.failover.cluster }
+
+    /// Why this host cannot take the address of a tag, as a sentence.
+    package var missingInterface: String? { (plan ?? settings.failover.common).missingInterface }
 
     func failoverService(of node: Int32) -> FailoverService {
         var service = FailoverService(node: node)
@@ -62,22 +66,31 @@ extension AgentService {
     /// Lets the gossip vote, and returns the services that move the tags of the server.
     func failover(
         at seat: Seat, over gossip: GossipNode, _ model: AgentConsole, _ metrics: PrometheusRegistry,
-        _ access: ConsoleAccess, _ output: any EventOutput
+        _ output: any EventOutput
     ) async throws -> [any Service] {
         guard let plan = seat.plan else { return [] }
-        let service = failoverService(of: seat.node)
+        let planner = model.operations.planner
+        var pausable = failoverService(of: seat.node)
+        pausable.isPaused = { planner.isPaused }
+        let service = pausable
+        model.parts.act { $0.tags = plan.tags }
         for tag in plan.tags { await gossip.setCandidate(false, for: tag.name) }
         try await service.announce(plan, in: gossip, output)
         @Sendable func publish(_ node: FailoverNode?) {
             var site = FailoverSite([.init(plan.cluster, gossip, node)], metrics: metrics)
-            site.access = access
+            site.plannedWork = {
+                planner.active.filter { if case .silence = $0.subject { false } else { true } }.map(\.phrase)
+            }
             model.parts.act { [site] in ($0.failover, $0.tagObstacle) = (site, nil) }
         }
         publish(nil)
         let doubts = Job {
             while true {
                 let review = await model.parts.act { $0.failover }?.review()
+                let disk = await gossip.disk
                 model.parts.act { parts in
+                    parts.failoverView = review.map { FailoverView(json: $0.summary) }
+                    parts.memoryFailure = disk.failure ?? disk.shortage
                     parts.tagDoubt = review?.doubt ?? plan.weaknesses.first
                     parts.tagFailures = review?.failures ?? []
                 }
@@ -142,7 +155,7 @@ extension AgentService {
     /// Ends the work of all tags, and makes the server give them up, after the agent has ended.
     /// - Returns: why the server may still have a tag; nil if it has none.
     package func fence(within limit: Duration, _ output: any EventOutput) async throws -> String? {
-        guard !settings.failover.isEmpty else { return nil }
+        guard !settings.failover.isEmpty, stateFolder.map(Planner.isPaused) != true else { return nil }
         if let seat = try await statedSeat(), let plan = seat.plan {
             return try await failoverService(of: seat.node).fence(plan, within: limit, output)
         }

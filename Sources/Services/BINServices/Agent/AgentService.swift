@@ -2,10 +2,10 @@ import AgentProtocol
 import BINAnalysis
 import BINCapture
 import BINFormats
-import BINGossip
+package import BINGossip
 package import BINManagement
 package import BINMember
-package import BINNode
+import BINNode
 package import BINProvisioning
 import BINQuestions
 import BINSources
@@ -36,12 +36,23 @@ package struct AgentService: Sendable {
     package var plan: FailoverPlan?
     /// The id of this node among those that vote on tags; nil to find it out.
     package var node: Int32?
-    /// Gives the gossip its keys and its logger; nil if the agent stays alone.
-    package var prepareGossip: (@Sendable (inout GossipNode.Configuration) throws -> Void)?
+    /// The keys of the gossip; nil if the agent stays alone.
+    package var keys: GossipKeys?
+    package var token: String?
+    /// The path of the configuration file.
+    package var configurationFile: String?
+    /// The contents of the files that systemd passes on, by name.
+    package var credentials: [String: [UInt8]] = [:]
+    /// The folder for the ``ControlSocket``; nil for none.
+    package var runtimeFolder: String?
+    package var version = ""
     /// Gives a member of the servers' cluster its certificates and its logger.
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
-    /// Gives a running gossip member its keys again.
-    package var reload: @Sendable (GossipNode) async -> Void = { _ in }
+    /// Returns the settings that the files have now, with other ``credentials``.
+    package var reread: @Sendable ([String: [UInt8]]) async throws -> AgentService = { _ in
+        throw ServiceFailure(description: "the agent has no files")
+    }
+    package var gossipLogger = Logger(label: "bin.gossip")
     package var logger = Logger(label: "bin.failover")
 
     /// The memory for the past of the cluster, in bytes.
@@ -49,10 +60,12 @@ package struct AgentService: Sendable {
 
     package init(_ settings: Provisioning) { self.settings = settings }
 
+    package var access: ConsoleAccess { ConsoleAccess(token: token, opensReads: settings.agent.opensReads) }
+
     /// Returns the part of the agent. It serves its page at once, also while it waits for its server.
     /// - Parameter report: receives findings that appear or end, and what cannot be observed.
     package func part(
-        in runner: ServiceRunner, access: ConsoleAccess, _ output: any EventOutput,
+        in runner: ServiceRunner, _ output: any EventOutput,
         report: @escaping @Sendable (DiagnosisReport) -> Void
     ) async throws -> ServicePart {
         if let stateFolder {
@@ -66,9 +79,18 @@ package struct AgentService: Sendable {
         let seat = try await statedSeat()
         let model = AgentConsole(
             AgentSteps(
-                hasKey: prepareGossip != nil, hasTags: !settings.failover.isEmpty, hasMirror: store != nil,
-                row: settings.rowChoice))
-        var services: [any Service] = []
+                hasKey: keys != nil, hasTags: !settings.failover.isEmpty, hasMirror: store != nil,
+                row: settings.rowChoice), Operations(self))
+        var services = model.operations.services(of: model, output)
+        if let runtimeFolder {
+            do {
+                services.append(try await ControlSocket(in: runtimeFolder) { await reload($0, model, output) })
+            } catch {
+                output.complain(
+                    "warning: only SIGHUP reloads this agent, because of \(runtimeFolder): \(SocketFailure(error))")
+            }
+        }
+        if let seat { model.operations.planner.note(node: seat.node) }
         if let seat, seat.isWitness {
             model.state.act { $0 = .witness(seat.node) }
         } else {
@@ -81,10 +103,10 @@ package struct AgentService: Sendable {
                 })
         }
         // The meeting stops first. It hands the tags over while the member still works.
-        if prepareGossip != nil { services.append(meeting(at: seat, model, runner.metrics, access, output)) }
+        if keys != nil { services.append(meeting(at: seat, model, runner.metrics, output)) }
         return ServicePart(
-            services: services, site: site(model, access, runner.metrics), connections: 512,
-            reloads: [{ if let gossip = model.parts.act({ $0.gossip }) { await reload(gossip) } }],
+            services: services, site: AgentSite(model, runner.metrics).respond, connections: 512,
+            reloads: [{ _ = await reload(nil, model, output) }],
             check: {
                 // With tags, the watchdog is short, and only the leases count.
                 guard settings.failover.isEmpty else { return await model.parts.act { $0.failover }?.check() ?? () }
@@ -92,60 +114,19 @@ package struct AgentService: Sendable {
             }, watchdog: settings.failover.isEmpty ? nil : max(.seconds(1), (plan ?? settings.failover.common).lease))
     }
 
-    private func site(_ model: AgentConsole, _ access: ConsoleAccess, _ metrics: PrometheusRegistry) -> ServicePart.Site
+    /// Reloads the agent, and logs the result.
+    private func reload(_ credentials: [String: [UInt8]]?, _ model: AgentConsole, _ output: any EventOutput) async
+        -> Result<String, ServiceFailure>
     {
-        let console = ConsoleSite(model, access: access)
-        let doctor = DoctorSite(metrics: metrics)
-        return { request in
-            let (mirror, failover, healing) = model.parts.act { ($0.mirror, $0.failover, $0.healing) }
-            switch request.path {
-            case "/healthz":
-                if let problem = model.problem ?? mirror?.problem() { return .text(.serviceUnavailable, problem) }
-                return await failover?.respond(request) ?? .text(.ok, "ok")
-            case "/metrics", "/findings":
-                if let refusal = access.refusal(of: request) { return refusal }
-                Self.measure(model, doctor, hasPeers: prepareGossip != nil)
-                await failover?.measure()
-                healing?.measure()
-                return await doctor.respond(request)
-            case AgentMessage.path:
-                if let refusal = access.refusal(of: request) { return refusal }
-                return await model.pass(request)
-            case let path where HealingService.Route(rawValue: path) != nil:
-                if let refusal = access.refusal(of: request) { return refusal }
-                guard settings.heal.mode != .off else {
-                    return .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")
-                }
-                return await healing?.respond(request) ?? .text(.serviceUnavailable, model.absence)
-            case let path where path == "/failover" || path.hasPrefix("/tags/") || path.hasPrefix("/drained/"):
-                if let refusal = access.refusal(of: request) { return refusal }
-                return await failover?.respond(request)
-                    ?? .text(.notFound, "this agent moves no tags; 'opensips-bin agent check' says why")
-            case let path where ProgramRoute.serves(path):
-                if let refusal = access.refusal(of: request) { return refusal }
-                return await model.clientAPI?.respond(request)
-                    ?? ClientAPI.response(to: ClusterError(.unavailable, model.absence))
-            case let path where GossipSite.serves(path):
-                if let refusal = access.refusal(of: request) { return refusal }
-                guard let gossip = model.parts.act({ $0.gossip }) else {
-                    return .text(
-                        .serviceUnavailable, "this agent talks to no other; 'opensips-bin agent check' says why")
-                }
-                return await GossipSite(beside: gossip).respond(request)
-            default: return await console.respond(request)
-            }
+        do {
+            let sentence = try await model.operations.settings.reload(credentials, model.parts.act { $0.gossip })
+            let isOld = credentials == nil && !self.credentials.isEmpty
+            output.complain(sentence + (isOld ? "; only 'systemctl reload' passes on new keys and a new token" : ""))
+            return .success(sentence)
+        } catch {
+            output.complain("error: \(error)")
+            return .failure(error)
         }
-    }
-
-    private static func measure(_ model: AgentConsole, _ site: DoctorSite, hasPeers: Bool) {
-        let picture = model.picture(at: nil)
-        site.update(
-            picture.findings, picture.verdict, runningNodes: picture.nodes.count(where: \.isRunning), at: picture.time)
-        Gauge(label: "bin_agent_not_checked").record(picture.blindSpots.count)
-        Gauge(label: "bin_agent_behind").record(model.isBehind ? 1 : 0)
-        guard hasPeers else { return }
-        Gauge(label: "bin_agent_hosts_unknown").record(
-            model.view?["others"]?.array?.count { $0["known"] != .bool(true) } ?? 0)
     }
 
     /// Returns the server of this machine. Throws an error unless it answers, and belongs to a cluster.
@@ -190,7 +171,7 @@ package struct AgentService: Sendable {
             settings.heal.mode == .off
             ? nil
             : HealingService(
-                settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
+                model.operations.settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
                 idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
             LoopbackMembers(settings.rowChoice, tap: healing, prepare: prepareMember), ignoring: settings.node,
@@ -206,18 +187,21 @@ package struct AgentService: Sendable {
         let replica = ServerReplica(
             of: node, in: source, past, matchingMode: settings.heal.matchingMode, hasMirror: store != nil)
         let live = LiveConsole(of: doctor, replica, past, isUnattended: true)
-        let own = LocalServer(node, site: settings.sipAddress ?? "", live, replica, logs, healing: healing)
+        let own = LocalServer(
+            node, site: settings.sipAddress ?? "", live, replica, logs, healing: healing,
+            model.operations.chronicle)
+        model.operations.planner.note(node: node)
         let snapshots = SnapshotTaker(of: source, own, report: report)
         source.add(own)
         for guest in [settings.node].compactMap(\.self) + planMembers + settings.heal.readers { own.ignoreGuest(guest) }
-        let others = PeerAgents(beside: own, absence: prepareGossip == nil ? .noKey : .ownAddressUnknown)
+        let others = PeerAgents(beside: own, absence: keys == nil ? .noKey : .ownAddressUnknown)
         logs.connect(others.pass)
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
         if !settings.failover.isEmpty {
             doctor.note(movedTags: Set((plan ?? settings.failover.common).tags.map { "\($0.name)" }))
         }
         var services: [any Service] = live.jobs(
-            completing: AgentDiagnosis(own, others, parts: model.parts).complete, report: report)
+            completing: AgentDiagnosis(own, others, parts: model.parts, model.operations).complete, report: report)
         if let store {
             var mirror = MirrorService(of: replica.follower)
             mirror.reportsProgress = false
@@ -232,9 +216,9 @@ package struct AgentService: Sendable {
             source.add(healing.watch(own))
             services.append(Job { try await healing.run(beside: own, others, snapshots, output) })
             model.parts.act { $0.healing = healing }
-            if settings.heal.mode == .on { live.doctor.noteHealing() }
         }
-        let programs = AgentHost(own, others, source, settings) { model.parts.act { $0.gossip } }.clientAPI()
+        let programs = AgentHost(own, others, source, settings) { model.parts.act { $0.gossip } }
+            .clientAPI { model.operations.settings.current.settings.programs.publishes }
         own.clientAPI.act { $0 = programs }
         services += [Job { await programs.run() }, Job { try await snapshots.run() }]
         model.state.act { $0 = .running(own, others) }

@@ -4,6 +4,7 @@ import BINMember
 import BINMessages
 import BINProvisioning
 import BINSources
+import BINWeb
 import BINWire
 import ManagementProtocol
 
@@ -47,7 +48,7 @@ struct AgentSteps: Sendable {
             "UDP and TCP port \(AgentSettings.defaultPort) must be open between the hosts. The servers notice nothing"
         guard hasKey else {
             let next = [
-                "Make a key, copy it to the same place on all hosts, and restart each agent:",
+                "Run 'sudo opensips-bin agent setup' on each host. Or make a key, copy it to the same place on all hosts, and restart each agent:",
                 "sudo sh -c 'umask 077; openssl rand -hex 32 >/etc/opensips-bin/gossip.keys'", Self.restart,
             ]
             return Step(name: "key", isActive: false, state: "the agent knows only this host", next: next, cost: cost)
@@ -98,11 +99,9 @@ struct AgentSteps: Sendable {
                 name: "row", isActive: false, state: lack, next: ["Wait until the servers have the same calls."],
                 cost: "none. At present, the sync that a new row causes would delete the calls that one server lacks")
         }
-        let peers = clusters.values.flatMap(\.peers)
-        let id = used.values.first?.node ?? (9...).first { id in id != node && !peers.contains { $0.key == id } } ?? 9
-        let port = (LoopbackRow.usualPort...).first { port in !peers.contains { $0.value.url?.port == port } } ?? 0
-        let url = listing.loopbackURL(port: port, beside: binAddress)
-        let isEncrypted = url.transport == .bins
+        let free = LoopbackRow(
+            freeIn: listing, among: clusters, id: used.values.first?.node, taken: [node], beside: binAddress)
+        let isEncrypted = free.url.transport == .bins
         var next =
             isEncrypted
             ? ["Name a certificate in the configuration file of each host, as 'certificate', 'key' and 'trust'."] : []
@@ -112,19 +111,19 @@ struct AgentSteps: Sendable {
         if !listing.isDynamic {
             next += [
                 "Add one row for all agents, and reload the table on each server at a quiet time:",
-                "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(cluster), \(id), '\(url)');",
+                free.insertion(in: cluster),
                 "opensips-cli -x mi clusterer_reload",
             ]
             cost = "the reload restarts the links, and changes of that moment are lost. Then " + cost
         } else if clusters.count == 1 {
             next += [
                 "Add this below 'agent:' in the configuration file of each host, and restart each agent:",
-                "  row: \(id)=\(url)",
+                "  row: \(free)",
             ]
         } else {
             next += [
                 "Add this to the script of each server, and restart them one by one:",
-                "modparam(\"clusterer\", \"neighbor_node_info\", \"cluster_id=\(cluster), node_id=\(id), url=\(url)\")",
+                free.parameter(in: cluster),
             ]
         }
         return Step(
@@ -199,7 +198,7 @@ struct AgentSteps: Sendable {
         guard let obstacle = state.problem?.description else {
             let work =
                 healing.settings.mode == .on
-                ? "the agent repairs its server" : "the agent only reports repairs; 'heal: on' makes them"
+                ? "the agent repairs its server" : "the agent only reports repairs; 'heal: on' and a reload make them"
             guard let failure = state.fileFailure else {
                 return Step(name: "heal", isActive: true, state: work + (state.stopOfPeer.map { ", but \($0)" } ?? ""))
             }
@@ -233,6 +232,18 @@ struct AgentSteps: Sendable {
     static func state(problem: String?) -> Step {
         guard let problem else { return Step(name: "state", isActive: true, state: "the script can use it") }
         return Step(name: "state", isActive: false, state: problem, next: [mend], cost: "none")
+    }
+
+    static func token(of service: AgentService) -> Step {
+        guard service.token == nil else {
+            let requests = service.access.protectsReads ? "all requests" : "requests that change something"
+            return Step(name: "token", isActive: true, state: "\(requests) need it")
+        }
+        return Step(
+            name: "token", isActive: false,
+            state: "recommended: without it, each local user can give orders to the agent",
+            next: ["Add a token for the requests that change something:", "sudo opensips-bin agent setup"],
+            cost: "such commands then need sudo, and programs that write need the token")
     }
 
     func mirror(problem: String?) -> Step {

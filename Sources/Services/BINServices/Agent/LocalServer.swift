@@ -26,6 +26,7 @@ final class LocalServer: SourceObserver {
     let replica: ServerReplica
     let logs: LogFeed
     let healing: HealingService?
+    private let chronicle: Chronicle
     /// The observers of the server's other clusters. The console shows only their findings.
     let otherDoctors: [ClusterDoctor]
     /// Answers the requests of programs that other agents pass on.
@@ -63,7 +64,7 @@ final class LocalServer: SourceObserver {
 
     init(
         _ node: Int32, site: String, _ console: LiveConsole, _ replica: ServerReplica, _ logs: LogFeed,
-        healing: HealingService?
+        healing: HealingService?, _ chronicle: Chronicle
     ) {
         let source = console.doctor.source
         otherDoctors = source.clusters.filter { $0 != console.doctor.id }.map {
@@ -79,6 +80,7 @@ final class LocalServer: SourceObserver {
         self.replica = replica
         self.logs = logs
         self.healing = healing
+        self.chronicle = chronicle
     }
 
     var interests: Interests { healing == nil ? .health : [.health, .traffic] }
@@ -260,6 +262,8 @@ final class LocalServer: SourceObserver {
             case .askSnapshot(let request):
                 return try await healing?.operatorRepair.act { $0 }?.answer(request)
                     ?? .refusal("its agent does not heal")
+            case .askSite(_, let target, _, _, _) where target.hasPrefix(ClusterHistory.path):
+                return ClusterHistory.page(of: chronicle, for: target)
             case .askSite(let method, let target, let type, let body, _):
                 return await clientAPI.act { $0 }?.answer(
                     method: method, target: target, type: type, body: body, wait: request.wait)

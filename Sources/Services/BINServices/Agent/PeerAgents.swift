@@ -38,6 +38,8 @@ final class PeerAgents: Sendable {
     }
 
     var uptime: Duration { .now - start }
+    /// Whether a silent node would not have a finding yet.
+    var hasJustStarted: Bool { uptime < .seconds(LocalLinks.silenceLimit + 5) }
     private var doctor: ClusterDoctor { own.console.doctor }
 
     /// Returns the work with other agents, apart from the gossip itself.
@@ -109,7 +111,7 @@ final class PeerAgents: Sendable {
             picture.blindSpots.append(
                 "the links and tags of node \(own.node), because \(LocalServer.busyReason)")
         }
-        if uptime < .seconds(LocalLinks.silenceLimit + 5) {
+        if hasJustStarted {
             picture.blindSpots.append("silent nodes, because the agent has just started")
         }
     }

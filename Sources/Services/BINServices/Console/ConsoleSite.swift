@@ -132,7 +132,7 @@ package struct ConsoleSite: Sendable {
             "time": .seconds(picture.time), "findings": .array(picture.findings.map(\.json)),
             "scope": picture.scope.map { .string($0) } ?? .null,
             "notChecked": .array(picture.blindSpots.map { .string($0) }), "ledger": picture.verdict.json,
-            "takeovers": .array(picture.takeovers.map(\.json)),
+            "silenced": .array(picture.silenced.map(\.json)), "takeovers": .array(picture.takeovers.map(\.json)),
             "shown": picture.verdict.entries.isEmpty ? .null : .string(picture.verdict.summary),
         ]
     }

@@ -1,29 +1,55 @@
+import AgentOperations
 import BINAnalysis
-import BINCapture
+package import BINCapture
 import BINFormats
 
 /// A period in which a live cluster had warnings or critical findings.
 package struct Incident: Sendable {
     fileprivate let start: CaptureTime
     fileprivate var end: CaptureTime
-    fileprivate var worst: Finding
+    fileprivate var severity: Finding.Severity
+    fileprivate var summary: String
 
     var json: JSONValue {
         [
-            "from": .seconds(start), "to": .seconds(end), "severity": .string(worst.severity.rawValue),
-            "summary": .string(worst.summary),
+            "from": .seconds(start), "to": .seconds(end), "severity": .string(severity.rawValue),
+            "summary": .string(summary),
         ]
     }
 }
 
 extension [Incident] {
-    /// Begins or extends an incident. Keeps only the latest 200.
-    mutating func note(_ findings: [Finding], at time: CaptureTime) {
-        guard let worst = findings.max(by: { $0.severity < $1.severity }), worst.severity > .notice else { return }
-        guard let last, time.seconds(since: last.end) < 10 else {
-            return self = suffix(199) + [Incident(start: time, end: time, worst: worst)]
+    /// Returns the incidents that the history of an agent shows.
+    init(_ entries: [HistoryEntry]) {
+        self = []
+        for entry in entries where entry.kind == .finding {
+            guard let severity = entry.severity.flatMap(Finding.Severity.init) else { continue }
+            let (start, end) = (CaptureTime(unixSeconds: entry.from), CaptureTime(unixSeconds: entry.to))
+            note(Incident(start: start, end: end, severity: severity, summary: entry.summary))
         }
-        self[count - 1].end = time
-        if worst.severity > last.worst.severity { self[count - 1].worst = worst }
+    }
+
+    mutating func note(_ findings: [Finding], at time: CaptureTime) {
+        guard let worst = findings.max(by: { $0.severity < $1.severity }) else { return }
+        note(Incident(start: time, end: time, severity: worst.severity, summary: worst.summary))
+    }
+
+    /// Begins or extends an incident. Keeps only the latest 200.
+    private mutating func note(_ new: Incident) {
+        guard new.severity > .notice else { return }
+        guard let last, new.start.seconds(since: last.end) < 10 else {
+            if count >= 200 { removeFirst() }
+            return append(new)
+        }
+        self[count - 1].end = Swift.max(last.end, new.end)
+        guard new.severity > last.severity else { return }
+        self[count - 1].severity = new.severity
+        self[count - 1].summary = new.summary
+    }
+}
+
+extension CaptureTime {
+    package init(unixSeconds: Int64) {
+        self.init(nanosecondsSinceEpoch: Int64(clamping: Int128(unixSeconds) * 1_000_000_000))
     }
 }

@@ -6,6 +6,7 @@ const state = { at: null, q: "", aor: null, callid: null };
 let cluster = { nodes: [], links: [], tags: [], incidents: [], from: 0, to: 0, live: false };
 let counts = new Map();
 let findings = [];
+let silenced = [];
 // Whether everything was checked.
 let isProved = true;
 // The store of a mirror has only the latest phones and calls. The style hides all other parts of the page.
@@ -134,12 +135,14 @@ const refresh = latest(async () => {
   const [nodes, diagnosis] = await Promise.all([get("nodes", { at }), get("findings", { at })]);
   cluster = nodes;
   findings = diagnosis.findings;
+  silenced = diagnosis.silenced ?? [];
   isProved = !diagnosis.notChecked.length;
   showTime();
   showMap();
   showSummary();
   showFindings(diagnosis);
   showView();
+  showPlanned();
   showTags();
   showNodes();
   showRates();
@@ -164,7 +167,7 @@ const worst = test => ["critical", "warning", "notice"].find(severity => finding
 const nodeSeverity = number => worst(where => where.node === number);
 const nodeClass = node => nodeSeverity(node.id) ?? (node.running ? "fine" : "unknown");
 // A live view cannot tell a dead node from one that is cut off.
-const absence = node => cluster.live ? "not reached" : nodeSeverity(node.id) ? "does not run" : "not seen";
+const absence = node => isDrained(node.id) ? "drained, not reached" : cluster.live ? "not reached" : nodeSeverity(node.id) ? "does not run" : "not seen";
 
 // Only findings give a link the colour of a fault. A link that is not up is otherwise grey.
 function linkClass(link) {
@@ -194,6 +197,20 @@ function showView() {
   if (view) update("view", printable("seen from " + (view.node === null ? view.host : nodeTitle(view.node))));
 }
 
+// The orders of operators, and the owners and voters of failover, are known only for the present.
+const presentView = () => state.at === null ? cluster.view : null;
+const isDrained = node => presentView()?.planned?.some(order => order.kind === "drain" && order.node === node);
+
+function showPlanned() {
+  const orders = presentView()?.planned ?? [];
+  const statement = ({ kind, node, rule }) => kind === "drain" ? `Maintenance: ${nodeTitle(node)} is drained`
+    : kind === "pause" ? "Failover is paused" : `The rule ${rule} is silenced` + (node === null ? "" : ` on ${nodeTitle(node)}`);
+  id("planned").hidden = !orders.length;
+  id("stale").classList.toggle("expected", orders.some(order => order.kind === "drain") && !findings.some(f => f.severity !== "notice"));
+  update("planned", ...orders.map(order => html("p", {}, html("b", {}, statement(order)),
+    order.until ? ` until ${day(order.until)} ${clock(order.until, 5)} UTC` : "", order.reason && ": " + order.reason)));
+}
+
 // Returns what the agent knows of a node's own agent.
 function agentState(node) {
   const other = cluster.view.others.find(other => other.node === node.id);
@@ -209,7 +226,7 @@ function showSummary() {
   const nodes = running === cluster.nodes.length ? plural(running, "node") : `${running} of ${plural(cluster.nodes.length, "node")}`;
   update("summary", ...!cluster.nodes.length ? ["nothing is known about this moment"] : [
     html("b", { class: worst(() => true) ?? (isProved ? "fine" : "unknown") }, findings.length ? plural(findings.length, "finding") : noFault()),
-    ["", nodes, ...links].join(" · "),
+    ["", ...silenced.length ? [`${number(silenced.length)} silenced`] : [], nodes, ...links].join(" · "),
   ]);
 }
 
@@ -217,7 +234,15 @@ function showSummary() {
 const isTag = (name, other) => name === other || name.replace(/\/\d+$/, "") === other;
 
 function showTags() {
-  id("duties").hidden = !cluster.tags.length;
+  const { tags = [], nodes = [] } = presentView()?.failover ?? {};
+  const voter = (node, index) => {
+    const isHeard = nodes.find(other => other.node === node)?.status === "alive";
+    const notes = [isDrained(node) && "drained", !isHeard && "not heard"].filter(Boolean);
+    return [index ? ", " : "", html("span", { class: !isHeard && !isDrained(node) && "warn" }, `node ${node}` + (notes.length ? ` (${notes.join(", ")})` : ""))];
+  };
+  id("duties").hidden = !cluster.tags.length && !tags.length;
+  update("voters", ...tags.map(tag => html("li", { class: "note" }, "The agents move ", html("b", {}, tag.tag),
+    tag.owner === null ? ". No node has its lease" : `. Its owner is ${nodeTitle(tag.owner)}`, ". Voters: ", ...tag.voters.map(voter), ".")));
   show("tags", ...cluster.tags.map(tag => html("li", { class: "pill " + (worst(where => isTag(tag.name, where.tag)) ?? "") },
     html("b", {}, tag.name), tag.nodes.length ? " is active on " + tag.nodes.map(nodeTitle).join(" and ") : " is active nowhere")));
 }
@@ -256,8 +281,8 @@ function showMap() {
     const [x, y] = points.get(node.id), held = counts.get(node.id);
     const tags = cluster.tags.filter(tag => tag.nodes.includes(node.id)).map(tag => tag.name).join(", ");
     const lines = [
-      [shortPlace(node), "host"], [tags && "has " + tags, "duty"],
-      [!node.running ? absence(node) : held && !isNarrow && count <= 6 ? `${atLeast(held)}${plural(held.contacts, "phone")}, ${atLeast(held)}${plural(held.dialogs, "call")}` : "", "dim"],
+      [shortPlace(node), "host"], [tags && "has " + tags, "duty"], [isDrained(node.id) && "drained", "duty"],
+      [!node.running ? absence(node).replace("drained, ", "") : held && !isNarrow && count <= 6 ? `${atLeast(held)}${plural(held.contacts, "phone")}, ${atLeast(held)}${plural(held.dialogs, "call")}` : "", "dim"],
     ].filter(([words]) => words);
     // The words stand outside of the circle of nodes, where no link crosses them.
     const start = count > 2 && y < height / 2 ? y - radius - 8 - 16 * (lines.length - 1) : y + radius + 18;
@@ -332,6 +357,8 @@ function showFindings({ scope, notChecked, ledger, shown }) {
   } else {
     id("findings").append(html("p", { class: "dim" }, "Nothing was observed until this moment."));
   }
+  id("findings").append(...silenced.map(finding => html("article", { class: "finding silenced unknown" },
+    html("span", { class: "severity" }, "silenced"), html("h3", {}, finding.summary), html("p", { class: "dim" }, `No alarm, because ${finding.because}.`))));
   id("findings").append(...notChecked.map(spot => html("p", { class: "note unchecked" }, `Not checked: ${spot}.`)));
   if (ledger?.length) id("findings").append(ledgerView(ledger, shown, open.has("ledger")));
 }
@@ -413,6 +440,22 @@ const refreshRepairs = latest(async () => {
     html("span", {}, `${repair.kind} `, html("b", {}, text(repair.aor ?? repair.callid ?? repair.name)), ` ${repairAction(repair)}, as ${repairReason(repair)}`))));
 });
 
+// MARK: History
+
+const refreshHistory = latest(async () => {
+  id("past").hidden = !cluster.view;
+  if (id("past").hidden) return;
+  const { entries, notChecked } = await get("history", { since: Math.floor(cluster.to - id("period").value), limit: 300 });
+  const duration = ({ kind, open, from, to }) => open ? "Goes on." : kind === "takeover" || to === from ? "" : `Lasted ${ago(to - from)}.`;
+  update("entries", ...entries.reverse().map(entry => html("li", {},
+    html("time", {}, `${day(entry.from)} ${clock(entry.from)}`),
+    html("b", { class: entry.kind === "finding" ? entry.severity : entry.kind === "silenced" && "unknown" }, entry.kind === "finding" ? entry.severity : entry.kind),
+    html("span", {}, entry.summary, " ", html("span", { class: "dim" }, duration(entry))))),
+  ...entries.length ? [] : [html("li", { class: "note" }, "Nothing has happened in that time.")],
+  ...notChecked.map(spot => html("li", { class: "note" }, `Not checked: ${spot}.`)));
+});
+id("period").addEventListener("change", refreshHistory);
+
 // MARK: Replication
 
 // Returns the outline of a chart with the width 100 and the height 20.
@@ -420,11 +463,14 @@ function outline(values, length) {
   const top = Math.max(1e-3, ...values), step = 100 / Math.max(1, length);
   let path = "M0 20";
   for (let index = 0; index < length; index++) {
-    const y = (20 - 18 * (values[index] ?? 0) / top).toFixed(2);
+    const y = (20 - 19.5 * (values[index] ?? 0) / top).toFixed(2);
     path += `L${(index * step).toFixed(2)} ${y}L${((index + 1) * step).toFixed(2)} ${y}`;
   }
   return path + "L100 20Z";
 }
+
+// Returns the labels of a time axis. A long period needs the days.
+const timeLabels = (from, to) => [from, to].map(time => html("span", {}, to - from > 86400 ? `${day(time)} ${clock(time, 5)}` : clock(time)));
 
 let rates = { start: null, interval: 1, capabilities: [] };
 
@@ -437,7 +483,10 @@ function showRates(answer) {
     const total = packets.reduce((sum, count) => sum + count, 0);
     const rate = perSecond[index] ?? 0;
     return html("li", { title: `${capability}: ${plural(total, "packet")}` }, html("span", {}, words[capability] ?? capability),
-      svg("svg", { viewBox: "0 0 100 20", preserveAspectRatio: "none", "aria-hidden": "true" }, svg("path", { d: outline(perSecond, length) })),
+      html("div", { class: "chart", "aria-hidden": "true" },
+        html("p", { class: "axis" }, html("span", {}, `${number(+Math.max(0, ...perSecond).toPrecision(2))} /s`), html("span", {}, "0")),
+        svg("svg", { viewBox: "0 0 100 20", preserveAspectRatio: "none" }, svg("path", { d: outline(perSecond, length) })),
+        html("p", { class: "axis" }, timeLabels(rates.start, rates.start + length * rates.interval))),
       html("span", { class: "number" }, `${number(+rate.toPrecision(2))} /s`));
   }));
   const sums = Array.from({ length }, (_, index) => rates.capabilities.reduce((sum, c) => sum + (c.perSecond[index] ?? 0), 0));
@@ -450,6 +499,7 @@ function showRates(answer) {
 function showTime() {
   const time = state.at ?? cluster.to;
   show("moment", `${day(time)} ${clock(time)} UTC`);
+  update("span", ...timeLabels(cluster.from, cluster.to));
   id("latest").textContent = cluster.live ? "Live" : "End";
   id("latest").disabled = state.at === null;
   showStale(state.at === null && cluster.stale);
@@ -728,6 +778,7 @@ function follow() {
     const event = JSON.parse(message.data), list = id("events");
     list.prepend(html("li", {}, html("time", {}, clock(event.time ?? Date.now() / 1000)), html("span", {}, text(event.text ?? event.event))));
     while (list.children.length > 100) list.lastElementChild.remove();
+    if (["found", "over"].includes(event.event)) setTimeout(refreshHistory, 1500);
     // Several events cause only one request.
     due ??= setTimeout(() => {
       due = null;
@@ -743,6 +794,7 @@ function follow() {
     refresh();
     refreshCounters();
   }, 3000);
+  setInterval(() => document.hidden || refreshHistory(), 10000);
 }
 
 // MARK: Start
@@ -762,6 +814,7 @@ async function start() {
   document.title = `Cluster: ${plural(cluster.nodes.length, "node")}`;
   refreshCounters();
   refreshRepairs();
+  refreshHistory();
   await search();
   await tell();
   if (cluster.live) follow();

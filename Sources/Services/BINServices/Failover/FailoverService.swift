@@ -28,6 +28,8 @@ package struct FailoverService: Sendable {
     /// Gives the cluster member its certificates and its logger.
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
     package var logger = Logger(label: "bin.failover")
+    /// Returns whether an operator has paused failover.
+    var isPaused: @Sendable () -> Bool = { false }
 
     package init(node: Int32) { self.node = node }
 
@@ -46,14 +48,15 @@ package struct FailoverService: Sendable {
     ///   - access: the credentials that requests need to move tags and to drain servers.
     ///   - reload: returns the action for SIGHUP that concerns a gossip member.
     package func part(
-        plans paths: [String], access: ConsoleAccess, _ output: any EventOutput, _ metrics: PrometheusRegistry,
+        plans files: [ProvisioningFile], access: ConsoleAccess, _ output: any EventOutput,
+        _ metrics: PrometheusRegistry,
         reload: (GossipNode) -> ServicePart.Action? = { _ in nil }
     ) async throws -> ServicePart {
         try prepareMemory(output)
         var part = ServicePart(services: [])
         var clusters: [FailoverSite.Cluster] = []
-        for path in paths {
-            let plan = try FailoverPlan(path: path)
+        for file in files {
+            let (plan, path) = (try FailoverPlan(file), file.path)
             let own = try plan.node(node)
             let member = try GossipNode(gossip(plan, own))
             try await announce(plan, in: member, output)
@@ -109,9 +112,13 @@ package struct FailoverService: Sendable {
         configuration.workLimit = PlanCommands.longestWork
         configuration.logger = logger
         configuration.sip = server.sip
-        if plan.check != nil { configuration.check = { await commands.check() } }
+        if plan.check != nil || plan.tags.contains(where: { $0.address != nil }) {
+            configuration.check = { await commands.check() }
+            configuration.causeOfFailedCheck = { plan.missingInterface }
+        }
         if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
         configuration.adopts = adopts
+        configuration.isPaused = isPaused
         configuration.orderFile = stateFile(plan, at: path, own).map { $0 + ".orders" }
         configuration.trunkFile = stateFile(plan, at: path, own).map { $0 + ".trunks" }
         let client = server.client

@@ -9,17 +9,29 @@ import Subprocess
 #endif
 
 /// A command of the operator. It runs in a process group of its own, so that signals reach all that it starts.
-struct ShellCommand: Sendable {
+package struct ShellCommand: Sendable {
     let text: String
     let variables: [String: String]
 
+    package init(text: String, variables: [String: String] = [:]) {
+        self.text = text
+        self.variables = variables
+    }
+
     /// Runs the command for a limited time.
+    /// - Parameter input: its standard input. It must fit into a pipe, so that a command need not read it.
     /// - Returns: the reason for a failure; nil for success.
-    func run(within limit: Duration, isQuiet: Bool = false) async -> String? {
-        await withTaskGroup(of: String?.self) { group in
+    package func run(within limit: Duration, isQuiet: Bool = false, input: [UInt8] = []) async -> String? {
+        guard let pipe = Self.pipe() else { return "there are too many open files" }
+        defer { try? pipe.readEnd.close() }
+        guard (try? pipe.writeEnd.closeAfter { try pipe.writeEnd.writeAll(input) }) != nil else {
+            return "its input is too long"
+        }
+        return await withTaskGroup(of: String?.self) { group in
             group.addTask {
                 await execute(
-                    [isQuiet ? "exec >/dev/null 2>&1\n" + text : text], input: .none, grace: .milliseconds(100))
+                    [isQuiet ? "exec >/dev/null 2>&1\n" + text : text],
+                    input: .fileDescriptor(pipe.readEnd, closeAfterSpawningProcess: false), grace: .milliseconds(100))
             }
             group.addTask {
                 try? await Task.wait(for: limit)
@@ -35,10 +47,8 @@ struct ShellCommand: Sendable {
     /// If the task is cancelled, the command gets SIGTERM, and SIGKILL after one second or at the end of the lease.
     /// - Parameter remaining: returns the rest of the lease; nil after its end.
     func run(whileLeased remaining: @escaping @Sendable () async -> Duration?) async -> String? {
-        guard let pipe = try? FileDescriptor.pipe() else { return "there are too many open files" }
+        guard let pipe = Self.pipe() else { return "there are too many open files" }
         defer { for end in [pipe.readEnd, pipe.writeEnd] { try? end.close() } }
-        for end in [pipe.readEnd, pipe.writeEnd] { _ = fcntl(end.rawValue, F_SETFD, FD_CLOEXEC) }
-        _ = fcntl(pipe.writeEnd.rawValue, F_SETFL, O_NONBLOCK)
         // This task is unstructured, so that it goes on while a cancelled command ends.
         let renewal = Task { [end = pipe.writeEnd] in
             var next = TimePoint.now
@@ -59,6 +69,14 @@ struct ShellCommand: Sendable {
         renewal.cancel()
         await renewal.value
         return failure
+    }
+
+    /// Returns a pipe whose writer never blocks.
+    private static func pipe() -> (readEnd: FileDescriptor, writeEnd: FileDescriptor)? {
+        guard let pipe = try? FileDescriptor.pipe() else { return nil }
+        for end in [pipe.readEnd, pipe.writeEnd] { _ = fcntl(end.rawValue, F_SETFD, FD_CLOEXEC) }
+        _ = fcntl(pipe.writeEnd.rawValue, F_SETFL, O_NONBLOCK)
+        return pipe
     }
 
     /// Runs its argument beside a guard. Each line of the input has the rest of the lease, and a time to end in order.

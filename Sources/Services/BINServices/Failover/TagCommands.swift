@@ -7,6 +7,8 @@ import ServiceLifecycle
 
 /// The node for which ``TagCommands`` work.
 package protocol TagHolder: Sendable {
+    /// Whether the work of all tags must outlast this process.
+    var isPaused: Bool { get async }
     /// Returns the rest of the lease on a tag; nil without a lease.
     func remainingLease(on tag: WireName) async -> Duration?
     /// Returns whether the work of a tag began before this process, and goes on.
@@ -36,7 +38,7 @@ package struct TagCommands: Service {
     package func run() async {
         await withDiscardingTaskGroup { group in
             var steps: [WireName: AsyncStream<UInt64?>.Continuation] = [:]
-            for tag in commands.plan.tags where tag.started != nil || tag.ended != nil {
+            for tag in commands.plan.tags where tag.hasWork {
                 let (changes, change) = AsyncStream.makeStream(of: UInt64?.self)
                 steps[tag.name] = change
                 group.addTask { await self.follow(changes, tag) }
@@ -83,23 +85,19 @@ package struct TagCommands: Service {
         }
         work?.cancel()
         await work?.value
-        if let fence, fence != TagKeeper.adoptedWork { await commands.end(tag, fence: fence) }
+        if let fence, fence != TagKeeper.adoptedWork, await !holder.isPaused { await commands.end(tag, fence: fence) }
     }
 
-    /// Runs `started` until it succeeds.
+    /// Begins the work of a tag, until that succeeds.
     private func start(_ tag: FailoverPlan.Tag, fence: UInt64, isAdopted: Bool) async {
-        guard let text = tag.started else { return }
         var failures = 0
         var isAdopted = isAdopted
         while !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil {
             let begin = TimePoint.now
-            let failure = await commands.command(text, tag.name, fence).run {
-                await holder.remainingLease(on: tag.name)
-            }
+            let failure = await commands.start(tag, fence: fence) { await holder.remainingLease(on: tag.name) }
             guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
             let hasLasted = TimePoint.now - begin > .seconds(60)
             guard let failure else { return await holder.setWork(of: tag.name, failure: nil) }
-            commands.report(failure, of: text, tag.name)
             isAdopted = isAdopted && !hasLasted
             failures = hasLasted ? 1 : failures + 1
             if failures >= Self.attempts {

@@ -30,6 +30,17 @@ struct HealingRun: Sendable {
     var thread: HealerThread { service.thread }
     var member: MemberSource? { local.logs.members.source(in: place.cluster) }
 
+    /// The present settings of the healer.
+    var settings: Healer.Settings {
+        let wanted = service.settings
+        var settings = Healer.Settings(node: place.node)
+        settings.kinds = place.kinds.map(\.healed) + [.gateway]
+        settings.writes = wanted.mode == .on
+        settings.removalShare = Int(wanted.removalLimit)
+        settings.restore = wanted.restore
+        return settings
+    }
+
     init(
         of service: HealingService, at place: ServerState.Place, _ local: LocalServer, _ peers: PeerAgents,
         _ output: any EventOutput
@@ -78,6 +89,7 @@ struct HealingRun: Sendable {
         service.server.subscribers.add(thread.alarm)
         service.serverStart.subscribers.add(thread.alarm)
         traits.subscribers.add(thread.alarm)
+        service.reloadable.subscribers.add(thread.alarm)
         var linkedSince: TimePoint?
         while case let server = service.server.value, server.place == .success(place) {
             let start = server.isLinked ? service.serverStart.value.text : nil
@@ -85,6 +97,9 @@ struct HealingRun: Sendable {
             // The server describes itself just after the first contact (GU-7).
             let mayBeFederated = linkedSince.map { .now - $0 > .seconds(3) } == true ? server.mayBeFederated : nil
             let pause = try await thread.act { healer, now in
+                let settings = settings
+                healer.adopt(settings)
+                service.journal.act { $0.writes = settings.writes }
                 healer.tick(links: server.links, serverStart: start, at: now)
                 if let traits = start.flatMap({ traits.value[$0] }) { healer.note(traits) }
                 if let tags = server.tags { healer.note(tags: tags) }

@@ -27,7 +27,7 @@ extension HealingService {
         guard request.method == (route == .list ? .GET : .POST) else {
             return route == .list ? .onlyGET : .text(.methodNotAllowed, "this path takes POST")
         }
-        // A form on any web page can send a POST request to this machine, but not with this type.
+        // Even a browser that does not name the origin of a form cannot send this type.
         guard
             route == .list || route == .resume || request.headers["content-type"]?.hasPrefix("application/json") == true
         else { return .text(.unsupportedMediaType, "this path needs the content type application/json") }

@@ -39,7 +39,8 @@ final class HealingService: Sendable {
         var problem: HealingProblem? { obstacle ?? doubt }
     }
 
-    let settings: HealSettings
+    /// The settings, which a reload changes.
+    let reloadable: Published<HealSettings>
     let folder: String?
     let thread = HealerThread()
     let state = SharedValue(State())
@@ -59,15 +60,16 @@ final class HealingService: Sendable {
     /// The thread that decodes syncs and writes the file.
     static let worker = NIOThreadPool.oneThread()
 
-    init(_ settings: HealSettings, folder: String?, isFederated: Bool, idleGuests: Set<Int32>) {
-        self.settings = settings
+    init(_ settings: Published<HealSettings>, folder: String?, isFederated: Bool, idleGuests: Set<Int32>) {
+        reloadable = settings
         self.folder = folder
         self.isFederated = isFederated
         self.idleGuests = idleGuests
-        journal = SharedValue(RepairJournal(writes: settings.mode == .on))
+        journal = SharedValue(RepairJournal(writes: settings.value.mode == .on))
         pages = PageServer(thread)
     }
 
+    var settings: HealSettings { reloadable.value }
     var place: ServerState.Place? { state.act { $0.place } }
     var isLinked: Bool { server.value.isLinked }
 

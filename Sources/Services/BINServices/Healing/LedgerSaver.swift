@@ -23,14 +23,9 @@ struct LedgerSaver: Sendable {
     init?(starting run: HealingRun) async throws {
         let service = run.service
         let place = run.place
-        var settings = Healer.Settings(node: place.node)
-        settings.kinds = place.kinds.map(\.healed) + [.gateway]
-        settings.writes = service.settings.mode == .on
-        settings.removalShare = Int(service.settings.removalLimit)
-        settings.restore = service.settings.restore
         let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
-        try await run.thread.replace { [settings] now in
-            var healer = Healer(settings, run.packets, run: .random(in: 1 ... .max), at: now)
+        try await run.thread.replace { now in
+            var healer = Healer(run.settings, run.packets, run: .random(in: 1 ... .max), at: now)
             guard let path = service.folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else {
                 return healer
             }

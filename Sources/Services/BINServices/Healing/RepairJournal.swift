@@ -33,10 +33,12 @@ struct RepairJournal: Sendable {
     private var unsaved = 0
     /// The numbers of repairs that the log has not mentioned yet.
     private var untold: [Repair.Reason: Int] = [:]
+    /// The same for the history, by the names of the reasons.
+    private var unrecorded: [String: Int64] = [:]
     /// The repairs that were reported without being written. Each comparison finds them again.
     private var reported: [Difference: CaptureTime] = [:]
     /// Whether the repairs reach the server.
-    let writes: Bool
+    var writes: Bool
 
     static let limit = 100_000
     /// The seconds after which a difference that lasts is reported again.
@@ -77,6 +79,7 @@ struct RepairJournal: Sendable {
         for repair in repairs {
             latest.append(Line(.object([("time", .seconds(time))] + repair.members(on: node, isWritten: writes))))
             untold[repair.reason, default: 0] += 1
+            unrecorded[repair.reason.rawValue, default: 0] += 1
         }
         let labels = repairs.map { [$0.subject.kind.rawValue, $0.action.rawValue, $0.reason.rawValue, "\(writes)"] }
         for (values, count) in Dictionary(labels.lazy.map { ($0, 1) }, uniquingKeysWith: +) {
@@ -94,6 +97,9 @@ struct RepairJournal: Sendable {
         reported[difference] = time
         return true
     }
+
+    /// Returns the numbers of repairs since the latest call, by reason.
+    mutating func takeSums() -> [String: Int64] { exchange(&unrecorded, with: [:]) }
 
     /// Returns one report of the repairs since the latest one; nil if there were none.
     mutating func summary() -> EventReport? {

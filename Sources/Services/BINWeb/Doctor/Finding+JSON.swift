@@ -52,7 +52,7 @@ extension Finding.Place {
         cluster = json["cluster"]?.int32
     }
 
-    var json: JSONValue {
+    package var json: JSONValue {
         var members: [(name: String, value: JSONValue)] = []
         if let cluster { members.append(("cluster", .of(cluster))) }
         if let node { members.append(("node", .of(node))) }
@@ -68,5 +68,17 @@ extension Finding.Evidence {
         var members: [(name: String, value: JSONValue)] = [("time", .seconds(time))]
         if let link { members.append(("link", [.of(link.from), .of(link.to)])) }
         return .object(members + [("text", .string(text))])
+    }
+}
+
+extension SilencedFinding {
+    package var json: JSONValue {
+        guard case .object(let members) = finding.json else { return .null }
+        return .object(members + [("because", .string(cause))])
+    }
+
+    package init?(json: JSONValue) {
+        guard let finding = Finding(json: json) else { return nil }
+        self.init(finding, because: json.text(of: "because"))
     }
 }

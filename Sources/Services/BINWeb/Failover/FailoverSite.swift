@@ -1,5 +1,5 @@
 import BINFailover
-import BINFormats
+package import BINFormats
 import BINGossip
 import BINMessages
 public import BINNode
@@ -37,6 +37,8 @@ public struct FailoverSite: Sendable {
     private let metrics: PrometheusRegistry
     /// The credentials that requests need to move tags and to drain servers.
     package var access = ConsoleAccess()
+    /// Returns the reasons and ends of drains and of a pause, as sentences. Only agents know them.
+    package var plannedWork: @Sendable () -> [String] = { [] }
 
     public init(_ clusters: [Cluster], metrics: PrometheusRegistry) {
         self.clusters = clusters
@@ -45,17 +47,9 @@ public struct FailoverSite: Sendable {
 
     /// Answers a request. Unknown paths get status 404.
     @Sendable public func respond(_ request: HTTPRequest) async -> HTTPResponse {
-        // Browsers do not let pages of other sites send PUT and DELETE requests, so such pages cannot move tags.
         if request.method != .GET, let refusal = access.refusal(of: request) { return refusal }
         switch (request.method, request.path) {
-        case (.GET, "/failover"):
-            let all = await statuses()
-            let lists: [(String, [JSONValue])] = [
-                ("tags", all.flatMap(\.tagObjects)), ("nodes", all.flatMap(\.nodeObjects)),
-                ("problems", all.flatMap { $0.problems + $0.trunkFaults }.map { .string($0) }),
-                ("notes", all.flatMap(\.notes).map { .string($0) }),
-            ]
-            return .json(JSONValue.object(lists.map { ($0, .array($1)) }).text)
+        case (.GET, "/failover"): return .json(await review().summary.text)
         case (.GET, "/metrics"):
             await measure()
             return .metrics(metrics)
@@ -93,10 +87,15 @@ public struct FailoverSite: Sendable {
         }
     }
 
-    /// Returns what is known to fail, and the first reason why a tag may not move after the next failure.
-    package func review() async -> (failures: [TagFailure], doubt: String?) {
+    /// Returns what is known to fail, the first reason why a tag may not move after the next failure, and the answer to `/failover`.
+    package func review() async -> (failures: [TagFailure], doubt: String?, summary: JSONValue) {
         let all = await statuses()
-        return (all.flatMap(\.failures), all.compactMap(\.doubt).first)
+        let lists: [(String, [JSONValue])] = [
+            ("tags", all.flatMap(\.tagObjects)), ("nodes", all.flatMap(\.nodeObjects)),
+            ("problems", all.flatMap { $0.problems + $0.trunkFaults }.map { .string($0) }),
+            ("notes", (plannedWork() + all.flatMap(\.notes)).map { .string($0) }),
+        ]
+        return (all.flatMap(\.failures), all.compactMap(\.doubt).first, .object(lists.map { ($0, .array($1)) }))
     }
 
     /// Brings the metrics up to date.

@@ -15,6 +15,8 @@ struct FailoverStatus: Sendable {
         var states: [Int32: TagReport.Entry]
         /// The quorums that a lease needs now, the configured one first; none without leases.
         var quorums: [Quorum]
+        /// Whether any node has ever asked for a lease. Until then, the tag stays on the server that has it.
+        var wasRequested: Bool
 
         var activeOn: [Int32] { states.filter(\.value.isActive).keys.sorted() }
     }
@@ -40,7 +42,8 @@ struct FailoverStatus: Sendable {
             tags.append(
                 Tag(
                     flag: flag, owner: owner, states: reports.compactMapValues { $0[flag.name] },
-                    quorums: await source.gossip.quorums(of: flag.name)))
+                    quorums: await source.gossip.quorums(of: flag.name),
+                    wasRequested: await source.gossip.wasRequested(flag.name)))
         }
         for member in members { remarks[member.node] = member.value(TagRemarks.key).map(TagRemarks.init(value:)) }
         if await !source.gossip.votes {
@@ -120,7 +123,8 @@ struct FailoverStatus: Sendable {
 
     /// The parts of failover that are known to fail.
     var failures: [TagFailure] {
-        let ownerless = tags.filter { $0.owner == nil && $0.activeOn.isEmpty && !isOutOfSight($0) }.map {
+        let known = tags.filter { $0.wasRequested || $0.flag.preferred.allSatisfy($0.states.keys.contains) }
+        let ownerless = known.filter { $0.owner == nil && $0.activeOn.isEmpty && !isOutOfSight($0) }.map {
             TagFailure.noOwner("\($0.flag.name)", hasMajority: hasMajority(for: $0), causes: causes($0))
         }
         return ownerless + ownFailures + (planProblems + differentPlans).map(TagFailure.plan)
@@ -183,6 +187,7 @@ struct FailoverStatus: Sendable {
                 ("preference", .array(tag.flag.preferred.map { .of($0) })),
                 ("activeOn", .array(tag.activeOn.map { .of($0) })), ("seen", .bool(!isOutOfSight(tag))),
                 ("policy", .string(tag.flag.policy.rawValue)),
+                ("unsound", .array(tag.states.filter { !$0.value.isSound }.keys.sorted().map { .of($0) })),
                 ("voters", .array(tag.flag.electors.sorted().map { .of($0) })), ("losses", .array(losses(of: tag))),
             ])
         }

@@ -33,10 +33,15 @@ struct AgentArguments: ParsableArguments {
 
     /// Returns the configuration file with the options applied, and with complete paths.
     func settings() throws -> Provisioning {
-        var settings =
-            try path.map { path in
-                try validating { try ProvisioningFile(path: path).read(cluster: nil, node: nil, release: nil) }
-            } ?? Provisioning()
+        var record = RunRecord()
+        return try settings(&record)
+    }
+
+    /// - Parameter record: has the file, or gets it.
+    func settings(_ record: inout RunRecord) throws -> Provisioning {
+        let path = path
+        let file = path.map { record.file(at: $0) }
+        var settings = try validating { try file?.read(cluster: nil, node: nil, release: nil) } ?? Provisioning()
         settings.agent.http = http ?? settings.agent.http
         settings.agent.keyFile = settings.agent.keyFile.map { ClusterFile.resolve($0, from: path) }
         settings.agent.tokenFile = tokenFile ?? settings.agent.tokenFile.map { ClusterFile.resolve($0, from: path) }
@@ -44,18 +49,30 @@ struct AgentArguments: ParsableArguments {
         return settings
     }
 
-    /// Asks the agent for the state of the cluster.
-    func state() async throws -> AgentState {
-        let settings = try settings().agent
-        var address = settings.http ?? AgentSettings.defaultHTTP
+    /// Returns the client of the agent.
+    /// - Parameter isQuiet: whether to say nothing about a wrong configuration file.
+    func client(isQuiet: Bool = false) throws -> AgentCall {
+        var own = self
+        own.http = nil
+        var settings = AgentSettings()
+        settings.tokenFile = tokenFile
+        do { settings = try own.settings().agent } catch  where file == nil {
+            // The agent runs on with its former settings, and is needed most after a mistake.
+            if !isQuiet { Terminal.complain("warning: \(error); the agent would not start with this file") }
+        }
+        let configured = settings.http ?? AgentSettings.defaultHTTP
+        var address = http ?? configured
         if ["0.0.0.0", "::"].contains(address.host) { address.host = address.host == "::" ? "::1" : "127.0.0.1" }
+        // The token of this machine goes to no other program unless the user says so.
+        let isOwn = http == nil || address.leads(to: configured)
+        let packaged = "\(Installation.folder)/\(Installation.token)"
+        var path = settings.tokenFile ?? (isOwn && access(packaged, R_OK) == 0 ? packaged : nil)
+        if tokenFile == nil, settings.opensReads, path.map({ access($0, R_OK) }) != 0 { path = nil }
         var call = HTTPCall(address)
-        // The token of this machine goes to no other one unless the user says so.
-        let packaged = http == nil && access(Self.packagedToken, R_OK) == 0 ? Self.packagedToken : nil
-        call.authorization = try (settings.tokenFile ?? packaged).map { "Bearer " + (try token(in: $0)) }
-        return try await AgentState(from: call)
+        call.authorization = try path.map { "Bearer " + (try token(in: $0)) }
+        return AgentCall(call: call)
     }
 
-    /// The file that the unit of the package passes to the agent.
-    private static let packagedToken = "/etc/opensips-bin/token"
+    /// Asks the agent for the state of the cluster.
+    func state() async throws -> AgentState { try await AgentState(from: client().call) }
 }

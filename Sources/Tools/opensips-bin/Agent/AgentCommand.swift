@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINFormats
 import BINProvisioning
 import BINServices
 import BINWeb
@@ -8,8 +9,9 @@ struct AgentCommand: AsyncParsableCommand {
         commandName: "agent",
         abstract: "Watch the cluster from beside one server, with a page, an API and metrics.",
         subcommands: [
-            AgentRunCommand.self, AgentCheckCommand.self, AgentRepairsCommand.self, AgentResumeCommand.self,
-            AgentForgetCommand.self, AgentFenceCommand.self,
+            AgentRunCommand.self, AgentSetupCommand.self, AgentCheckCommand.self, AgentValidateCommand.self,
+            AgentReloadCommand.self, AgentKeysCommand.self, AgentNotifyCommand.self, AgentReportCommand.self,
+            AgentRepairsCommand.self, AgentResumeCommand.self, AgentForgetCommand.self, AgentFenceCommand.self,
         ],
         defaultSubcommand: AgentRunCommand.self)
 }
@@ -32,8 +34,8 @@ struct AgentRunCommand: AsyncParsableCommand {
             If the servers list one node at bin:127.0.0.1:PORT, or bin:[::1]:PORT with IPv6, each agent joins its own server as \
             that node. It then needs neither the traffic nor lists. 'opensips-bin agent check' prints the next step.
 
-            The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'programs', 'tags' and \
-            'failover':
+            The configuration file can have these keys, and 'mi', 'sip-address', 'heal', 'mirror', 'state', 'programs', 'notify', \
+            'tags' and 'failover':
 
             \(Self.example)
 
@@ -48,6 +50,7 @@ struct AgentRunCommand: AsyncParsableCommand {
           agent:
             http: 10.0.0.1:5580          # needs a token
             token-file: token
+            token-for: all               # or, on loopback: writes
             key-file: gossip.keys
             listen: bin:10.0.0.1:5581    # for other agents
             neighbours: [bin:10.0.0.2:5581]
@@ -56,16 +59,21 @@ struct AgentRunCommand: AsyncParsableCommand {
 
     @OptionGroup var options: AgentOptions
 
-    func validate() throws { _ = try options.runningService() }
-
     func run() async throws {
         keepHeapSmall()
-        let (service, json) = (try options.runningService(), options.json)
+        var record = RunRecord.ofThisProcess
+        var service = try options.runningService(&record, credentials: options.passedCredentials)
+        service.runtimeFolder = Installation.ownRuntimeFolder
+        // The usual places may have another file later.
+        if let path = options.api.path { record.arguments += ["--config", path] }
+        record.save()
+        for warning in options.warnings(about: service) { Terminal.complain(warning) }
+        let json = options.json
         let settings = service.settings.agent
-        let access = try ConsoleAccess(token: settings.tokenFile.map(token(in:)))
         let runner = options.log.runner(
-            at: settings.http ?? AgentSettings.defaultHTTP, options.certificates, hasToken: settings.tokenFile != nil)
-        let part = try await service.part(in: runner, access: access, EventPrinter(isJSON: json)) {
+            at: settings.http ?? AgentSettings.defaultHTTP, options.certificates, hasToken: service.access.protectsReads
+        )
+        let part = try await service.part(in: runner, EventPrinter(isJSON: json)) {
             $0.print(json: json)
         }
         async let _ = trimHeap()
@@ -80,8 +88,9 @@ struct AgentFenceCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin agent fence
 
-            The packaged service runs this after each end of the agent. It does nothing without 'tags' in the configuration \
-            file. Otherwise it works as 'failover fence' does. It takes all options of 'agent run'.
+            The packaged service runs this after each end of the agent. It does nothing without 'tags', and while failover \
+            is paused. Otherwise it works as 'failover fence' does. Under systemd, it uses the settings with which the agent ran, \
+            so a later mistake in a file does not matter. Elsewhere, it takes all options of 'agent run'.
 
             Exit status: 0 no tag is active on the server; 1 the server did not confirm it; 2 wrong usage.
             """)
@@ -89,7 +98,9 @@ struct AgentFenceCommand: AsyncParsableCommand {
     @OptionGroup(visibility: .hidden) var options: AgentOptions
 
     func run() async throws {
-        let failure = try await options.service().fence(within: .seconds(5), EventPrinter(isJSON: false))
+        var record = RunRecord.saved ?? RunRecord()
+        let options = RunRecord.saved.flatMap { try? AgentOptions.parse($0.arguments) } ?? options
+        let failure = try await options.service(&record).fence(within: .seconds(5), EventPrinter(isJSON: false))
         if let failure { throw CommandFailure(failure) }
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BINFormats
+import BINGossip
 import BINHealing
 import BINManagement
 import BINNode
@@ -18,7 +19,7 @@ struct AgentOptions: ParsableArguments {
     @OptionGroup var api: AgentArguments
 
     @Option(
-        help: "A file with the key that all agents share: 'openssl rand -hex 32' makes one. It is read again on SIGHUP."
+        help: "A file with the key that all agents share: 'openssl rand -hex 32' makes one. A reload reads it again."
     )
     var keyFile: String?
 
@@ -54,22 +55,16 @@ struct AgentOptions: ParsableArguments {
     @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    /// Returns the path of a file that systemd passes on; nil if it is absent or blank. The unit replaces a missing file by a blank one.
-    private func credential(_ name: String) -> String? {
-        guard let path = environmentVariable("CREDENTIALS_DIRECTORY").map({ "\($0)/\(name)" }),
-            let start = try? WholeFile(path).contents(upTo: 2), start.count > 1
-        else { return nil }
-        return path
-    }
-
     /// Returns the settings that concern the server and its tags.
-    func service() throws -> AgentService {
-        var service = AgentService(try api.settings())
+    /// - Parameter record: has the files, or gets them.
+    func service(_ record: inout RunRecord) throws -> AgentService {
+        var service = AgentService(try api.settings(&record))
         service.interfaces =
             try servers.isRequested
             ? servers.interfaces(nil) : service.settings.management.map { (nil, ManagementClient($0)) }
         service.stateFolder = state ?? environmentVariable("STATE_DIRECTORY")
-        service.plan = try validating { try service.settings.failover.planFile.map(FailoverPlan.init(path:)) }
+        let planFile = service.settings.failover.planFile.map { record.file(at: $0) }
+        service.plan = try validating { try planFile.map(FailoverPlan.init) }
         (service.node, service.logger) = (id, log.logger)
         if let id {
             guard !service.settings.failover.isEmpty else {
@@ -93,46 +88,97 @@ struct AgentOptions: ParsableArguments {
         return service
     }
 
+    /// The keys and the token that systemd has passed to this process.
+    var passedCredentials: [String: [UInt8]] {
+        get throws { try environmentVariable("CREDENTIALS_DIRECTORY").map(Installation.credentials) ?? [:] }
+    }
+
     /// Returns all settings of a running agent.
-    func runningService() throws -> AgentService {
-        var service = try service()
+    /// - Parameter credentials: the keys and the token that count unless the settings name their files.
+    func runningService(_ record: inout RunRecord, credentials: [String: [UInt8]]) throws -> AgentService {
+        var service = try service(&record)
         if heal { service.settings.heal.mode = .on }
         if let restore {
             guard service.settings.heal.mode != .off else { throw ValidationError("--restore needs --heal") }
             service.settings.heal.restore = restore
         }
         let settings = service.settings.agent
-        service.settings.agent.tokenFile = settings.tokenFile ?? credential("token")
-        if let http = settings.http, !http.isLoopback, service.settings.agent.tokenFile == nil,
-            !certificates.restrictsClients
-        {
-            throw ValidationError("other machines can reach \(http): protect it with --token-file or --http-trust")
-        }
-        guard ([settings.url].compactMap { $0 } + settings.neighbours).allSatisfy({ $0.transport == .bin }) else {
-            throw ValidationError("the addresses of agents begin with bin:, because their key encrypts all packets")
-        }
-        if let keys = (keyFile ?? settings.keyFile ?? credential("gossip.keys")).map(KeyFile.init) {
-            try keys.check()
-            service.reload = keys.reload
-            service.prepareGossip = { [log] configuration in
-                configuration.logger = log.quietLogger
-                try keys.apply(to: &configuration)
+        let (keysPath, tokenPath) = (
+            "\(Installation.folder)/\(Installation.keys)", "\(Installation.folder)/\(Installation.token)"
+        )
+        let keys =
+            (keyFile ?? settings.keyFile).map { KeyFile(path: $0) }
+            ?? credentials[Installation.keys].map { KeyFile(path: keysPath, contents: $0) }
+        service.keys = try keys?.keys()
+        service.token =
+            try settings.tokenFile.map(token(in:))
+            ?? credentials[Installation.token].map { try token(in: $0, of: tokenPath) }
+        service.credentials = credentials
+        service.configurationFile = api.path
+        service.gossipLogger = log.quietLogger
+        service.version = RootCommand.version
+        service.reread = { credentials in
+            try await BlockingWork.run { _ in
+                var record = RunRecord()
+                return try runningService(&record, credentials: credentials)
             }
-        } else if settings.url != nil || !settings.neighbours.isEmpty || !service.settings.failover.isEmpty {
-            throw ValidationError(
-                "agents talk to each other, and move tags, only with a key: name its file with --key-file")
-        } else if service.settings.state != nil {
-            throw ValidationError("agents share state only with a key: name its file with --key-file")
-        } else if !service.settings.programs.leases.isEmpty {
-            throw ValidationError("agents grant leases only with a key: name its file with --key-file")
-        } else if service.settings.heal.mode != .off {
-            throw ValidationError("agents heal only with a key: name its file with --key-file")
+        }
+        try check(service)
+        let mirror = service.settings.mirror
+        do { service.store = try mirror.flatMap(StoreLocation.init(target:)) } catch {
+            throw fault("\(error)", at: "mirror", service)
+        }
+        return service
+    }
+
+    /// Returns an error that begins with the line of a key, if the file has it.
+    private func fault(_ sentence: String, at key: String, _ service: AgentService) -> ValidationError {
+        ValidationError((service.settings.lines[key].map { "\(api.path ?? ""): line \($0): " } ?? "") + sentence)
+    }
+
+    /// Throws an error if settings that are valid by themselves do not fit together.
+    private func check(_ service: AgentService) throws {
+        let (all, agent) = (service.settings, service.settings.agent)
+        if let http = agent.http, !http.isLoopback, !service.access.protectsReads, !certificates.restrictsClients {
+            throw service.token == nil
+                ? fault(
+                    "other machines can reach \(http): protect it with --token-file or --http-trust", at: "agent.http",
+                    service)
+                : fault("other machines can reach \(http), so 'token-for' must be all", at: "agent.token-for", service)
+        }
+        if agent.opensReads, service.token == nil {
+            throw fault("'token-for' needs a token", at: "agent.token-for", service)
+        }
+        for (key, urls) in [("agent.listen", [agent.url].compactMap(\.self)), ("agent.neighbours", agent.neighbours)]
+        where urls.contains(where: { $0.transport != .bin }) {
+            throw fault(
+                "the addresses of agents begin with bin:, because their key encrypts all packets", at: key, service)
+        }
+        let needs = [
+            (!all.failover.isEmpty, "tags", "talk to each other, and move tags,"),
+            (agent.url != nil, "agent.listen", "talk to each other"),
+            (!agent.neighbours.isEmpty, "agent.neighbours", "talk to each other"),
+            (all.state != nil, "state", "share state"), (!all.programs.leases.isEmpty, "programs", "grant leases"),
+            (all.heal.mode != .off, "heal", "heal"),
+        ]
+        for (isWanted, key, work) in needs where isWanted && service.keys == nil {
+            throw fault(
+                "agents \(work) only with a key: run 'agent setup', or name its file with --key-file", at: key, service)
         }
         // Users may write 'mirror: on' as they write 'heal: on'. The word must not become the name of a new file.
-        if let word = service.settings.mirror, ["on", "off", "true", "false", "yes", "no"].contains(word.lowercased()) {
-            throw ValidationError("'mirror' takes a file or a Redis URL, not '\(word)'; leave it out for no mirror")
+        if let word = all.mirror, ["on", "off", "true", "false", "yes", "no"].contains(word.lowercased()) {
+            throw fault(
+                "'mirror' takes a file or a Redis URL, not '\(word)'; leave it out for no mirror", at: "mirror", service
+            )
         }
-        service.store = try service.settings.mirror.flatMap(StoreLocation.init(target:))
-        return service
+    }
+
+    /// Returns the settings that are valid, but probably not meant, as sentences.
+    func warnings(about service: AgentService) -> [String] {
+        service.settings.tags.map { tag in
+            let sentence =
+                "the agent does not move the tag \(tag.name), because it has no preference, as in {name: vip, preference: [1, 2]}"
+            return "warning: \(fault(sentence, at: "tags", service))"
+        } + (service.missingInterface.map { ["warning: \(fault($0, at: "tags", service))"] } ?? [])
     }
 }

@@ -52,7 +52,7 @@ struct AgentRepairsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let query = [("limit", "\(limit)"), ("aor", aor), ("callid", callID)]
-        let object = try await agent.state().object(.GET, "/v1/repairs", query)
+        let object = try await agent.client().object(.GET, "/v1/repairs", query)
         let lists = held ? ["held"] : left ? ["left"] : json ? ["repairs"] : ["repairs", "left"]
         let lines = lists.flatMap { object[$0]?.array ?? [] }
         printTable(lines, ["time", "action", "reason", "origin", "kind", "record", "why"], json: json) { line in
@@ -103,7 +103,7 @@ struct AgentResumeCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        _ = try await agent.state().answer(.POST, "/v1/repairs/resume")
+        _ = try await agent.client().answer(.POST, "/v1/repairs/resume")
         Terminal.complain("the repairs go on, with any number of removals for ten minutes")
     }
 }
@@ -124,7 +124,7 @@ struct AgentForgetCommand: AsyncParsableCommand {
     @OptionGroup var agent: AgentArguments
 
     func run() async throws {
-        let answer = try await agent.state().object(.POST, "/v1/repairs/forget", within: .seconds(30))
+        let answer = try await agent.client().object(.POST, "/v1/repairs/forget", within: .seconds(30))
         let unreached = answer["unreached"]?.array ?? []
         guard unreached.isEmpty else {
             throw CommandFailure(
@@ -132,35 +132,5 @@ struct AgentForgetCommand: AsyncParsableCommand {
                     + "or stop that agent and delete the files agent-*.db* in its state folder")
         }
         Terminal.complain("no agent restores the earlier records; start the servers now")
-    }
-}
-
-extension AgentState {
-    /// Returns the body of an answer. Throws an error with the agent's sentence if it refuses.
-    fileprivate func answer(_ method: HTTPMethod, _ path: String, within timeout: Duration? = nil) async throws
-        -> [UInt8]
-    {
-        var call = call
-        call.timeout = timeout ?? call.timeout
-        call.answerBytes = 256 << 20
-        let (status, body) = try await call.ask(method, path, body: method == .POST ? Array("{}".utf8) : nil)
-        guard status == .ok else { throw CommandFailure(String(wire: Array(body.prefix { $0 != 10 })).printable) }
-        return body
-    }
-
-    /// Like ``answer(_:_:within:)``, for JSON. Parameters without a value are left out.
-    func object(
-        _ method: HTTPMethod, _ path: String, _ query: [(String, String?)] = [], within timeout: Duration? = nil
-    )
-        async throws -> JSONValue
-    {
-        let parameters = query.compactMap { name, value in
-            value.map { name + "=" + $0.utf8.map { "%" + [$0].hexadecimal }.joined() }
-        }
-        let body = try await answer(method, path + "?" + parameters.joined(separator: "&"), within: timeout)
-        guard let object = try? JSONParser.parse(body) else {
-            throw CommandFailure("the answer of the agent cannot be read")
-        }
-        return object
     }
 }

@@ -9,6 +9,13 @@ import NIOHTTP1
 /// No agent runs at an address. Commands with another source then fall back to it silently.
 struct NoAgent: Error, CustomStringConvertible {
     let description: String
+
+    /// Returns the error for a request that has got no answer.
+    static func failure(_ error: any Error, at call: HTTPCall) -> any Error {
+        let sentence = "no agent answers at http://\(call.server) (\(error))"
+        guard error as? HTTPCallError != .timeout else { return CommandFailure(sentence) }
+        return NoAgent(description: sentence + ": 'systemctl enable --now opensips-bin' starts one")
+    }
 }
 
 /// The state of a cluster, as the API of an agent tells it.
@@ -19,6 +26,7 @@ struct AgentState: Sendable {
     let view: JSONValue
     let counts: [JSONValue]
     let findings: [Finding]
+    let silenced: [SilencedFinding]
     let blindSpots: [String]
     let verdict: Verdict
     let takeovers: [JSONValue]
@@ -26,15 +34,12 @@ struct AgentState: Sendable {
     init(from call: HTTPCall) async throws {
         func get(_ name: String) async throws -> JSONValue {
             let answer: (status: HTTPResponseStatus, body: [UInt8])
-            do { answer = try await call.ask(.GET, "/v1/\(name)") } catch {
-                let sentence = "no agent answers at http://\(call.server) (\(error))"
-                guard error as? HTTPCallError != .timeout else { throw CommandFailure(sentence) }
-                throw NoAgent(description: sentence + ": 'systemctl enable --now opensips-bin' starts one")
-            }
+            do { answer = try await call.ask(.GET, "/v1/\(name)") } catch { throw NoAgent.failure(error, at: call) }
             guard answer.status != .unauthorized else {
                 throw CommandFailure(
                     "the agent at http://\(call.server) needs its token: "
-                        + "name its file as 'token-file' below 'agent' in the configuration file")
+                        + "run this with sudo, or name its file as 'token-file' below 'agent' in the configuration file"
+                )
             }
             guard answer.status == .ok, let object = try? JSONParser.parse(answer.body),
                 name != "nodes" || object["view"]?["others"] != nil
@@ -46,6 +51,7 @@ struct AgentState: Sendable {
         view = cluster["view"] ?? .null
         let diagnosis = try await get("findings")
         findings = (diagnosis["findings"]?.array ?? []).compactMap(Finding.init(json:))
+        silenced = (diagnosis["silenced"]?.array ?? []).compactMap(SilencedFinding.init(json:))
         blindSpots = (diagnosis["notChecked"]?.array ?? []).compactMap(\.string)
         verdict = Verdict(json: diagnosis["ledger"])
         takeovers = diagnosis["takeovers"]?.array ?? []

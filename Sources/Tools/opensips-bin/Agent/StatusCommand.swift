@@ -1,3 +1,4 @@
+import AgentOperations
 import ArgumentParser
 import BINAnalysis
 import BINFormats
@@ -12,11 +13,11 @@ struct StatusCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin status
 
-            Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, whether \
-            each backup could take over, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
+            Prints the findings in one line each, then the servers with their phones, calls, tags and missing links, the \
+            owners and voters of the tags that the agents move, planned work, whether each backup could take over, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
 
             With --json it prints one object with state (healthy, unproved or faulty), view, nodes, links, tags, counts, \
-            findings, takeovers, notChecked and ledger. /openapi.json of the agent describes them.
+            findings, silenced, takeovers, notChecked and ledger. /openapi.json of the agent describes them.
 
             Exit status: 0 healthy, 1 the agent does not answer, 2 wrong usage, 3 there is a warning or a critical finding, \
             4 there is none, but a part of the cluster was not checked.
@@ -40,7 +41,7 @@ struct StatusCommand: AsyncParsableCommand {
                     "links": .array(state.list("links")), "tags": .array(state.list("tags")),
                     "counts": .array(state.counts), "findings": .array(state.findings.map(\.json)),
                     "notChecked": .array(state.blindSpots.map { .string($0) }), "ledger": state.verdict.json,
-                    "takeovers": .array(state.takeovers),
+                    "takeovers": .array(state.takeovers), "silenced": .array(state.silenced.map(\.json)),
                 ])
         } else {
             write(state, verdict, to: output)
@@ -58,15 +59,37 @@ struct StatusCommand: AsyncParsableCommand {
             output.append(
                 "\(finding.severity.rawValue)  \(finding.rule.printable)  \(cluster)\(finding.summary.printable)\n")
         }
+        for silenced in state.silenced {
+            let finding = silenced.finding
+            output.append("silenced  \("\(finding.rule)  \(finding.summary)".printable)\n")
+        }
         var table = TextTable(["node", "host", "release", "agent", "phones", "calls", "links", "tags"])
         for node in nodes { table.append(row(of: node, in: state)) }
         if !nodes.isEmpty {
             output.append("\n")
             table.write(to: output)
         }
-        if !state.unchecked.isEmpty || !state.takeovers.isEmpty { output.append("\n") }
+        writeOwners(in: view["failover"] ?? .null, to: output)
+        let planned = (view["planned"]?.array ?? []).compactMap(PlannedWork.Order.init)
+        if !state.unchecked.isEmpty || !state.takeovers.isEmpty || !planned.isEmpty { output.append("\n") }
+        for order in planned { output.append("planned: \(order.sentence.printable)\n") }
         for takeover in state.takeovers { output.append("takeover: \(sentence(about: takeover).printable)\n") }
         for spot in state.unchecked { output.append("not checked: \(spot.printable)\n") }
+    }
+
+    private func writeOwners(in failover: JSONValue, to output: OutputBuffer) {
+        guard let tags = failover["tags"]?.array, !tags.isEmpty else { return }
+        let silent = (failover["nodes"]?.array ?? []).filter { $0["status"] != "alive" }.compactMap { $0["node"] }
+        var table = TextTable(["tag", "owner", "preference", "voters"])
+        for tag in tags {
+            let voters = (tag["voters"]?.array ?? []).map { $0.text + (silent.contains($0) ? " (not heard)" : "") }
+            let owner =
+                tag["owner"] != .null ? tag.plain("owner") : tag["seen"] == .bool(false) ? "unknown" : "no lease"
+            let preference = (tag["preference"]?.array ?? []).map(\.text)
+            table.append([tag.plain("tag"), owner, preference.joined(separator: ", "), voters.joined(separator: ", ")])
+        }
+        output.append("\n")
+        table.write(to: output)
     }
 
     private func sentence(about takeover: JSONValue) -> String {

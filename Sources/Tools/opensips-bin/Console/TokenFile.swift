@@ -9,6 +9,11 @@ func token(in path: String) throws -> String {
     } catch {
         throw CommandFailure("cannot read the token in \(path): \(error)")
     }
+    return try token(in: bytes, of: path)
+}
+
+/// Returns the token in the content of a file.
+func token(in bytes: [UInt8], of path: String) throws -> String {
     guard let text = String(savedText: bytes) else { throw CommandFailure("the token in \(path) is not UTF-8") }
     var line = text.drop(while: \.isWhitespace).prefix { !$0.isNewline && $0 != "\0" }
     while line.last?.isWhitespace == true { line.removeLast() }

@@ -132,6 +132,9 @@ struct DoctorCommand: Joining {
         let (captures, choice) = (texts.captures, try self.choice(for: texts.captures))
         if texts.hasTexts { try choice.check() }
         if !watch, seconds == Self.usualSeconds, let state = try await choice.agent?.diagnosis() {
+            for (finding, cause) in state.silenced.map({ ($0.finding, $0.cause) }) {
+                Terminal.complain("silenced, because \(cause): \(finding.rule): \(finding.summary)")
+            }
             return try show(state.findings, state.verdict, otherwise: state.healthySummary, state.unchecked)
         }
         let runner = membership.log.runner(at: http)

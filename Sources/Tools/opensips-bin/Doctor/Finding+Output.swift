@@ -52,15 +52,17 @@ extension DiagnosisReport {
         case .remark(let sentence): Terminal.complain(sentence)
         case .healthy(let summary): if !json { Terminal.write("\(summary.printableLines)\n") }
         case .change(.found(let finding)):
-            Terminal.write(
+            let text =
                 json
-                    ? JSONValue.object([("event", "found"), ("finding", finding.json)]).text + "\n"
-                    : "found: " + finding.lines.joined(separator: "\n") + "\n\n")
+                ? JSONValue.object([("event", "found"), ("finding", finding.json)]).text + "\n"
+                : "found: " + finding.lines.joined(separator: "\n") + "\n\n"
+            Terminal.write(JournalPriority(finding.severity).marking(text, on: 1))
         case .change(.over(let finding)):
-            Terminal.write(
+            let text =
                 json
-                    ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
-                    : "over: \(finding.rule): \(finding.summary.printable)\n\n")
+                ? JSONValue.object([("event", "over"), ("finding", finding.json)]).text + "\n"
+                : "over: \(finding.rule): \(finding.summary.printable)\n\n"
+            Terminal.write(JournalPriority.notice.marking(text, on: 1))
         }
     }
 }

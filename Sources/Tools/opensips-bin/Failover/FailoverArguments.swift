@@ -1,7 +1,9 @@
 import ArgumentParser
+import BINFormats
 import BINHTTPClient
 import BINProvisioning
 import BINWire
+import NIOHTTP1
 
 /// The options that identify the server of a failover node.
 struct FailoverArguments: ParsableArguments {
@@ -27,23 +29,37 @@ struct FailoverArguments: ParsableArguments {
     @OptionGroup var log: LogArguments
 
     /// Reads the only plan.
-    func plan() throws -> FailoverPlan {
+    /// - Parameter record: may have an earlier content of the file.
+    func plan(in record: RunRecord = RunRecord()) throws -> FailoverPlan {
+        var record = record
         guard plans.count == 1 else {
             throw ValidationError("one --plan is needed: the file with the servers and tags")
         }
-        return try FailoverPlan(path: plans[0])
+        return try FailoverPlan(record.file(at: plans[0]))
     }
 }
 
-/// The option that names a running failover node.
+/// The options that name a running agent or failover process.
 struct RunningFailoverArguments: ParsableArguments {
-    @Option(name: .customLong("http"), help: "The HTTP address of any running node: the value of its option --http.")
-    var address = GossipClient.defaultAddress
+    @Option(
+        name: .customLong("http"),
+        help: "The HTTP address of any agent or failover process. Default: the one on this machine.")
+    var address: HostAndPort?
 
-    @Option(help: "A file with the token that the node has as --token-file.")
+    @Option(help: "A file with its token. Default: that of the agent on this machine.")
     var tokenFile: String?
 
-    var client: GossipClient {
-        get throws { try GossipClient(HTTPCall(address), tokenFile: tokenFile) }
+    /// Returns the client of the agent if that moves tags, or if no failover process answers at its usual port.
+    func find() async throws -> AgentCall {
+        var arguments = try AgentArguments.usual(file: nil)
+        arguments.tokenFile = tokenFile
+        if let address { return AgentCall(call: try HTTPCall(address).authorized(by: tokenFile)) }
+        let (agent, other) = (
+            try arguments.client(), AgentCall(call: try HTTPCall(GossipClient.defaultAddress).authorized(by: tokenFile))
+        )
+        for client in [agent, other] where (try? await client.object(.GET, "/failover"))?["tags"] != nil {
+            return client
+        }
+        return agent
     }
 }

@@ -23,7 +23,7 @@ struct FailoverStatusCommand: AsyncParsableCommand {
     var json = false
 
     func run() async throws {
-        let status = try await running.client.object("/failover")
+        let status = try await GossipClient(running.find().call).object("/failover")
         let tags = status["tags"]?.array ?? []
         if json {
             for item in tags + (status["nodes"]?.array ?? []) { Terminal.write(item.text + "\n") }
@@ -82,49 +82,7 @@ struct FailoverMoveCommand: AsyncParsableCommand {
 
     @OptionGroup var running: RunningFailoverArguments
 
-    func run() async throws { try await running.client.change("/tags/\(RequestTarget.encode(tag))", to: "\(node)") }
-}
-
-struct FailoverDrainCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "drain", abstract: "Move all tags away from a server, for example before maintenance.",
-        discussion: """
-            opensips-bin failover drain 1
-
-            The server gets no tags until 'failover resume'.
-
-            Exit status: 0 the order was passed on, 1 the node does not answer or refuses the order, 2 wrong usage.
-            """)
-
-    @Argument(help: "The id of the node. On a witness for several clusters: NODE/CLUSTER.")
-    var node: String
-
-    @OptionGroup var running: RunningFailoverArguments
-
     func run() async throws {
-        try await running.client.change("/drained/\(RequestTarget.encode(node))", to: "")
-        let nodes = try await running.client.object("/failover")["nodes"]?.array ?? []
-        if !nodes.contains(where: {
-            $0["status"] == "alive" && $0["server"] == "ready" && $0["drained"] == .bool(false)
-        }) {
-            Terminal.complain("warning: no other server can take the tags; 'failover resume \(node)' undoes this")
-        }
+        try await GossipClient(running.find().call).change("/tags/\(RequestTarget.encode(tag))", to: "\(node)")
     }
-}
-
-struct FailoverResumeCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Let a server have tags again after 'failover drain'.",
-        discussion: """
-            opensips-bin failover resume 1
-
-            Exit status: 0 the order was passed on, 1 the node does not answer or refuses the order, 2 wrong usage.
-            """)
-
-    @Argument(help: "The id of the node. On a witness for several clusters: NODE/CLUSTER.")
-    var node: String
-
-    @OptionGroup var running: RunningFailoverArguments
-
-    func run() async throws { try await running.client.change("/drained/\(RequestTarget.encode(node))", to: nil) }
 }

@@ -10,7 +10,8 @@ struct FailoverFenceCommand: AsyncParsableCommand {
             opensips-bin failover fence --plan failover.yaml --id 1
 
             Use it as the stop command of the service, for example as ExecStopPost= of a systemd unit. It runs the command \
-            'ended' of each tag at once, whatever else fails. It takes all options of 'failover run'.
+            'ended' of each tag at once, whatever else fails. It takes all options of 'failover run'. Under systemd, it uses \
+            the plan as it was at the start of the process.
 
             Exit status: 0 no tag is active on the server, or the server is not running; 1 the server did not confirm it; 2 wrong \
             usage.
@@ -25,12 +26,12 @@ struct FailoverFenceCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard timeout > 0 else { throw ValidationError("--timeout must be above 0") }
-        try validating { _ = try node.plan().node(node.id) }
+        try validating { _ = try node.plan(in: RunRecord.saved ?? RunRecord()).node(node.id) }
     }
 
     func run() async throws {
         let failure = try await options.service(node).fence(
-            node.plan(), within: .seconds(timeout), EventPrinter(isJSON: false))
+            node.plan(in: RunRecord.saved ?? RunRecord()), within: .seconds(timeout), EventPrinter(isJSON: false))
         if let failure { throw CommandFailure(failure) }
     }
 }

@@ -19,8 +19,8 @@ struct FailoverRunCommand: AsyncParsableCommand {
                 - name: vip
                   preference: [1, 2]            # the best server first
                   back-after: 300               # seconds; without it, a tag stays where it is
-                  started: ip addr add 10.0.0.100/24 dev eth0
-                  ended: ip addr del 10.0.0.100/24 dev eth0
+                  address: 10.0.0.100/24        # the owner adds it, and announces it
+                  interface: eth0
               nodes:
                 - {id: 1, bin: "bin:10.0.0.1:5555", mi: "http://127.0.0.1:8888/mi", ip: 10.0.0.1, member: 11, member-port: 5556}
                 - {id: 2, bin: "bin:10.0.0.2:5555", mi: "http://127.0.0.1:8888/mi", ip: 10.0.0.2, member: 12, member-port: 5556}
@@ -29,7 +29,7 @@ struct FailoverRunCommand: AsyncParsableCommand {
             Configure each tag as backup on all servers, and add the members 11 and 12 to their table clusterer. With 'lease: 2', \
             the default, another server has the tags 2 to 3 seconds after a failure.
 
-            The commands 'started' and 'ended' run in a shell, with TAG, NODE, CLUSTER and FENCE in the environment. FENCE is a \
+            A tag can also have the commands 'started' and 'ended'. They run in a shell, with TAG, NODE, CLUSTER and FENCE in the environment. FENCE is a \
             number that rises with each new owner. 'started' gets SIGTERM when the server loses the tag, and 'ended' may take \
             three seconds. The next server begins after that, unless this server or its machine has failed.
 
@@ -67,8 +67,11 @@ struct FailoverRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let runner = node.log.runner(at: options.http)
+        var record = RunRecord.ofThisProcess
+        let files = node.plans.map { record.file(at: $0) }
+        record.save()
         let part = try await service().part(
-            plans: node.plans, access: ConsoleAccess(token: options.tokenFile.map(token(in:))),
+            plans: files, access: ConsoleAccess(token: options.tokenFile.map(token(in:))),
             EventPrinter(isJSON: options.json), runner.metrics, reload: options.keys.reloading)
         if let http = options.http, !http.isLoopback, options.tokenFile == nil {
             Terminal.complain("warning: anyone who reaches \(http) can move tags: protect it with --token-file")

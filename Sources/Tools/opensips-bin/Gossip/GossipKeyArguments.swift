@@ -30,7 +30,7 @@ struct GossipKeyArguments: ParsableArguments {
     /// Sets the keys. Throws an error if anyone could take part without a key or certificate, unless `insecure` is set.
     func apply(to configuration: inout GossipNode.Configuration, insecure: Bool) throws {
         configuration.admitsStrangers = insecure
-        try keyFile.map(KeyFile.init)?.apply(to: &configuration, acceptsUnencrypted: acceptUnencrypted)
+        try keyFile.map { KeyFile(path: $0) }?.apply(to: &configuration, acceptsUnencrypted: acceptUnencrypted)
         do throws(GossipFault) { try configuration.check() } catch { throw ValidationError("\(error)") }
     }
 

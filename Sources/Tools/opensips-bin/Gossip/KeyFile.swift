@@ -9,10 +9,14 @@ import LibC
 struct KeyFile: Sendable {
     let path: String
 
-    #if Sodium
-        private func keys() throws -> GossipKeys {
+    /// The content, if another process has read the file.
+    var contents: [UInt8]?
+
+    /// Throws an error unless this build can use the keys.
+    func keys() throws -> GossipKeys {
+        #if Sodium
             let bytes: [UInt8]
-            do { bytes = try WholeFile(path).contents(upTo: 1 << 20) } catch {
+            do { bytes = try contents ?? WholeFile(path).contents(upTo: 1 << 20) } catch {
                 throw ValidationError("cannot read the key file \(path): \(error)")
             }
             do throws(GossipKeyError) {
@@ -20,13 +24,6 @@ struct KeyFile: Sendable {
             } catch {
                 throw ValidationError("cannot use the key file \(path): \(error)")
             }
-        }
-    #endif
-
-    /// Throws an error unless this build can use the keys.
-    func check() throws {
-        #if Sodium
-            _ = try keys()
         #else
             throw ValidationError("this build cannot encrypt gossip: build it with --traits Sodium")
         #endif
@@ -36,12 +33,16 @@ struct KeyFile: Sendable {
         #if Sodium
             (configuration.keys, configuration.acceptsUnencrypted) = (try keys(), acceptsUnencrypted)
         #else
-            try check()
+            _ = try keys()
         #endif
     }
 
     /// Gives a running node the keys of the file again.
     @Sendable func reload(_ node: GossipNode) async {
+        // systemd copies such a file only at the start.
+        if let copies = environmentVariable("CREDENTIALS_DIRECTORY"), path.hasPrefix(copies + "/") {
+            return Terminal.complain("new keys need a restart of this service")
+        }
         #if Sodium
             do {
                 await node.use(try keys())
@@ -52,3 +53,6 @@ struct KeyFile: Sendable {
         #endif
     }
 }
+
+/// Returns random bytes as hexadecimal digits, for a key or a token.
+func newSecret(bytes count: Int) -> String { (0..<count).map { _ in UInt8.random(in: .min ... .max) }.hexadecimal }

@@ -50,6 +50,9 @@ final class EventPrinter: CapabilityHandler {
 
     func show(_ report: EventReport) {
         state.withLock { state in
+            if ["command_failed", "disobeyed"].contains(report.name) {
+                state.output.append(JournalPriority.error.prefix(on: 1))
+            }
             if isJSON {
                 state.output.append(
                     line: .object([("time", .seconds(.now)), ("event", .string(report.name))] + report.values))

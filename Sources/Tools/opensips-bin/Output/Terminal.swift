@@ -26,7 +26,9 @@ extension Terminal {
     static var standardOutputIsTerminal: Bool { isatty(1) == 1 }
 
     /// Prints a line to standard error, after the name of the tool. Control characters are escaped.
-    static func complain(_ line: String) { write("opensips-bin: \(line.printable)\n", to: 2) }
+    static func complain(_ line: String, as priority: JournalPriority? = nil) {
+        write("\((priority ?? JournalPriority(of: line))?.prefix(on: 2) ?? "")opensips-bin: \(line.printable)\n", to: 2)
+    }
 
     /// Prints a value that a peer sent, and a line break. Programs get its bytes, and terminals its escaped form.
     static func write(value bytes: [UInt8]) {

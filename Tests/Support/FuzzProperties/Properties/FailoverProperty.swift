@@ -65,6 +65,7 @@ private struct FailoverBench {
         case 9: isActive = true
         case 10: isActive = false
         case 11: try act { $0.move("vip", to: byte < 128 ? 2 : 1, at: $1) }
+        case 12 where byte >= 192, 13 where byte >= 192: try act { $0.setPaused(byte & 1 == 0, at: $1) }
         case 12: try act { $0.setDrained(true, at: $1) }
         case 13: try act { $0.setDrained(false, at: $1) }
         case 14:
@@ -82,6 +83,7 @@ private struct FailoverBench {
     mutating func settle() throws(Violation) {
         var peers = PeerView()
         peers.wasRequested = true
+        try act { $0.setPaused(false, at: $1) }
         try act { $0.see(peers, of: "vip", at: $1) }
         for _ in 0..<100 {
             milliseconds += 50

@@ -40,12 +40,12 @@ extension DiagnosticRule {
     package static let failedCommand = DiagnosticRule(
         "failed-command", consequences: ["missing-address"],
         explanation: """
-            The command `started` of a sharing tag has failed on a host. The agent tries three times, and then leaves the \
-            tag to another server for five minutes. If none can take it, the agent keeps the tag, and tries every ten seconds.
+            A host cannot add the address of a sharing tag, or the command `started` of the tag has failed there. The agent \
+            tries three times, and then leaves the tag to another server for five minutes. If none can take it, the agent keeps the tag, and tries every ten seconds.
 
             The work of the command is missing on that host, such as the floating address.
 
-            Run the command by hand to see its error. It must also succeed if its work is in place, so write `ip addr replace` \
+            Check the name of the interface, or run the command by hand to see its error. It must also succeed if its work is in place, so write `ip addr replace` \
             instead of `ip addr add`.
             """
     ) { _ in [] }
@@ -104,6 +104,29 @@ extension DiagnosticRule {
             The routing script of that server reads outdated values, or none.
 
             Load the modules that the finding names. `opensips-bin agent check` shows the state.
+            """
+    ) { _ in [] }
+
+    package static let storageFailure = DiagnosticRule(
+        "storage-failure",
+        explanation: """
+            An agent cannot write one of its files, or has found one damaged. It renames a damaged file, and begins a new one.
+
+            Failover and healing go on. After its next restart, the agent lacks a part of its history, of its drains and \
+            silences, or of its votes.
+
+            Make room on the disk. Delete a file whose name ends in .damaged once you no longer need it.
+            """
+    ) { _ in [] }
+
+    package static let failedNotification = DiagnosticRule(
+        "failed-notification",
+        explanation: """
+            The command `notify` of an agent has failed, or has not ended in time.
+
+            The operator has missed at least one notification from that host.
+
+            The journal has the output of the command. Correct it, and test it with `opensips-bin agent notify`.
             """
     ) { _ in [] }
 }

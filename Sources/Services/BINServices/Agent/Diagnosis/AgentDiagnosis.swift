@@ -1,6 +1,8 @@
+import AgentOperations
 import BINAnalysis
 import BINCapture
 import BINMember
+import BINProvisioning
 import BINQuestions
 import BINReplica
 import BINSources
@@ -19,6 +21,7 @@ final class AgentDiagnosis: Sendable {
     private let own: LocalServer
     private let others: PeerAgents
     private let parts: SharedValue<AgentConsole.Parts>
+    private let operations: Operations
     private let state = SharedValue(State())
 
     /// The number of records whose sockets are read per second.
@@ -26,10 +29,11 @@ final class AgentDiagnosis: Sendable {
     /// The pause between two surveys while records change, and while they only expire.
     private static let surveyPause = (busy: Duration.seconds(3), idle: Duration.seconds(60))
 
-    init(_ own: LocalServer, _ others: PeerAgents, parts: SharedValue<AgentConsole.Parts>) {
+    init(_ own: LocalServer, _ others: PeerAgents, parts: SharedValue<AgentConsole.Parts>, _ operations: Operations) {
         self.own = own
         self.others = others
         self.parts = parts
+        self.operations = operations
     }
 
     /// Adds the failures of this agent and the findings of the others, and leaves one finding per cause.
@@ -37,8 +41,13 @@ final class AgentDiagnosis: Sendable {
     @Sendable func complete(_ picture: inout ClusterPicture, of cluster: ObservedCluster) {
         surveySockets()
         let parts = parts.act { $0 }
-        let review = DutyReview(of: own, beside: others, parts, at: picture.time)
-        let failures = state.act { $0.failures.confirm(review.failures, at: picture.time) }
+        let planned = operations.planner.active
+        own.console.doctor.note(isHealed: parts.healing?.settings.mode == .on)
+        var present = DutyReview(of: own, beside: others, parts, at: picture.time).failures
+        present += operations.failures(memoryFailure: parts.memoryFailure, at: picture.time)
+        // During a pause, a tag needs no lease. The reports of the servers show whether one of them has it.
+        if operations.planner.isPaused { present.removeAll { $0.finding.isOf(.tagActiveNowhere) } }
+        let failures = state.act { [present] in $0.failures.confirm(present, at: picture.time) }
         for failure in failures.map(\.finding) {
             // The failover knows why a tag has no owner.
             picture.findings.removeAll {
@@ -49,7 +58,7 @@ final class AgentDiagnosis: Sendable {
         others.complete(&picture, of: cluster)
         picture.blindSpots += parts.blindSpots(besides: Set(failures.map(\.duty)))
         picture.takeovers = cluster.takeovers(in: picture)
-        picture.findings = RootCauses(in: cluster).reduce(picture.findings)
+        planned.apply(to: &picture, RootCauses(in: cluster))
     }
 
     private func surveySockets() {

@@ -3,7 +3,9 @@ import BINCapture
 
 /// A duty of the agent that is not being done.
 struct DutyFailure: Sendable {
-    enum Duty: Hashable, Sendable { case gossip, loopback, failover, healing, healingLog, mirror, scriptState }
+    enum Duty: Hashable, Sendable {
+        case gossip, loopback, failover, healing, healingLog, mirror, scriptState, files, notification
+    }
 
     let duty: Duty
     var finding: Finding

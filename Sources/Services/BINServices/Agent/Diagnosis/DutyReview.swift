@@ -5,6 +5,7 @@ import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
+import BINProvisioning
 import BINQuestions
 import BINSources
 import BINWeb
@@ -161,12 +162,19 @@ struct DutyReview {
             case .adopted: "None if the work of the command was in place before. Otherwise it is missing."
             case .backup: "The tag has moved on. A takeover by this server will probably fail."
             }
+        let settings = parts.tags.first { "\($0.name)" == tag }
+        let work =
+            settings?.address == nil
+            ? "The command 'started'"
+            : settings?.started == nil ? "Adding the address" : "The address or the command 'started'"
         return failure(
             .failover, .failedCommand, state == .owner ? .critical : .warning,
             at: Finding.Place(node: own.node, tag: tag), after: 0,
-            "The command 'started' of the tag \(tag) fails on \(node).",
+            "\(work) of the tag \(tag) fails on \(node).",
             effect: effect, evidence: "on \(node), it has ended with: \(reason)",
-            remedy: "Correct the command, which must also succeed if its work is in place. The journal has its output:",
+            remedy: settings?.started == nil
+                ? "Correct 'address' and 'interface' of the tag on that host. The journal has each attempt:"
+                : "Correct the command, which must also succeed if its work is in place. The journal has its output:",
             commands: ["journalctl -u opensips-bin --since -10min"])
     }
 

@@ -1,0 +1,93 @@
+import BINFormats
+import BINTransport
+import BINWire
+import LibC
+import ManagementProtocol
+import NIOCore
+import NIOPosix
+import ServiceLifecycle
+
+/// The Unix socket through which root reloads an agent, and learns the result.
+///
+/// The agent cannot read the files of its keys and its token, and systemd copies them only at the start. So the request has
+/// their contents. It is one line of JSON, and so is the answer.
+package struct ControlSocket: Service {
+    typealias Reload = @Sendable ([String: [UInt8]]) async -> Result<String, ServiceFailure>
+    private typealias Connection = NIOAsyncChannel<ByteBuffer, ByteBuffer>
+
+    private let listener: NIOAsyncChannel<Connection, Never>
+    private let reload: Reload
+
+    private static let timeout = Duration.seconds(20)
+    private static let lineLimit = 8 << 20
+
+    package static func path(in folder: String) -> String { "\(folder)/control" }
+
+    init(in folder: String, reload: @escaping Reload) async throws {
+        self.reload = reload
+        listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .bind(
+                unixDomainSocketPath: Self.path(in: folder), cleanupExistingSocketFile: true,
+                childChannelInitializer: Self.wrap)
+        chmod(Self.path(in: folder), 0o600)
+    }
+
+    @Sendable private static func wrap(_ channel: any Channel) -> EventLoopFuture<Connection> {
+        channel.eventLoop.makeCompletedFuture { try Connection(wrappingChannelSynchronously: channel) }
+    }
+
+    package func run() async throws {
+        try await Job {
+            try await listener.executeThenClose { connections in
+                for try await connection in connections {
+                    _ = try? await within(Self.timeout) { try await answer(connection) }
+                }
+            }
+        }.run()
+    }
+
+    private func answer(_ connection: Connection) async throws {
+        try await connection.executeThenClose { inbound, outbound in
+            guard case .object(let members)? = try await Self.line(from: inbound)?["credentials"] else { return }
+            let answer: JSONValue =
+                switch await reload(Dictionary(members.map { ($0, $1.bytes ?? []) }) { $1 }) {
+                case .success(let sentence): ["ok": .bool(true), "text": .string(sentence)]
+                case .failure(let failure): ["ok": .bool(false), "text": .string(failure.description)]
+                }
+            try await outbound.write(ByteBuffer(string: answer.text + "\n"))
+        }
+    }
+
+    private static func line(from inbound: NIOAsyncChannelInboundStream<ByteBuffer>) async throws -> JSONValue? {
+        var bytes: [UInt8] = []
+        for try await part in inbound {
+            bytes += part.readableBytesView
+            guard bytes.count <= lineLimit else { return nil }
+            if bytes.last == UInt8(ascii: "\n") { return try? JSONParser.parse(bytes) }
+        }
+        return nil
+    }
+
+    /// Reloads the agent that has a folder, and returns its sentence. Throws ``ServiceFailure`` with the reason otherwise.
+    package static func reload(in folder: String, credentials: [String: [UInt8]]) async throws -> String {
+        let request: JSONValue = ["credentials": .object(credentials.map { ($0, .of(bytes: $1)) })]
+        let answer: JSONValue??
+        do {
+            answer = try await within(timeout) {
+                let connection = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+                    .connect(unixDomainSocketPath: path(in: folder), channelInitializer: wrap)
+                return try await connection.executeThenClose { inbound, outbound in
+                    try await outbound.write(ByteBuffer(string: request.text + "\n"))
+                    return try await line(from: inbound)
+                }
+            }
+        } catch {
+            throw ServiceFailure(description: "no agent answers at \(path(in: folder)): \(SocketFailure(error))")
+        }
+        guard let answer = answer ?? nil else {
+            throw ServiceFailure(description: "the agent has not answered the reload")
+        }
+        guard answer["ok"] == .bool(true) else { throw ServiceFailure(description: answer.text(of: "text")) }
+        return answer.text(of: "text")
+    }
+}

@@ -1,0 +1,157 @@
+import AgentOperations
+import BINAnalysis
+import BINFormats
+import BINGossip
+import BINNode
+import BINWeb
+import BINWire
+import NIOHTTP1
+
+/// The routes with which operators drain a host, silence a rule, and pause failover.
+///
+/// `GET /v1/planned` lists the orders. `PUT` gives one, and `DELETE` ends it, at `/v1/planned/drain/NODE`,
+/// `/v1/planned/silence/RULE` and `/v1/planned/pause`.
+struct PlannedWorkSite: Sendable {
+    let model: AgentConsole
+
+    static let path = "/v1/planned"
+    private static let longest: Int64 = 366 * 86_400
+
+    private var planner: Planner { model.operations.planner }
+
+    func respond(_ request: HTTPRequest) async -> HTTPResponse {
+        do {
+            return .json(try await answer(request).text)
+        } catch let problem as ConsoleProblem {
+            return .text(problem.status, problem.reason)
+        } catch {
+            return .text(.serviceUnavailable, "the agent stops")
+        }
+    }
+
+    private func answer(_ request: HTTPRequest) async throws -> JSONValue {
+        guard request.path != Self.path else {
+            guard request.method == .GET else { throw ConsoleProblem(.methodNotAllowed, "this path takes GET") }
+            return ["node": planner.node.map { .of($0) } ?? .null, "orders": .array(planner.active.map(\.json))]
+        }
+        let parts = model.parts.act { $0 }
+        let view = await (parts.failover?.review().summary).map(FailoverView.init)
+        let subject = try subject(of: request, view)
+        let isForced = request.value("force") == "true"
+        switch request.method {
+        case .PUT:
+            let (reason, seconds) = try terms(of: request, subject)
+            if case .drain(let node) = subject, !isForced { try checkDrain(of: node, view) }
+            if subject == .pause {
+                if request.value("needed") == "true", !isPauseNeeded(view) {
+                    return ["order": .null, "unconfirmed": []]
+                }
+                try await checkPause(view, parts.gossip)
+            }
+            guard planner.give(subject, reason: reason, for: seconds) else {
+                throw ConsoleProblem(
+                    .conflict, "\(PlannedWork.limit.orders) drains and silences are active; end one first")
+            }
+        case .DELETE:
+            if subject == .pause, planner.isPaused, !isForced, let reason = view?.obstacleToResuming {
+                throw ConsoleProblem(.conflict, "failover stays paused, because \(reason)")
+            }
+            if case .drain(let node) = subject, !isForced, let reason = obstacleToReturn(of: node) {
+                throw ConsoleProblem(.conflict, "node \(node) is not back yet: \(reason)")
+            }
+            if case .silence = subject, planner.order(for: subject) == nil {
+                throw ConsoleProblem(.notFound, "there is no such silence; 'opensips-bin status' lists them")
+            }
+            planner.revoke(subject)
+        default: throw ConsoleProblem(.methodNotAllowed, "this path takes PUT and DELETE")
+        }
+        let unconfirmed = try await planner.confirm(subject, over: parts.gossip)
+        return [
+            "order": planner.order(for: subject)?.json ?? .null, "unconfirmed": .array(unconfirmed.map { .of($0) }),
+        ]
+    }
+
+    private func subject(of request: HTTPRequest, _ view: FailoverView?) throws -> PlannedWork.Subject {
+        func node(_ text: some StringProtocol) throws -> Int32 {
+            let known = Set(
+                model.picture(at: nil).nodes.map(\.id) + (view?.voters ?? []) + [planner.node].compactMap(\.self))
+            // The orders about a host that was retired must still be ended.
+            guard let id = Int32(text), id > 0, known.contains(id) || request.method == .DELETE else {
+                let others =
+                    known.isEmpty ? "" : "; the nodes are \(known.sorted().map(String.init).listed(atMost: 12))"
+                throw ConsoleProblem(.notFound, "there is no node \(text.prefix(20))\(others)")
+            }
+            return id
+        }
+        let words = request.path.dropFirst(Self.path.count).split(separator: "/").map(String.init)
+        switch (words.first, words.count) {
+        case ("pause", 1): return .pause
+        case ("drain", 2): return .drain(try node(words[1]))
+        case ("silence", 2):
+            guard DiagnosticRule.named(words[1]) != nil else {
+                let hint = words[1].nearest(in: DiagnosticRule.all.map(\.name)).map { "did you mean \($0)?" }
+                throw ConsoleProblem(
+                    .notFound,
+                    "there is no rule \(words[1].prefix(40)): \(hint ?? "'opensips-bin status' names that of each finding")"
+                )
+            }
+            return .silence(rule: words[1], node: try request.value("node").map(node))
+        default: throw ConsoleProblem.unknownPath
+        }
+    }
+
+    private func terms(of request: HTTPRequest, _ subject: PlannedWork.Subject) throws -> (String, Int64?) {
+        let reason = request.value("reason") ?? ""
+        guard reason.utf8.count <= PlannedWork.limit.reason, reason.utf8.allSatisfy({ $0 >= 0x20 }) else {
+            throw ConsoleProblem(.badRequest, "a reason is one line of at most \(PlannedWork.limit.reason) bytes")
+        }
+        let seconds = request.value("seconds").map { Int64($0) ?? 0 }
+        guard seconds.map((1...Self.longest).contains) != false else {
+            throw ConsoleProblem(.badRequest, "the duration must be between one second and one year")
+        }
+        if case .silence = subject, seconds == nil { throw ConsoleProblem(.badRequest, "a silence needs 'seconds'") }
+        return (reason, seconds)
+    }
+
+    private func checkDrain(of node: Int32, _ view: FailoverView?) throws {
+        // An operator may extend a drain while its host is off.
+        guard !planner.drained.contains(node), let view else { return }
+        let hasTag = view.tags.contains { $0["activeOn"]?.array?.contains(.of(node)) == true }
+        let pause = planner.isPaused && hasTag ? "failover is paused, so its tags would stay" : nil
+        if let reason = pause ?? view.need(for: node, besides: planner.drained) {
+            throw ConsoleProblem(.conflict, "node \(node) is not drained, because \(reason)")
+        }
+    }
+
+    /// Returns why the end of a planned drain could raise an alarm, as a sentence; nil if nothing speaks against it.
+    private func obstacleToReturn(of node: Int32) -> String? {
+        guard let order = planner.order(for: .drain(node)), order.until != nil || !order.reason.isEmpty else {
+            return nil
+        }
+        let planned = model.picture(at: nil).silenced.filter {
+            $0.cause == order.phrase && $0.finding.severity > .notice
+        }
+        if let first = planned.first { return first.finding.summary }
+        guard case .running(_, let others) = model.state.act({ $0 }), others.hasJustStarted else { return nil }
+        return "This agent has just started."
+    }
+
+    /// Returns whether a tag would lose its owner for good without this agent.
+    private func isPauseNeeded(_ view: FailoverView?) -> Bool {
+        guard let view, let node = planner.node, !planner.isPaused else { return false }
+        return view.tags.contains { $0["owner"] != .null } && view.need(for: node, besides: planner.drained) != nil
+    }
+
+    /// An agent that does not learn of the pause would take a tag that its owner keeps.
+    private func checkPause(_ view: FailoverView?, _ gossip: GossipNode?) async throws {
+        guard let view, let gossip else { throw ConsoleProblem(.notFound, AgentSite.noTags) }
+        let voters = await gossip.members.filter { view.voters.contains($0.node) && view.isAlive($0.node) }
+        if let former = voters.first(where: { $0.value(AgentReload.ringKey) == nil }) {
+            throw ConsoleProblem(
+                .conflict, "node \(former.node) cannot pause, because it runs no agent of this version")
+        }
+        guard voters.count * 2 > view.voters.count || planner.isPaused else {
+            throw ConsoleProblem(.conflict, "this node does not see a majority of the voters; ask one that does")
+        }
+    }
+}

@@ -1,0 +1,56 @@
+import BINFormats
+import BINProvisioning
+import BINWire
+import LibC
+
+/// The places that the package and its systemd units give to the services.
+enum Installation {
+    static let folder = "/etc/opensips-bin"
+    static let configuration = "\(folder)/config.yaml"
+    static let (keys, token) = ("gossip.keys", "token")
+
+    /// The folder that exists while the service runs; nil outside of systemd.
+    static var ownRuntimeFolder: String? { environmentVariable("RUNTIME_DIRECTORY") }
+
+    /// The same for a command that looks for the agent.
+    static var agentRuntimeFolder: String { ownRuntimeFolder ?? "/run/opensips-bin" }
+
+    /// Returns the keys and the token in a folder, by name. A blank file counts as missing, because the unit passes one instead.
+    static func credentials(in folder: String) throws -> [String: [UInt8]] {
+        var found: [String: [UInt8]] = [:]
+        for name in [keys, token] {
+            do throws(SystemError) {
+                let bytes = try WholeFile("\(folder)/\(name)").contents(upTo: 1 << 20)
+                if bytes.count > 1 { found[name] = bytes }
+            } catch {
+                guard error.code == ENOENT else {
+                    throw CommandFailure(
+                        "cannot read \(folder)/\(name): \(error)" + (error.code == EACCES ? "; run this with sudo" : "")
+                    )
+                }
+            }
+        }
+        return found
+    }
+}
+
+extension RunRecord {
+    private static var file: WholeFile? { Installation.ownRuntimeFolder.map { WholeFile("\($0)/running.json") } }
+
+    /// Returns a record with the arguments of this process after the name of its command, such as `agent run`.
+    static var ofThisProcess: RunRecord {
+        let words = CommandLine.arguments.filter { $0 != "--utc" }.dropFirst(2)
+        return RunRecord(arguments: Array(words.dropFirst(words.first == "run" ? 1 : 0)))
+    }
+
+    /// The record of the service that has just ended; nil without a usable one.
+    static var saved: RunRecord? { (try? file?.contents(upTo: 64 << 20)).flatMap { RunRecord(bytes: $0) } }
+
+    func save() {
+        guard let file = Self.file else { return }
+        do { try file.replace(with: bytes, mode: 0o600) } catch {
+            Terminal.complain(
+                "warning: fencing will need valid files, because \(file.path) cannot be written: \(error)")
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import ArgumentParser
+import BINFormats
+import BINManagement
+import BINProvisioning
+import BINWire
+import LibC
+import ManagementProtocol
+
+struct AgentSetupCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "setup",
+        abstract: "Set up the agent of this host: its key, its token, its configuration and its service.",
+        discussion: """
+            sudo opensips-bin agent setup
+            sudo opensips-bin agent setup --tag vip --address 10.0.0.100/24 --witness-ip 10.0.0.3
+
+            Run it on one host first. It then prints the command for the others, and the SQL that adds the agents to the cluster. \
+            It shows its plan before it changes anything, and asks. Without a terminal, it changes nothing unless it gets --yes.
+
+            It keeps the settings that the file has, so it can be repeated. Healing begins in the mode 'report', which writes \
+            nothing. With --tag or --address, the agents move a sharing tag. Two servers then need a third host as a witness.
+
+            Exit status: 0 the host is set up, 1 nothing was changed, or a step has failed, 2 wrong usage.
+            """)
+
+    @Option(
+        help:
+            "A copy of the key file of the first host, or - for the standard input. Default: the key of this host, or a new one."
+    )
+    var keyFile: String?
+
+    @Option(help: "The sharing tag that the agents move, such as vip or vip/1. Default with --address: the only one.")
+    var tag: String?
+
+    @Option(help: "The floating address that moves with the tag, such as 10.0.0.100/24.")
+    var address: String?
+
+    @Option(help: "The interface for the address. Default: the one in its subnet.")
+    var interface: String?
+
+    @Option(
+        help: ArgumentHelp("The servers that can have the tag, the best one first. Default: all.", valueName: "id,id"))
+    var preference: String?
+
+    @Option(
+        name: .customLong("witness-ip"),
+        help:
+            "The address of a host without a server that votes. Its id is the lowest free one from 3 on, or N with N=ADDRESS."
+    )
+    var witness: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The configuration file. Beside another file than that of the package, no service is started.",
+            valueName: "cluster-file"))
+    var config = Installation.configuration
+
+    @Option(
+        help: ArgumentHelp("The management interface of the server, if it is not found.", valueName: "[id=]address"))
+    var mi: String?
+
+    @Flag(help: "Carry out the plan without asking.")
+    var yes = false
+
+    func validate() throws {
+        guard address != nil || interface == nil else { throw ValidationError("--interface needs --address") }
+        guard tag ?? address != nil || preference ?? witness == nil else {
+            throw ValidationError("--preference and --witness-ip need --tag or --address")
+        }
+        guard keyFile != "-" || yes else { throw ValidationError("--key-file - needs --yes") }
+    }
+
+    func run() async throws {
+        let survey = try await SetupSurvey(self)
+        let plan = try await SetupPlan(self, survey)
+        Terminal.write("\(survey.heading.printable)\n\n")
+        if plan.isEmpty {
+            Terminal.write("Nothing needs a change.\n")
+        } else {
+            Terminal.write("The plan:\n" + plan.lines.map { "  \($0.printable)\n" }.joined() + "\n")
+            try confirm()
+            try await plan.perform()
+            Terminal.write("Done.\n")
+        }
+        for paragraph in survey.nextSteps(after: plan) { Terminal.write("\n\(paragraph.printableLines)\n") }
+    }
+
+    private func confirm() throws {
+        guard !yes else { return }
+        guard isatty(0) == 1 else { throw CommandFailure("nothing is changed; add --yes to carry out the plan") }
+        Terminal.write("Carry it out? [y/N] ")
+        guard ["y", "yes"].contains(readLine()?.lowercased()) else { throw CommandFailure("nothing is changed") }
+    }
+}

@@ -1,0 +1,106 @@
+import BINFormats
+import BINHTTPClient
+import BINMember
+import BINWire
+import Foundation
+import NIOHTTP1
+import Scheduling
+import SimulatedHosts
+import Testing
+
+/// Maintenance, silences, reloads and the history, with complete agents.
+@Suite(.timeLimit(.minutes(10))) struct OperatorTests {
+    private let pair = SiteOptions(nodes: 1...2)
+
+    @Test func `a drained host stops without an alarm, until its drain ends`() async throws {
+        try await AgentSite.run(pair) { site in
+            try await Player.play(["agents"], at: site)
+            #expect(try await site.ask(1, .PUT, "/v1/planned/drain/2?reason=kernel&seconds=200") == .ok)
+            try await Player.play(
+                ["kill server 2", "kill agent 2", "kill agent 1", "start agent 1", "start agent 2", "wait 100"],
+                at: site)
+            for id: Int32 in [1, 2] {
+                #expect(try await site.list(id, "findings", "findings", "rule").isEmpty)
+                #expect(try await site.list(id, "findings", "silenced", "because") == ["node 2 is drained (kernel)"])
+                #expect(try await !site.list(id, "history", "entries", "kind").contains("finding"))
+            }
+            try await site.expectFindings(["node-down"], at: [1], within: .seconds(110))
+        }
+    }
+
+    @Test func `a drain does not hide the failure of another host`() async throws {
+        try await AgentSite.run(SiteOptions()) { site in
+            try await Player.play(["agents"], at: site)
+            #expect(try await site.ask(1, .PUT, "/v1/planned/drain/2") == .ok)
+            try await Player.play(["kill server 2", "kill server 3", "wait 30"], at: site)
+            try await site.expectFindings(["node-down"], at: [1, 2, 3], within: .zero)
+        }
+    }
+
+    @Test func `a silenced finding stays visible on all hosts, and the history outlasts a restart`() async throws {
+        try await AgentSite.run(pair) { site in
+            try await Player.play(["agents", "register ann at 1", "kill server 2", "wait 30"], at: site)
+            #expect(try await site.ask(1, .PUT, "/v1/planned/silence/node-dwn?seconds=600") == .notFound)
+            #expect(try await site.ask(1, .PUT, "/v1/planned/silence/node-down?seconds=600") == .ok)
+            try await site.expectFindings([], at: [1, 2], within: .seconds(2))
+            #expect(try await site.list(2, "findings", "silenced", "rule") == ["node-down"])
+            try await Player.play(["start server 2", "agree", "wait 10"], at: site)
+            let before = try await site.list(1, "history", "entries", "subject")
+            #expect(before.contains("node-down node 2") && before.contains("the rule node-down is silenced"))
+            try await Player.play(
+                ["kill agent 1", "kill agent 2", "start agent 1", "start agent 2", "agree"], at: site)
+            #expect(try await site.list(2, "history", "entries", "subject") == before)
+            #expect(try await !site.list(1, "nodes", "incidents", "summary").isEmpty)
+        }
+    }
+
+    @Test func `a reload switches the healing, and a wrong file changes nothing`() async throws {
+        try await AgentSite.run(pair) { site in
+            try await Player.play(["agents"], at: site)
+            func reload(_ text: String) async {
+                for agent in await site.agents.values { await agent.reload(with: text) }
+            }
+            for text in ["heal: report", "heal: on\nmiror: a", "heal: on\nstate: on"] { await reload(text) }
+            try await Player.play(
+                ["agree", "cut 2", "reset 1 2", "register ann at 1", "wait 30", "mend", "wait 120"], at: site)
+            #expect(await site.records(on: 2).isEmpty)
+            await reload("heal: on")
+            try await Player.play(["expect ann within 60", "agree"], at: site)
+            #expect(
+                try await site.list(1, "history", "entries", "summary").contains {
+                    $0.contains("node 2 has repaired 1 record")
+                })
+            let report = try #require(await site.agents[1]?.get("/v1/report")?.first).text
+            #expect(
+                report.contains("lacks 1 phone") && !report.contains("ann\"") && !report.contains("ann@")
+                    && !report.contains("0707"))
+        }
+    }
+
+    @Test(arguments: ["history.jsonl", "planned.json", "agent-1-2"])
+    func `a damaged file is a finding, and healing goes on`(name: String) async throws {
+        try await AgentSite.run(pair) { site in
+            try await Player.play(["agents"], at: site)
+            let file = try #require(await site.agents[2]).folder.appendingPathComponent(name)
+            try await Player.play(["stop agent 2"], at: site)
+            try Data("\0\0 damaged\n".utf8).write(to: file)
+            try await Player.play(["start agent 2", "wait 30"], at: site)
+            try await site.expectFindings(["storage-failure"], at: [1, 2], within: .zero)
+            try await Player.play(
+                ["cut 2", "reset 1 2", "register ann at 1", "wait 30", "mend", "expect ann within 90"], at: site)
+            try FileManager.default.removeItem(at: file.appendingPathExtension("damaged"))
+            try await site.expectAgreement()
+        }
+    }
+}
+
+extension AgentSite {
+    fileprivate func ask(_ id: Int32, _ method: HTTPMethod, _ target: String) async throws -> HTTPResponseStatus? {
+        try await agents[id]?.call.ask(method, target).status
+    }
+
+    /// Returns one text of each object in a list of the API.
+    fileprivate func list(_ id: Int32, _ route: String, _ list: String, _ name: String) async throws -> [String] {
+        try #require(await agents[id]?.get("/v1/\(route)")?.first?[list]?.array).compactMap { $0[name]?.string }
+    }
+}
