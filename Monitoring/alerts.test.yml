@@ -227,3 +227,12 @@ tests:
             exp_annotations:
               summary: "a has had no answer from the agents of 2 servers for five minutes."
               description: "Their data are not compared. 'opensips-bin status' names the servers and the reason."
+
+  - name: a drained host may be off until its drain ends
+    interval: 1m
+    input_series:
+      - {series: 'up{job="opensips-bin", instance="sip1:5580"}', values: 1 1 0x30}
+      - {series: 'bin_agent_drained_until_seconds{job="opensips-bin", instance="sip1:5580"}', values: 0 1200 stale}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="BINServiceDown"})', eval_time: 15m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="BINServiceDown", alertstate="firing"})', eval_time: 25m, exp_samples: [{labels: '{}', value: 1}]}

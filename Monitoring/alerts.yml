@@ -2,8 +2,9 @@
 groups:
   - name: opensips-bin
     rules:
+      # A host that is off cannot report its drain, so its last report counts.
       - alert: BINServiceDown
-        expr: up{job="opensips-bin"} == 0
+        expr: up{job="opensips-bin"} == 0 unless on (instance) last_over_time(bin_agent_drained_until_seconds[7d]) > time()
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -33,6 +34,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has had no answer from the agents of {{ $value }} servers for five minutes."
           description: "Their data are not compared. 'opensips-bin status' names the servers and the reason."
+
+      - alert: BINLongMaintenance
+        expr: bin_agent_drained_until_seconds > 0 or bin_agent_failover_paused > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been drained, or failover has been paused, for a day."
+          description: "No takeover is possible meanwhile. 'opensips-bin status' shows the reason."
 
       - alert: BINAgentBehind
         expr: bin_agent_behind > 0
@@ -80,7 +89,7 @@ groups:
           summary: "No node has a lease on the tag {{ $labels.tag }}."
 
       - alert: BINFailoverWithoutMajority
-        expr: bin_failover_majority == 0
+        expr: bin_failover_majority == 0 unless on (instance) last_over_time(bin_agent_drained_until_seconds[7d]) > time()
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -101,7 +110,7 @@ groups:
           summary: "Trunks of the tag {{ $labels.tag }} are not registered. See 'opensips-bin failover status' on {{ $labels.instance }}."
 
       - alert: BINServerNotReady
-        expr: bin_failover_server_ready == 0
+        expr: bin_failover_server_ready == 0 unless on (instance) last_over_time(bin_agent_drained_until_seconds[7d]) > time()
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -115,7 +124,7 @@ groups:
           summary: "{{ $labels.instance }} cannot write to its database."
 
       - alert: BINCopyStale
-        expr: bin_copy_current == 0
+        expr: bin_copy_current == 0 unless on (instance) last_over_time(bin_agent_drained_until_seconds[7d]) > time()
         for: 2m
         labels: {severity: critical}
         annotations:

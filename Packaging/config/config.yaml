@@ -1,17 +1,19 @@
 # The OpenSIPS cluster, for the commands and services of opensips-bin on this machine. 'man opensips-bin-join' lists the keys of a member.
-# The services opensips-bin-mirror and -relay read this file again after 'systemctl reload'.
+# The agent, and the services opensips-bin-mirror and -relay, read this file again after 'systemctl reload'.
 
 # The id of the cluster, as in the table clusterer.
 cluster: 1
 
-# The agent: 'systemctl enable --now opensips-bin'. It uses /etc/opensips-bin/gossip.keys and /etc/opensips-bin/token if they exist.
+# The agent: 'opensips-bin agent setup' adds its settings at the end, and 'opensips-bin agent validate' checks them.
+# It uses /etc/opensips-bin/gossip.keys and /etc/opensips-bin/token if they exist.
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
 #heal: on                           # needs the key, and a row for the agents
+#notify: /usr/local/bin/page-me     # runs when a finding begins or ends
 #mirror: /var/lib/opensips-bin/mirror.db
 #state: on                          # shared values for the routing script
 #tags:                              # the same on all hosts; 'opensips-bin agent check' says what they need
-#  - {name: vip, preference: [1, 2, 3]}
+#  - {name: vip, preference: [1, 2, 3], address: 10.0.0.100/24, interface: eth0}
 
 # This machine as a member of the cluster. No server may have its id, and servers with a database need a row for it. If several
 # services run at the same time, give each its own, such as OPTIONS="--id 10 --listen bin:10.0.0.9:5556" in /etc/default.

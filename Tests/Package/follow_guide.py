@@ -114,8 +114,9 @@ def follow_guide():
     for command in step("key")["next"][1:]:
         run(command.removeprefix("sudo "))
     wait("the agent has the key", lambda: step("key").get("state", "").startswith("node 2 is unknown"))
-    run("sh -c 'umask 077; openssl rand -hex 16 >/etc/opensips-bin/token'")
-    configure("agent:\n  http: 0.0.0.0:5580")
+    operate()
+    CONFIG.write_text(CONFIG.read_text().replace("token-for: writes", "http: 0.0.0.0:5580").replace("heal: report", ""))
+    configure("")
     wait("root reads the token", lambda: step("server")["active"])
     run("setpriv --reuid 65534 opensips-bin status", 1)
     if CHECKOUT:
@@ -124,6 +125,45 @@ def follow_guide():
     run("dpkg --purge opensips-bin")
     left = run("pgrep -ax opensips-bin; ls -d /var/lib/opensips-bin*; nft list tables | grep opensips", None)
     assert not left, f"the purge has left {left}"
+
+
+def operate():
+    """Does what Guides/operate.md says, as far as one host can."""
+    run("opensips-bin agent setup --yes")
+    wait("the set-up adds a token", lambda: step("token")["active"])
+    run("setpriv --reuid 65534 opensips-bin failover drain --for 1m", 1)
+    process, good = unit("opensips-bin", "MainPID"), CONFIG.read_text()
+    for line in ("miror: a.db", "state: on"):
+        CONFIG.write_text(good + line)
+        run("systemctl reload opensips-bin", 1)
+    CONFIG.write_text(good + "notify: cat >/var/lib/opensips-bin/notified\n")
+    run("openssl rand -hex 32 >>/etc/opensips-bin/gossip.keys; systemctl reload opensips-bin; opensips-bin agent notify")
+    wait("a reload applies the file", lambda: '"event":"test"' in run("cat /var/lib/opensips-bin/notified"), 0)
+    wait("a reload applies the keys", lambda: len(json.loads(run("opensips-bin agent keys --json"))["keys"]) == 2, 0)
+    assert unit("opensips-bin", "MainPID") == process
+    errors = run("journalctl -q -o cat -p err..err -u opensips-bin -t opensips-bin").splitlines()
+    assert errors and all("nothing is changed" in line for line in errors), errors
+    wait("findings have their priority", lambda: "found: " in run("journalctl -q -p warning -u opensips-bin"))
+    run("cd /usr/share/doc/opensips-bin; ls Guides/operate.md Monitoring/alerts.yml Monitoring/dashboard.json")
+    CONFIG.write_text(good)
+    survive_full_disk_and_typo()
+    CONFIG.write_text(good)
+
+
+def survive_full_disk_and_typo():
+    """The agent of a tag dies while its file has a mistake. Before that, its disk is full."""
+    state = "/var/lib/private/opensips-bin"
+    run(f"systemctl stop opensips-bin; mount -t tmpfs -o size=1m none {state}; ip link add d0 up type veth")
+    configure("tags: [{name: vip, preference: [1], address: 192.0.2.50, interface: d0}]")
+    wait("the agent votes", lambda: "vip" in run("opensips-bin failover status", None))
+    run(f"cat /dev/zero >{state}/filler; opensips-bin silence clocks-differ --reason test --for 1m")
+    wait("a full disk is a finding", lambda: "storage-failure" in run("opensips-bin status", None))
+    run(f"rm {state}/filler")
+    wait("the finding ends with its cause", lambda: "storage-failure" not in run("opensips-bin status", None))
+    run("systemctl stop opensips; ip address add 192.0.2.50 dev d0; echo 'miror: a' >>/etc/opensips-bin/config.yaml")
+    run("systemctl kill --signal KILL --kill-whom main opensips-bin")
+    wait("fencing removes the address", lambda: "192.0.2.50" not in run("ip address"), 20)
+    run(f"systemctl stop opensips-bin; umount {state}; systemctl start opensips")
 
 
 def with_real_servers():
