@@ -1,6 +1,6 @@
 /// The time, the sender and the previous value of a change.
 package struct ChangeDetails: Hashable, Sendable {
-    /// When the change arrived, or was found.
+    /// When the change was made, arrived, or was found.
     package var time: ReplicaTime
     /// The time before which it cannot have happened, if the copy was stale and had been current before.
     package var notBefore: ReplicaTime?
@@ -14,12 +14,18 @@ package struct ChangeDetails: Hashable, Sendable {
     package var isReplaced = false
     /// Whether the reader must forget its records, because the state follows anew.
     package var isReset = false
+    /// Whether this `stale` says that changes between ``notBefore`` and ``time`` may never come.
+    package var isLoss = false
     /// Whether the reader has this record from before its restart, so that only a ``StreamCopy`` needs it.
     var isSilent = false
     /// Whether this mark ends the records with which a stream begins.
     var endsState = false
     /// The place after this change in the stream of an agent.
     package var cursor: ChangeCursor?
+}
+
+extension ChangeDetails {
+    package init(at time: ReplicaTime) { self.init(time: time) }
 }
 
 /// The clock of a follower. It also tells how long ago a gap can have begun that is noticed now.

@@ -56,9 +56,9 @@ package struct ChangeQueue: Sendable {
 
     /// Notes that a read has replaced the records.
     ///
-    /// A current reader with details must get each later change as it came. A difference would hide a short call.
+    /// A reader with details must get each later change as it came. A difference would hide a short call.
     mutating func replace(_ old: Replica, by new: Replica, _ clock: ChangeClock) {
-        guard isDetailed, lastMark == .current, !isBehind else { return fallBehind(at: old) }
+        guard isDetailed, !isBehind else { return fallBehind(at: old) }
         // Each difference keeps two snapshots.
         guard earlier.count < 2 * kinds.count else { return overflow(at: old, clock) }
         earlier += [takeChanges(), difference(from: old, to: new, clock)].compactMap(\.self)

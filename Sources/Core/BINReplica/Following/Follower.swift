@@ -315,6 +315,7 @@ package struct Follower: Sendable {
         if kind == .dialog { dialogBuckets = bucketOrder.size ?? dialogBuckets }
         if kind == .contact { doubted.noteRead(from: start, to: uptime, isCheck: recoveries[kind]?.gap == nil) }
         recoveries[kind] = nil
+        markQueues()
     }
 
     /// Gives the records of a read the fields that an earlier run has known, such as those in a store.

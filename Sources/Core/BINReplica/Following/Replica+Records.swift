@@ -25,6 +25,19 @@ extension Replica {
         }
     }
 
+    /// Returns the stored contact or running call that has the id of a record.
+    package func record(like record: ClusterRecord) -> ClusterRecord? {
+        let candidates: [ClusterRecord] =
+            switch record {
+            case .contact(let contact): contacts.siblings(of: contact).map(ClusterRecord.contact)
+            case .dialog(let call):
+                dialogs.dialogs(callID: call.callID).compactMap(dialogs.dialog).filter { !$0.hasEnded }.map(
+                    ClusterRecord.dialog)
+            default: []
+            }
+        return candidates.first { $0.id == record.id }
+    }
+
     /// Passes the latest changes to `body` as values. The replica must not have changed since.
     /// - Parameters:
     ///   - formerPipes: the pipes before the changes, if some may have expired.
@@ -60,10 +73,7 @@ extension Replica {
 
     /// Returns the contact that has the id of a removed one. Nodes that match in different ways can create such twins.
     private func survivor(of record: ClusterRecord) -> ClusterChange? {
-        guard case .contact(let contact) = record else { return nil }
-        return contacts.siblings(of: contact).map(ClusterRecord.contact).first { $0.id == record.id }.map {
-            .updated($0)
-        }
+        record.kind == .contact ? self.record(like: record).map { .updated($0) } : nil
     }
 
     private func value(of subject: ReplicaChange.Subject, _ formerPipes: PipeStore?) -> ClusterRecord? {

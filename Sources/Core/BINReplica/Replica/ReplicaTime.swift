@@ -12,6 +12,10 @@ public struct ReplicaTime: Hashable, Codable, Comparable, Sendable {
 
     public static func < (left: Self, right: Self) -> Bool { left.milliseconds < right.milliseconds }
 
+    func earlier(by milliseconds: UInt64) -> ReplicaTime {
+        ReplicaTime(milliseconds: max(self.milliseconds, milliseconds) - milliseconds)
+    }
+
     func advanced(by milliseconds: UInt64) -> ReplicaTime {
         let sum = self.milliseconds.addingReportingOverflow(milliseconds)
         return ReplicaTime(milliseconds: sum.overflow ? .max : sum.partialValue)

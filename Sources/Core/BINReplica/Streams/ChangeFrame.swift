@@ -26,6 +26,7 @@ package struct ChangeFrame: Sendable {
         set(6, details.node != nil)
         set(7, details.cursor != nil)
         set(8, details.previous != nil)
+        set(9, details.isLoss)
         bytes.put(UInt32(0))
         bytes.put(flags << 8 | UInt32(names.firstIndex(of: change.name) ?? 0))
         bytes.put(details.time.milliseconds)
@@ -86,6 +87,7 @@ package struct ChangeFrame: Sendable {
         func has(_ bit: UInt32) -> Bool { head >> (8 + bit) & 1 != 0 }
         var details = ChangeDetails(time: reader.time(), wasFound: has(0), isReplaced: has(1))
         (details.isReset, details.isSilent, details.endsState) = (has(2), has(3), has(4))
+        details.isLoss = has(9)
         if has(5) { details.notBefore = reader.time() }
         if has(6) { details.node = reader.number() as Int32 }
         if has(7) {

@@ -13,6 +13,10 @@ package struct ChangeJournal: Sendable {
         let start: UInt64
         let changes: ChangeList
         let bytes: Int
+        /// The latest time of a change up to the end of this page.
+        let time: ReplicaTime
+        /// The time after which changes of peers may still be appended; nil if none are awaited.
+        let horizon: ReplicaTime?
 
         var end: UInt64 { start + UInt64(changes.count) }
     }
@@ -51,10 +55,12 @@ package struct ChangeJournal: Sendable {
     /// Returns the time since which the journal has the changes of a kind.
     package func start(of kind: Kind) -> ReplicaTime? { shelves[kind]?.since }
 
-    package mutating func append(_ changes: ChangeList, of kind: Kind) {
+    /// - Parameter horizon: the time after which changes may still be appended; nil if none are awaited.
+    package mutating func append(_ changes: ChangeList, of kind: Kind, horizon: ReplicaTime? = nil) {
         guard !changes.isEmpty, var shelf = shelves.removeValue(forKey: kind) else { return }
-        var bytes = 200
+        var (bytes, time) = (200, shelf.pages.last?.time ?? shelf.since)
         for index in changes.indices {
+            time = max(time, changes.details[index].time)
             if let record = changes.changes[index].record {
                 bytes += record.size + (changes.details[index].previous?.size ?? 300)
             } else {
@@ -62,7 +68,7 @@ package struct ChangeJournal: Sendable {
                 shelf.mark = changes[index]
             }
         }
-        shelf.pages.append(Page(kind: kind, start: end, changes: changes, bytes: bytes))
+        shelf.pages.append(Page(kind: kind, start: end, changes: changes, bytes: bytes, time: time, horizon: horizon))
         end += UInt64(changes.count)
         shelf.bytes += bytes
         if shelf.bytes > limit {
@@ -70,7 +76,7 @@ package struct ChangeJournal: Sendable {
             var count = 0
             while shelf.bytes > limit - limit / 8, count < shelf.pages.count - 1 {
                 let page = shelf.pages[count]
-                (shelf.floor, shelf.since) = (page.end, page.changes.details.last?.time ?? shelf.since)
+                (shelf.floor, shelf.since) = (page.end, page.time)
                 shelf.bytes -= page.bytes
                 count += 1
             }
@@ -80,6 +86,16 @@ package struct ChangeJournal: Sendable {
     }
 
     func mark(of kind: Kind) -> (change: ClusterChange, details: ChangeDetails)? { shelves[kind]?.mark }
+
+    func horizon(of kind: Kind) -> ReplicaTime? { shelves[kind]?.pages.last?.horizon }
+
+    /// Returns a position before all changes of a kind from a time on.
+    func position(of kind: Kind, at time: ReplicaTime) -> UInt64 {
+        guard let pages = shelves[kind]?.pages, case let index = pages.index(afterAll: { $0.time < time }),
+            index < pages.count
+        else { return end }
+        return pages[index].start
+    }
 
     /// Returns whether the journal has all changes of some kinds after a cursor.
     func continues(_ cursor: ChangeCursor, of kinds: [Kind]) -> Bool {
@@ -96,11 +112,11 @@ package struct ChangeJournal: Sendable {
         return Array(found.sorted { $0.start < $1.start }.prefix(most))
     }
 
-    /// Returns the ends of calls from a time on.
+    /// Returns the ends of calls from a time on, and the marks that report losses.
     func endedCalls(since time: ReplicaTime) -> ChangeList {
         var ends = ChangeList()
-        for page in shelves[.dialog]?.pages ?? [] where page.changes.details.last?.time ?? time >= time {
-            for (change, details) in page.changes where change.isEnd && details.time >= time {
+        for page in shelves[.dialog]?.pages ?? [] where page.time >= time {
+            for (change, details) in page.changes where (change.isEnd || details.isLoss) && details.time >= time {
                 ends.append(change, details)
             }
         }

@@ -29,7 +29,7 @@ extension [UInt8] {
 
     private mutating func put(count: Int) { put(UInt32(truncatingIfNeeded: count)) }
 
-    private mutating func put(bytes: some Collection<UInt8>) {
+    mutating func put(bytes: some Collection<UInt8>) {
         put(count: bytes.count)
         append(contentsOf: bytes)
     }

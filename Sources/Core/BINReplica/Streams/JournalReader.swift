@@ -17,6 +17,9 @@ package struct JournalReader: Sendable {
         let gaps: Gaps
         /// Nil if the reader has the records.
         var state: ReplicaDifference?
+        /// The changes by which the journal is ahead of that state.
+        var ahead: ChangeList
+        let horizon: ReplicaTime?
     }
 
     package let kinds: [Kind]
@@ -40,8 +43,10 @@ package struct JournalReader: Sendable {
         (self.kinds, self.cursor, self.wantsCopy) = (kinds, cursor, wantsCopy)
     }
 
-    /// - Parameter replica: the records at the end of the journal.
-    package mutating func begin(with replica: Replica, at journal: ChangeJournal) {
+    /// - Parameters:
+    ///   - replica: the copy at the end of the journal.
+    ///   - ahead: the changes that the journal has, and the copy lacks.
+    package mutating func begin(with replica: Replica, ahead: [ClusterChange] = [], at journal: ChangeJournal) {
         (needsState, run, position, gaps) = (false, journal.run, journal.end, [:])
         var (common, isWanted) = (ChangeDetails(time: replica.time, wasFound: true), true)
         if let cursor, journal.continues(cursor, of: kinds) {
@@ -50,10 +55,13 @@ package struct JournalReader: Sendable {
             (cursor, common.cursor, common.notBefore) = (lost, lost, lost.time)
             var reset = ChangeDetails(time: replica.time, notBefore: lost.time)
             (reset.cursor, reset.isReset) = (lost, true)
+            if kinds.contains(.dialog), let start = journal.start(of: .dialog), start > lost.time {
+                (reset.time, reset.isLoss) = (start, true)
+            }
             prelude.append(.stale(ClusterGap("the agent does not have the changes after the cursor")), reset)
-            let start = max(lost.time.milliseconds, Self.clockTolerance) - Self.clockTolerance
+            let start = lost.time.earlier(by: Self.clockTolerance)
             for (change, var details) in kinds.contains(.dialog)
-                ? journal.endedCalls(since: ReplicaTime(milliseconds: start)) : ChangeList()
+                ? journal.endedCalls(since: start) : ChangeList()
             {
                 details.cursor = lost
                 prelude.append(change, details)
@@ -65,7 +73,18 @@ package struct JournalReader: Sendable {
             present[kind] = (gap, min(details.notBefore ?? details.time, cursor?.time ?? details.time))
         }
         let state = ReplicaDifference(from: Replica(replica.configuration), to: replica, of: kinds, details: common)
-        opening = Opening(position: journal.end, time: replica.time, gaps: present, state: isWanted ? state : nil)
+        var lead = ChangeList()
+        for change in isWanted ? ahead : [] {
+            guard let record = change.record, kinds.contains(record.kind) else { continue }
+            if replica.record(like: record) != nil {
+                lead.append(change.isEnd ? change : .updated(record), common)
+            } else if !change.isEnd {
+                lead.append(.added(record), common)
+            }
+        }
+        opening = Opening(
+            position: journal.end, time: replica.time, gaps: present, state: isWanted ? state : nil, ahead: lead,
+            horizon: kinds.compactMap(journal.horizon).min())
     }
 
     /// Takes the next pages. This is quick, so the journal may be locked meanwhile.
@@ -91,10 +110,15 @@ package struct JournalReader: Sendable {
         }
         guard position == opening?.position else { return nil }
         if let changes = opening?.state?.next() { return ChangeList(changes, opening?.state?.details ?? []) }
+        if let ahead = opening?.ahead, !ahead.isEmpty {
+            opening?.ahead = ChangeList()
+            return ahead
+        }
         guard let opening = opening.take() else { return nil }
         gaps = opening.gaps
         var details = ChangeDetails(time: opening.time, notBefore: earliestGap)
-        cursor = ChangeCursor(run: run, position: position, time: earliestGap ?? opening.time)
+        let time = min(earliestGap ?? opening.time, opening.horizon ?? opening.time)
+        cursor = ChangeCursor(run: run, position: position, time: time)
         (details.cursor, details.endsState, lastMark) = (cursor, true, mark)
         return ChangeList([mark], [details])
     }
@@ -107,14 +131,17 @@ package struct JournalReader: Sendable {
             var (change, details) = page.changes[index]
             position = page.start + UInt64(index) + 1
             switch change {
-            case .stale(let gap): gaps[page.kind] = (gap, details.notBefore ?? cursor?.time ?? details.time)
+            case .stale(let gap) where !details.isLoss:
+                gaps[page.kind] = (gap, details.notBefore ?? cursor?.time ?? details.time)
             case .current: gaps[page.kind] = nil
             default: break
             }
-            let time = details.notBefore ?? details.time
+            let time = min(details.notBefore ?? details.time, page.horizon ?? details.time)
             cursor = ChangeCursor(run: run, position: position, time: min(earliestGap ?? time, time))
             details.cursor = cursor
-            if change.name == .stale || change.name == .current {
+            if details.isLoss {
+                lastMark = change
+            } else if change.name == .stale || change.name == .current {
                 change = mark
                 // A replay is not current before its end.
                 guard change != lastMark, change != .current || opening == nil else { continue }

@@ -49,9 +49,10 @@ package struct StreamCopy: Sendable {
         let key = Self.key(of: record)
         if frame.change.isEnd {
             let wasKnown = (records.removeValue(forKey: key) ?? former?.removeValue(forKey: key)) != nil
+            if frame.details.isSilent { return }
             if !wasKnown, !needsCopy {
-                // Only a call can come and go between two states.
-                guard former != nil, record.kind == .dialog, endOfCall(key) == nil else { return }
+                // The end of a call counts even if its start has never come.
+                guard record.kind == .dialog, endOfCall(key) == nil else { return }
                 var found = frame.details
                 (found.wasFound, found.node) = (true, nil)
                 list.append(.added(record), found)
@@ -61,6 +62,8 @@ package struct StreamCopy: Sendable {
         }
         if former != nil, records[key] == nil { return compare(record, key, frame, into: &list) }
         let isNew = records.updateValue(frame.record, forKey: key) == nil && !needsCopy
+        // The time of an update is not that of the record's beginning.
+        if isNew, frame.change.name != .added { frame.details.wasFound = true }
         if !frame.details.isSilent { list.append(isNew ? .added(record) : frame.change, frame.details) }
     }
 
@@ -96,7 +99,7 @@ package struct StreamCopy: Sendable {
             endComparing(at: details.time, into: &list)
         }
         if former != nil { details.cursor = comparedSince }
-        guard mark != lastMark || details.isReset else { return }
+        guard mark != lastMark || details.isReset || details.isLoss else { return }
         lastMark = mark
         list.append(mark, details)
     }

@@ -36,6 +36,8 @@ package final class LogFeed: Sendable {
         var repaired: Set<Kind> = []
         /// The peers whose agents say that they do not run.
         var stopped: Set<Int32> = []
+        /// The latest time at which the link to each peer has changed, or was not direct.
+        var disturbedAt: [Int32: Duration] = [:]
 
         /// The peers that can send changes. A server of 4.0 keeps calling a stopped one up (CL-88).
         var senders: Set<Int32> {
@@ -75,6 +77,9 @@ package final class LogFeed: Sendable {
 
     /// Whether the changes come from the logs at present.
     package var isUsed: Bool { state.act { $0.isUsed } }
+
+    /// The peers whose link has not been in order within the last two seconds.
+    package var disturbedPeers: Set<Int32> { state.act { Set($0.disturbedAt.keys) } }
 
     package func connect(_ ask: @escaping Asking) { state.act { $0.ask = ask } }
 
@@ -191,8 +196,12 @@ package final class LogFeed: Sendable {
     // MARK: Changes and gaps
 
     /// Passes on the changes that are due, and returns the gaps and doubts that last.
-    /// - Parameter traffic: the gaps and doubts of the traffic.
-    func tick(_ server: Server, traffic: [SourceEvent], to observers: SourceObservers) -> [SourceEvent] {
+    /// - Parameters:
+    ///   - traffic: the gaps and doubts of the traffic.
+    ///   - isBehind: whether the traffic arrives faster than it is read.
+    func tick(_ server: Server, traffic: [SourceEvent], isBehind: Bool, to observers: SourceObservers) -> [SourceEvent]
+    {
+        defer { passOwnChanges(of: server, olderThan: OwnChanges.patience, to: isBehind ? nil : observers) }
         let now = members.uptime
         let own = server.id ?? 0
         let rows = members.rows
@@ -209,6 +218,10 @@ package final class LogFeed: Sendable {
             let isUnread = state.blind.unread.map { now - $0 < .seconds(3) } ?? false
             let isUsed = !rows.isEmpty && state.blind.since.map { isUnread || now - $0 > Self.longestSilence } == true
             let changed = state.links.note(peers.map { ($0, $1) }, state.sockets ?? [:])
+            state.disturbedAt = state.disturbedAt.filter { now - $1 < .seconds(2) }
+            for (id, _) in peers where changed.contains(id) || state.links.obstacle(between: own, and: id) != nil {
+                state.disturbedAt[id] = now
+            }
             var gaps = exchange(&state.gaps, with: [])
             gaps += changed.map { ClusterGap("the link between the nodes \(own) and \($0) has changed", node: $0) }
             if !isUsed { gaps = [] }
@@ -240,6 +253,32 @@ package final class LogFeed: Sendable {
             + (obstacle.map { [.gap($0, Kind.allCases)] } ?? [])
     }
 
+    /// Passes on the server's own changes that neither the traffic nor the merged logs have brought yet.
+    /// - Parameter observers: nil if the traffic will still bring them.
+    func passOwnChanges(of server: Server, olderThan age: Duration, to observers: SourceObservers?) {
+        let changes = members.ownChanges.act { $0.take(before: members.uptime - age, passes: observers != nil) }
+        guard let observers, !changes.isEmpty else { return }
+        let address = ownAddress(of: server) ?? .unspecified
+        for (packet, kind) in changes {
+            guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { continue }
+            observers.change(packet.span.bytes, header, of: kind, by: server.id ?? 0, at: address)
+        }
+        observers.note(.pause)
+    }
+
+    private func ownAddress(of server: Server) -> IPAddress? {
+        server.clusters.keys.compactMap(members.member(in:)).first.flatMap { IPAddress($0.server.host) }
+    }
+
+    /// Returns false for a change of the own server that the observers have got early.
+    private func admits(_ bytes: RawSpan, of kind: Kind?, isOwn: Bool) -> Bool {
+        guard kind?.subject != nil else { return true }
+        return members.ownChanges.act { changes in
+            if !isOwn { changes.noteChangeOfPeer() }
+            return !isOwn || changes.admit(bytes, at: members.uptime)
+        }
+    }
+
     /// Returns why the changes are not complete; nil if they are.
     private func pass(
         on server: Server, _ peers: [(key: Int32, value: ClusterListing.Peer)], to observers: SourceObservers
@@ -266,9 +305,7 @@ package final class LogFeed: Sendable {
         for gap in gaps { observers.note(.gap(gap, Kind.allCases)) }
         var addresses: [Int32: IPAddress] = [:]
         for (id, peer) in peers { addresses[id] = peer.url.flatMap { IPAddress($0.host) } }
-        addresses[own] = server.clusters.keys.compactMap(members.member(in:)).first.flatMap {
-            IPAddress($0.server.host)
-        }
+        addresses[own] = ownAddress(of: server)
         for (node, packet) in changes {
             let bytes = packet.span.bytes
             guard let header = try? PacketHeader(datagram: bytes, framing: .v2_3),
@@ -281,6 +318,7 @@ package final class LogFeed: Sendable {
                 observers.receive(
                     bytes, header, from: PacketOrigin(time: .now, transport: .tcp, source: source, destination: source))
             }
+            guard admits(bytes, of: kind, isOwn: node == own) else { continue }
             observers.change(bytes, header, of: kind, by: node, at: source.address)
         }
         if !changes.isEmpty { observers.note(.pause) }
@@ -305,7 +343,9 @@ package final class LogFeed: Sendable {
         }
 
         func change(_ bytes: RawSpan, _ header: PacketHeader, of kind: Kind?, by node: Int32, at address: IPAddress) {
-            if !feed.isUsed { observers.change(bytes, header, of: kind, by: node, at: address) }
+            let (isUsed, own) = feed.state.act { ($0.isUsed, $0.own) }
+            guard !isUsed, feed.admits(bytes, of: kind, isOwn: node == own) else { return }
+            observers.change(bytes, header, of: kind, by: node, at: address)
         }
 
         func note(_ event: SourceEvent) {

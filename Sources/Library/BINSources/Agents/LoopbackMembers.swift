@@ -61,6 +61,8 @@ package final class LoopbackMembers: SourceObserver {
     private let choice: LoopbackRow.Choice
     private let prepare: Preparation
     let tap: (any Tap)?
+    /// The changes of contacts and calls that the traffic has yet to show.
+    let ownChanges = SharedValue(OwnChanges())
     /// Learn when the log has grown or was interrupted.
     let logReaders = Subscribers()
     /// Learn of each gap of a member. One that lasts is repeated ten times a second.
@@ -302,9 +304,13 @@ package final class LoopbackMembers: SourceObserver {
         func change(_ bytes: RawSpan, _: PacketHeader, of kind: Kind?, by _: Int32, at _: IPAddress) {
             let packet = bytes.array
             members.tap?.receive(packet, in: cluster, isRoutine: kind?.subject == nil)
-            members.state.act { state in
-                let now = members.uptime
+            let now = members.uptime
+            let isShared = members.state.act { state in
                 if now < state.logIsReadUntil { state.log.append(packet, at: now) } else { state.log.skip() }
+                return kind.flatMap { state.server?.cluster(sharing: $0) } == cluster
+            }
+            if isShared, let kind, kind.subject != nil {
+                members.ownChanges.act { $0.expect(packet, of: kind, at: now) }
             }
         }
 

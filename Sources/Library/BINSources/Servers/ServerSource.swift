@@ -128,9 +128,9 @@ package final class ServerSource: ClusterSource {
             }
             tasks.addTask { await logs?.run() }
             await tick(observers) {
-                let events = feed.tick()
-                return (logs?.tick(feed.server, traffic: events, to: observers) ?? events) + poll.obstacles(of: id)
-                    + storage.events + (feed.isBehind ? [.behind] : [])
+                let (events, isBehind) = (feed.tick(), feed.isBehind)
+                return (logs?.tick(feed.server, traffic: events, isBehind: isBehind, to: observers) ?? events)
+                    + poll.obstacles(of: id) + storage.events + (isBehind ? [.behind] : [])
             }
         }
     }
@@ -208,7 +208,11 @@ package final class ServerSource: ClusterSource {
         _ receive: @escaping SyncReceiver
     ) async throws {
         guard let subject = kind.subject else { return }
-        if let logs, !node.isListed { return try await logs.members.sync(kind, from: node, receive) }
+        if let logs, !node.isListed {
+            try await logs.members.sync(kind, from: node, receive)
+            // The snapshot has these changes, but not their times.
+            return logs.passOwnChanges(of: try server(node), olderThan: .zero, to: observers.act { $0 })
+        }
         func counting(_ record: ClusterRecord) -> ClusterRecord {
             ReadProgress.current?.add(records: 1)
             return complete(record)
