@@ -129,7 +129,8 @@ let services = [
     module(
         "Services/BINServices",
         ["BINWeb", "BINMirror", "BINProvisioning", "AgentOperations", .signals, .subprocess, .system],
-        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }),
+        embeds: ["console.html", "console.css", "console.js", "openapi.json"].map { "Console/\($0)" }
+            + ["Agent/API/agent-schemas.json"]),
 ]
 
 let tools = [

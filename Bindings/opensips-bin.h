@@ -199,6 +199,8 @@ osbin_task *osbin_test_agent(osbin_cluster *servers, int32_t port);
 osbin_task *osbin_begin_call(osbin_cluster *servers, const char *caller, const char *callee);
 osbin_task *osbin_end_call(osbin_cluster *servers, const char *call_id);
 osbin_task *osbin_set_reachable(osbin_cluster *servers, int32_t server, int is_reachable);
+/* Cuts the stand-in for an agent with this address off from the others, or lets it return. Programs still reach it. */
+osbin_task *osbin_set_agent_reachable(osbin_cluster *servers, const char *agent, int is_reachable);
 
 #ifdef __cplusplus
 }

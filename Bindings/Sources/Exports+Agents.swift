@@ -27,6 +27,14 @@ import OpenSIPSBIN
     }
 }
 
+@_cdecl("osbin_set_agent_reachable") public func setAgentReachable(
+    _ servers: UnsafeMutableRawPointer?, _ agent: UnsafePointer<CChar>?, _ isReachable: Int32
+) -> UnsafeMutableRawPointer {
+    task(on: servers) { [agent = string(agent)] subject, _ in
+        try subject.servers.setReachable(isReachable != 0, agent: agent ?? "")
+    }
+}
+
 @_cdecl("osbin_status") public func status(_ cluster: UnsafeMutableRawPointer?, _ bits: UInt32)
     -> UnsafeMutableRawPointer
 {

@@ -26,8 +26,10 @@ with open(path, "ab+") as ledger, opensips_bin.connect(agents, token=os.environ.
         # A result and its cursor are one write, so a crash cannot part them.
         entry, known = {"cursor": change.cursor, "id": change.id}, calls.get(change.id, {})
         if change.change == "stale":
-            print("calls may be missing:", change.reason, file=sys.stderr)
-            continue
+            print("calls may be missing:" if change.missing else "waiting:", change.reason, file=sys.stderr)
+            if not change.missing:
+                continue
+            entry |= {"missing": change.missing, "node": change.node}
         elif change.change == "current":
             print("current", flush=True)
         elif change.change == "added" and not change.found and not known:

@@ -58,6 +58,7 @@ _FUNCTIONS: dict[str, list[Any]] = {
     "test_agent": [c_void_p, c_void_p, c_int32],
     "begin_call": [c_void_p, c_void_p, c_char_p, c_char_p],
     "end_call": [c_void_p, c_void_p, c_char_p],
+    "set_agent_reachable": [c_void_p, c_void_p, c_char_p, c_int],
     "set_reachable": [c_void_p, c_void_p, c_int32, c_int],
 }
 

@@ -284,6 +284,10 @@ class TestServers(_Session):
         """Cuts one server off, or all, or lets them return."""
         self._run("set_reachable", server, int(is_reachable))
 
+    def set_agent_reachable(self, agent: str, is_reachable: bool) -> None:
+        """Cuts the stand-in for an agent with this address off, or lets it return. Programs still reach it."""
+        self._run("set_agent_reachable", agent, int(is_reachable))
+
 
 def connect(
     agents: str | Iterable[str] | None = None,

@@ -173,6 +173,7 @@ class Change:
     #: Why the stream is stale.
     reason: str | None = None
     #: The Unix time at which the change arrived, also in a capture. If it was `found`, it happened no later.
+    #: Through an agent, a change that a partition has delayed has the time at its origin.
     time: float = field(default=0, compare=False)
     #: The earliest time at which it can have happened, if the stream was stale and had been current before.
     not_before: float | None = field(default=None, compare=False)
@@ -189,6 +190,10 @@ class Change:
     #: Whether this "stale" ends a stream that cannot be resumed. Forget all records: the present ones follow.
     #: The calls that have ended since the cursor come first, as far as the agent has them. Some may come again.
     reset: bool = field(default=False, compare=False)
+    #: The id of a change of a contact or a call. It is the same on all agents.
+    event: str | None = field(default=None, compare=False)
+    #: If this "stale" reports a loss: the Unix times between which changes of `node`, or of any node, may never come.
+    missing: tuple[float, float] | None = field(default=None, compare=False)
 
     @property
     def previous(self) -> Record | None:
@@ -213,11 +218,13 @@ class Change:
         if not (kind := get("kind")):
             mark = cls(line["change"], None, (), get("reason"), *when)
             mark.cursor, mark.reset = get("cursor"), "reset" in line
+            if period := get("missing"):
+                mark.missing = (period["from"], period["until"])
             return mark
         record, key = _TYPES[kind]._read(line[kind]), (kind, *line["id"])
         change = cls(line["change"], record, key, None, *when)
         change.found, change.replaced, change._previous = "found" in line, "replaced" in line, get("previous")
-        change.cursor = get("cursor")
+        change.cursor, change.event = get("cursor"), get("event")
         if "replaces" in line:
             change._replaces = (kind, *line["replaces"])
         return change

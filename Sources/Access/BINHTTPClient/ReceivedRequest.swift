@@ -42,6 +42,9 @@ package struct ReceivedRequest: Sendable {
         for field in response.headers { fields.replaceOrAdd(name: field.name, value: field.value) }
         if case .bytes(let bytes) = response.body {
             fields.replaceOrAdd(name: "Content-Length", value: "\(bytes.count)")
+        } else {
+            // Otherwise nginx would collect a stream until its buffer is full.
+            fields.replaceOrAdd(name: "X-Accel-Buffering", value: "no")
         }
         try await write(.head(HTTPResponseHead(version: .http1_1, status: response.status, headers: fields)))
         guard head.method != .HEAD else { return }

@@ -83,6 +83,10 @@ private struct HeldLease: Sendable {
                     return
                 }
                 asked = answer.agent
+                if answer.body.json?["majority"] == .bool(false), client.calls.count > 1 {
+                    await Self.withdraw(request, from: answer.agent, client)
+                    client.leave(answer.agent)
+                }
                 try await Task.wait(for: Self.pause)
             }
         } catch {

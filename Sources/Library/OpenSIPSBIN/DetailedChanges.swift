@@ -10,6 +10,7 @@ public struct DetailedChange: Hashable, Sendable, CustomStringConvertible {
     public var record: ClusterRecord? { change.record }
     /// When the change arrived: on the clock of this machine, within a tenth of a second, or in the capture.
     ///
+    /// Through an agent, a change that a partition has delayed has the time at its origin.
     /// If it ``wasFound``, this is the latest time at which it can have happened. An expired contact has its expiry.
     public var time: ReplicaTime { details.time }
     /// The earliest time at which it can have happened, if the stream was stale; nil if it was current or had never been.
@@ -28,6 +29,13 @@ public struct DetailedChange: Hashable, Sendable, CustomStringConvertible {
     ///
     /// The calls that have ended since the cursor come first, as far as the agent has them. Some may come a second time.
     public var isReset: Bool { details.isReset }
+
+    /// The id of a change of a contact or a call. It is the same on all agents, so it tells a repeated change from a new one.
+    public var eventID: String? { change.eventID }
+    /// The period whose changes may never come, if this `stale` reports a loss. They are those of ``node``, or of any node.
+    public var missing: ClosedRange<ReplicaTime>? {
+        details.isLoss ? Swift.min(notBefore ?? time, time)...time : nil
+    }
 
     public var description: String { change.description }
 

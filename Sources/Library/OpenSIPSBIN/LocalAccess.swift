@@ -151,7 +151,7 @@ extension Replica {
         }
     }
 
-    func records(of kind: ClusterRecord.Kind) -> [ClusterRecord] {
+    package func records(of kind: ClusterRecord.Kind) -> [ClusterRecord] {
         Array(batches(of: kind).joined())
     }
 }

@@ -74,6 +74,7 @@ enum MetricHelp {
             "The Unix time at which the drain of this host ends; 0 unless it is drained.",
         "bin_agent_failover_paused": "1 while an operator has paused failover.",
         "bin_agent_silenced_findings": "Findings that a silence or a drain keeps from raising an alarm.",
+        "bin_agent_lease_holder": "The node whose agent has a lease of programs, or 0 if none is known.",
         "bin_agent_behind": "Whether changes arrive faster than the agent can process them (1) or not (0).",
         "bin_agent_hosts_unknown": "Servers whose agent does not answer this agent.",
         "bin_agent_not_checked": "Parts of the cluster about which the agent can prove nothing at present.",

@@ -21,6 +21,8 @@ struct SiteOptions: Sendable {
     var allowsCapture = true
     /// The seconds after which servers try a failed link again.
     var nodeTimeout = 60
+    /// The settings of the agents.
+    var settings = "heal: on"
 }
 
 /// Simulated servers with a complete agent beside each, and the phones and calls that they must have.
@@ -94,8 +96,9 @@ actor AgentSite {
     }
 
     func startAgent(_ id: Int32, key: String = "07") throws {
-        agents[id] = try SimulatedAgent(on: network.host(id), folder: folder.appendingPathComponent("\(id)"), key: key)
-        {
+        agents[id] = try SimulatedAgent(
+            on: network.host(id), folder: folder.appendingPathComponent("\(id)"), key: key, settings: options.settings
+        ) {
             self.note("agent \(id): \($0)")
         }
     }

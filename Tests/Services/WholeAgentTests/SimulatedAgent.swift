@@ -38,9 +38,10 @@ final class SimulatedAgent: Sendable {
     /// - Parameters:
     ///   - key: each byte of the key, in hexadecimal digits.
     ///   - note: gets what the agent prints.
-    init(on host: SimulatedHost, folder: URL, key: String, note: @escaping @Sendable (String) -> Void) throws {
-        var service = AgentService(Provisioning())
-        service.settings.heal.mode = .on
+    init(on host: SimulatedHost, folder: URL, key: String, settings: String, note: @escaping @Sendable (String) -> Void)
+        throws
+    {
+        var service = AgentService(try Provisioning(yaml: Array(settings.utf8)))
         // Clients with the same address wait for each other's lists, also those of other simulations.
         service.interfaces = [(nil, try ManagementClient(address: "fifo:\(folder.path)/fifo"))]
         service.stateFolder = folder.path

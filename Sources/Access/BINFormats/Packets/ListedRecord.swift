@@ -66,10 +66,19 @@ package struct ListedRecord: Sendable {
 
     private func isKnown(_ field: FieldNode) -> Bool { unknown.isEmpty || !unknown.contains(field.name.description) }
 
-    package var object: JSONValue {
+    /// The fields as JSON, in the form that stores keep.
+    package var storedText: String {
         let output = OutputBuffer(descriptor: -1, flushThreshold: 1024)
         writeObject(to: output)
-        return .verbatim(output.string)
+        return output.string
+    }
+
+    /// The record as JSON. An id can exceed 2⁵³, so it also comes as a text, whose name ends with `Text`.
+    package var object: JSONValue {
+        guard let id = fields.first(where: { $0.meaning == .contactID && isKnown($0) }) else {
+            return .verbatim(storedText)
+        }
+        return .verbatim("\(storedText.dropLast()),\"\(id.name)Text\":\"\(UInt64(bitPattern: id.value))\"}")
     }
 
     /// Returns the value of a field as JSON; null if the record does not have the field.

@@ -159,7 +159,7 @@ import Scheduling
                 .put, "contacts", RedisStore.name(of: contact.aor),
                 [
                     RedisStore.field(contact.uri, contact.callID), sortKey,
-                    value(sortKey, ListedRecord(contact, node: nil).object.text), "\(seconds)",
+                    value(sortKey, ListedRecord(contact, node: nil).storedText), "\(seconds)",
                     callID.map { RedisStore.field(contact.uri, $0) } ?? "", manner.forces ? "1" : "0",
                 ], withSwept: true)
         }
@@ -173,7 +173,7 @@ import Scheduling
             return command(
                 .put, "dialogs", dialog.callID,
                 [
-                    "\(dialog.id)", sortKey, value(sortKey, ListedRecord(dialog, node: nil).object.text),
+                    "\(dialog.id)", sortKey, value(sortKey, ListedRecord(dialog, node: nil).storedText),
                     "\(RedisStore.lifetime(timeout, since: start))", "", manner.forces ? "1" : "0",
                 ], withSwept: true)
         }

@@ -21,7 +21,15 @@ extension AgentAccess {
     }
 
     private func sendInTurn(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError) {
-        if intent == .remove { held.act { $0.remove(contacts) } }
+        guard intent == .remove else { return try await deliver(contacts, as: intent) }
+        held.act { $0.remove(contacts) }
+        do { try await deliver(contacts, as: .remove) } catch {
+            held.act { $0.noteFailedRemoval(of: contacts, error, at: Publisher.now) }
+            throw error
+        }
+    }
+
+    private func deliver(_ contacts: [Contact], as intent: Publisher.Intent) async throws(ClusterError) {
         let pieces = try contacts.pieces()
         if pieces.count > 1, intent != .remove { try await check(contacts) }
         var failure: ClusterError?
@@ -48,13 +56,14 @@ extension AgentAccess {
                 "domains": usesDomains.act { $0 }.map { $0 ? "1" : "0" },
             ])
         (request.body, request.type, request.patience) = (frames, ProgramRoute.frames, Self.writingTime)
-        if case .bool(let form)? = try await object(request)["domains"] { usesDomains.act { $0 = form } }
+        if case .bool(let form)? = try await spreader.write(request)["domains"] { usesDomains.act { $0 = form } }
     }
 
     /// Renews the held contacts until the task is cancelled.
     func renewContacts() async {
         var epochs: Set<Int32> = []
         while (try? await Task.wait(for: .milliseconds(500))) != nil {
+            await repeatRemovals()
             guard held.act({ !$0.isEmpty }) else { continue }
             let answer = try? await object(AgentRequest(.GET, ProgramRoute.cluster, ["epochs": "1"]))
             epochs = answer?["epochs"]?.array.map { Set($0.compactMap(\.int32)) } ?? epochs
@@ -62,6 +71,13 @@ extension AgentAccess {
             defer { turns.contacts.pass() }
             await renew(held.act { [epochs] in $0.due(linked: epochs, at: Publisher.now) })
         }
+    }
+
+    private func repeatRemovals() async {
+        await turns.contacts.take()
+        defer { turns.contacts.pass() }
+        guard case let due = held.act({ $0.dueRemovals(at: Publisher.now) }), !due.isEmpty else { return }
+        if (try? await deliver(due, as: .remove)) != nil { held.act { $0.remove(due) } }
     }
 
     private func renew(_ contacts: [Contact]) async {

@@ -18,7 +18,7 @@ extension AgentAccess {
     private func write(_ counts: [OwnCount]) async throws(ClusterError) {
         var request = AgentRequest(.PUT, ProgramRoute.counts, ["program": name])
         (request.body, request.patience) = (Array(JSONValue.array(counts.map(\.json)).text.utf8), Self.writingTime)
-        _ = try await client.ask(request)
+        _ = try await spreader.write(request)
     }
 
     /// Repeats the counts until the task is cancelled.

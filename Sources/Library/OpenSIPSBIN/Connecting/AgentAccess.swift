@@ -8,6 +8,7 @@ import NIOHTTP1
 /// The cluster behind its agents. They forget what a program has sent, so this side repeats held contacts and counts.
 final class AgentAccess: ClusterAccess {
     let client: AgentClient
+    let spreader: WriteSpreader
     let options: Cluster.Options
     let name = AgentClient.newName()
     private let used = SharedValue<Set<ClusterRecord.Kind>>([])
@@ -22,7 +23,10 @@ final class AgentAccess: ClusterAccess {
     /// How long an agent may take to write. It may wait for its copy, and then for the other agents.
     static let writingTime = Duration.seconds(15)
 
-    init(_ client: AgentClient, _ options: Cluster.Options) { (self.client, self.options) = (client, options) }
+    init(_ client: AgentClient, _ options: Cluster.Options) {
+        (self.client, self.options) = (client, options)
+        spreader = WriteSpreader(client)
+    }
 
     func reader(of kinds: [ClusterRecord.Kind], after cursor: ChangeCursor?, isDetailed: Bool) -> any BatchReader {
         used.act { $0.formUnion(kinds) }

@@ -120,6 +120,11 @@ final class AgentClient: Sendable {
         }
     }
 
+    /// Lets the next requests begin with the agent after one.
+    func leave(_ agent: Int) { state.act { if $0.preferred == agent { $0.preferred = (agent + 1) % calls.count } } }
+
+    func prefer(_ agent: Int) { state.act { $0.preferred = agent } }
+
     /// The agents, beginning with the one that has answered last.
     var order: [Int] { state.act { state in calls.indices.map { ($0 + state.preferred) % calls.count } } }
 

@@ -30,6 +30,10 @@ extension DetailedChange {
         if wasFound { members.append(("found", .bool(true))) }
         if isReplaced { members.append(("replaced", .bool(true))) }
         if isReset { members.append(("reset", .bool(true))) }
+        if let eventID { members.append(("event", .string(eventID))) }
+        if let missing {
+            members.append(("missing", ["from": .seconds(missing.lowerBound), "until": .seconds(missing.upperBound)]))
+        }
         if let cursor { members.append(("cursor", .string("\(cursor)"))) }
         guard let previous else { return .object(members) }
         if case .added = change { members.append(("replaces", .array(previous.id.parts.map { .string($0) }))) }

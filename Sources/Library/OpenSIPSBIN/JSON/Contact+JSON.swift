@@ -15,7 +15,7 @@ extension Contact {
     package init(json: JSONValue, needsEnd: Bool = true) throws(ClusterError) {
         let others = [
             "domain", "aor", "contact", "contactId", "expires", "q", "cseq", "flags", "cflags", "methods",
-            "lastModified", "kv", "lifetime",
+            "lastModified", "kv", "lifetime", "contactIdText",
         ]
         let settings = try Settings(json, known: others + Self.textFields.map(\.name))
         let (end, seconds): (UInt64?, UInt32?) = (try settings.number("expires"), try settings.number("lifetime"))
@@ -32,6 +32,10 @@ extension Contact {
         if let end, seconds == nil { expires = end }
         for (name, path) in Self.textFields { if let text = try settings.text(name) { self[keyPath: path] = text } }
         id = try settings.value("contactId", "a number") { $0.bits64.map { ContactID(UInt64(bitPattern: $0)) } }
+        // A program in JavaScript has rounded the number.
+        id =
+            try settings.value("contactIdText", "digits") { $0.string.flatMap { UInt64($0) }.map { ContactID($0) } }
+            ?? id
         (q, cseq) = (try settings.number("q") ?? q, try settings.number("cseq") ?? cseq)
         lastModified = try settings.number("lastModified") ?? lastModified
         let fields = JSONFields(json, PacketComposer())

@@ -12,11 +12,17 @@ struct HeldContacts: Sendable {
     private var entries: [Key: (contact: Contact, due: UInt64)] = [:]
     /// No renewal is due before this time.
     private var earliest = UInt64.max
+    /// The removals that a server may have missed, each with the time at which it is given up.
+    private var removals: [Key: (contact: Contact, end: UInt64)] = [:]
+    private var removalsDue: UInt64 = 0
     private var servers: Set<Int32> = []
     private var checkedGaps = 0
 
     /// How long the end of a program waits for the removal of its contacts.
     static let releaseTime = Duration.seconds(2)
+
+    /// The seconds between two attempts of a removal, and for which it is tried, and the most that are.
+    private static let retry: (pause: UInt64, time: UInt64, count: Int) = (2, 3600, 100_000)
 
     var isEmpty: Bool { entries.isEmpty }
     var all: [Contact] { entries.values.map(\.contact) }
@@ -24,6 +30,7 @@ struct HeldContacts: Sendable {
     /// Notes contacts that are being sent. A fixed expiry becomes a lifetime.
     /// - Parameter holds: whether to begin holding them. Otherwise they only replace held ones.
     mutating func note(_ contacts: [Contact], holds: Bool, at now: UInt64) {
+        if !removals.isEmpty { for contact in contacts { removals[Key(contact)] = nil } }
         guard holds || !entries.isEmpty else { return }
         for var contact in contacts where holds || entries[Key(contact)] != nil {
             if contact.lifetime == 0, contact.expires > now {
@@ -36,8 +43,24 @@ struct HeldContacts: Sendable {
     }
 
     mutating func remove(_ contacts: [Contact]) {
-        guard !entries.isEmpty else { return }
-        for contact in contacts { entries[Key(contact)] = nil }
+        guard !entries.isEmpty || !removals.isEmpty else { return }
+        for key in contacts.map(Key.init) { (entries[key], removals[key]) = (nil, nil) }
+    }
+
+    /// Lets a removal be repeated, unless its failure is final. Otherwise healing would restore the contacts.
+    mutating func noteFailedRemoval(of contacts: [Contact], _ error: ClusterError, at now: UInt64) {
+        guard error.kind == .notConfirmed || error.concernsOneAgent else { return }
+        for contact in contacts where removals.count < Self.retry.count {
+            removals[Key(contact)] = (contact, now + Self.retry.time)
+        }
+    }
+
+    /// Returns the removals to send again now. Call ``remove(_:)`` if that succeeds.
+    mutating func dueRemovals(at now: UInt64) -> [Contact] {
+        guard !removals.isEmpty, removalsDue <= now else { return [] }
+        removalsDue = now + Self.retry.pause
+        removals = removals.filter { $0.value.end > now }
+        return removals.values.map(\.contact)
     }
 
     /// Lets contacts be sent again after a failure.

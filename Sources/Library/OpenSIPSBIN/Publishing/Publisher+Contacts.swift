@@ -38,14 +38,19 @@ extension Publisher {
         await turns.take()
         defer { turns.pass() }
         if intent != .remove { await learnReleases(for: contacts) }
-        try await sendInTurn(contacts, as: intent, terms)
+        guard intent == .remove else { return try await sendInTurn(contacts, as: intent, terms) }
+        held.act { $0.remove(contacts) }
+        do { try await sendInTurn(contacts, as: intent, terms) } catch {
+            // An agent leaves the repetition to its programs.
+            if terms == nil { held.act { $0.noteFailedRemoval(of: contacts, error, at: Self.now) } }
+            throw error
+        }
     }
 
     /// The caller must have the turn.
     func sendInTurn(_ contacts: [Contact], as intent: Intent, _ terms: Terms? = nil) async throws(ClusterError) {
         guard !Task.isCancelled else { throw .ended }
         let terms = terms ?? Terms(tables: options.tables, skipsDown: options.skipsDownServers)
-        if intent == .remove { held.act { $0.remove(contacts) } }
         let receivers = receivers(of: contacts)
         let steps = try plan(contacts, removing: intent == .remove, for: receivers, tables: terms.tables)
         if intent != .remove { held.act { $0.note(contacts, holds: intent == .hold, at: Self.now) } }

@@ -16,6 +16,11 @@ extension Publisher {
             await turns.take()
             defer { turns.pass() }
             compareHeldContacts()
+            if case let removals = held.act({ $0.dueRemovals(at: Self.now) }), !removals.isEmpty,
+                (try? await sendInTurn(removals, as: .remove)) != nil
+            {
+                held.act { $0.remove(removals) }
+            }
             let linked = Set(linkedServers.filter(\.isSettled).map(\.id))
             let due = held.act { $0.due(linked: linked, at: Self.now) }
             guard !due.isEmpty else { continue }

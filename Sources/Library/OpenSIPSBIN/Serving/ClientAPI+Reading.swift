@@ -33,6 +33,7 @@ extension ClientAPI {
         let status = ClusterStatus(
             servers: isPassedOn ? [] : await host.servers(), gap: access.follower.gap(using: kinds))
         var members = status.members + [("earliest", .string("\(hub.earliest)"))]
+        members += [("node", host.node.map { .of($0) } ?? .null), ("majority", .bool(host.hasMajority))]
         if request.isSet("epochs") { members.append(("epochs", .array(await epochs(ofPeers: !isPassedOn)))) }
         return .json(JSONValue.object(members).text)
     }
@@ -41,17 +42,16 @@ extension ClientAPI {
         let own = ((try? host.member(sharing: .contact))?.epochs ?? []).map { JSONValue.of($0) }
         let peers = ofPeers ? host.peers(sharing: .contact).filter { !$0.isDown }.map(\.id) : []
         let answers = try? await peers.concurrentMap { node in
-            await self.briefly(AgentRequest(.GET, ProgramRoute.cluster, ["epochs": "1"]), node)?["epochs"]?.array ?? []
+            await self.briefly(AgentRequest(.GET, ProgramRoute.cluster, ["epochs": "1"]), node)?.json?["epochs"]?.array
+                ?? []
         }
         return own + (answers ?? []).joined()
     }
 
     /// Returns the answer of a peer's agent; nil if it has none within a second.
     /// - Parameter wait: the further milliseconds for which the answer may wait for news.
-    func briefly(_ request: AgentRequest, _ node: Int32, wait: Int32 = 0) async -> JSONValue? {
-        try? await within(.milliseconds(1000 + wait)) {
-            try JSONParser.parse(try await self.pass(request, to: node, wait: wait))
-        }
+    func briefly(_ request: AgentRequest, _ node: Int32, wait: Int32 = 0) async -> [UInt8]? {
+        try? await within(.milliseconds(1000 + wait)) { try await self.pass(request, to: node, wait: wait) }
     }
 
     // MARK: Records
@@ -124,6 +124,19 @@ extension ClientAPI {
         return HTTPResponse(status: .ok, type: isBinary ? ProgramRoute.frames : Self.lines, body: body)
     }
 
+    /// Returns the next changes that began at the own server (PG-19).
+    func changeLog(_ request: HTTPRequest, wait: Duration) async throws(ClusterError) -> HTTPResponse {
+        guard let kind = try kinds(in: request, "kind").first, kind.subject != nil, let node = host.node else {
+            throw ClusterError(.invalidSetting, "agents exchange only the changes of contacts and dialogs")
+        }
+        func number(_ name: String) -> UInt64 { request.value(name).flatMap { UInt64($0) } ?? 0 }
+        var wanted = JournalPage.Request()
+        (wanted.run, wanted.next, wanted.age) = (number("run"), number("next"), number("age"))
+        wanted.skips = request.isSet("skip")
+        let page = await hub.page(for: wanted, of: kind, node: node, wait: wait)
+        return HTTPResponse(status: .ok, type: "application/octet-stream", body: .bytes(page.bytes))
+    }
+
     func signals(_ request: HTTPRequest) throws(ClusterError) -> HTTPResponse {
         try request.allow("kinds", "form")
         let kinds = try ClusterSignal.Kind.checked(request.list("kinds").map(ClusterSignal.Kind.init))
@@ -156,4 +169,8 @@ extension ClientAPI {
         if !isDown, let obstacle = SignalBoard.obstacle(to: host.members) { throw ClusterError(.unavailable, obstacle) }
         return .json(board.log.act { $0.page(after: place) }.text)
     }
+}
+
+extension [UInt8] {
+    var json: JSONValue? { try? JSONParser.parse(self) }
 }

@@ -72,18 +72,22 @@ extension ClientAPI {
 
     /// Throws one error for the failures of all servers.
     /// - Parameter skipsDown: whether a server that is down may miss the change, as long as another gets it.
-    private func judge(_ outcomes: [ClusterError?], skipsDown: Bool) throws(ClusterError) {
+    /// - Returns: the servers that have missed it.
+    @discardableResult
+    private func judge(_ outcomes: [ClusterError?], skipsDown: Bool) throws(ClusterError) -> [Int32] {
+        let unreached = outcomes.flatMap { $0?.nodes ?? [] }
         let isPartial = outcomes.contains(nil)
         let failures = outcomes.compactMap(\.self).filter { !($0.isDown && skipsDown && isPartial) }
-        guard let first = failures.first else { return }
+        guard let first = failures.first else { return unreached }
         if outcomes.count == 1 || !isPartial && first.kind == .refused { throw first }
         throw ClusterError(
-            .notConfirmed, failures.map(\.description).joined(separator: "; "), nodes: failures.flatMap(\.nodes))
+            .notConfirmed, failures.map(\.description).joined(separator: "; "), nodes: unreached)
     }
 
     // MARK: Contacts
 
-    func publish(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
+    /// Returns the servers that were skipped.
+    func publish(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) -> [Int32] {
         try requirePermission()
         try request.allow("tables", "check", "skips-down", "domains", "origin")
         let intent: Publisher.Intent = request.method == .DELETE ? .remove : .publish
@@ -95,7 +99,7 @@ extension ClientAPI {
             await publisher.learnReleases(for: contacts)
             try publisher.check(contacts, tables: tables)
         }
-        guard !request.isSet("check") else { return }
+        guard !request.isSet("check") else { return [] }
         let (peers, pieces) = isPassedOn ? ([], []) : (host.peers(sharing: .contact), try contacts.pieces())
         if !isPassedOn { await turns.take() }
         defer { if !isPassedOn { turns.pass() } }
@@ -113,7 +117,7 @@ extension ClientAPI {
         let work: Work = { [contacts] in try await publisher.send(contacts, as: intent, terms) }
         async let own = failure(of: work, through: publisher.source)
         let others = await failures(passing: requests, to: peers)
-        try judge([await own] + others, skipsDown: terms.skipsDown)
+        return try judge([await own] + others, skipsDown: terms.skipsDown)
     }
 
     /// Returns the contacts with the names and ends that all servers get.
@@ -130,13 +134,15 @@ extension ClientAPI {
 
     // MARK: Counts
 
-    func count(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) {
+    /// Returns the servers that were skipped.
+    func count(_ request: HTTPRequest, _ isPassedOn: Bool) async throws(ClusterError) -> [Int32] {
         try requirePermission()
         try request.allow("program")
         let (program, all) = (try request.program, try ProgramBody(of: request).counts())
         guard request.body.count <= ProgramRoute.pieceLimit else {
             throw ClusterError(.refused, "agents take at most \(ProgramRoute.pieceLimit) bytes of counts at a time")
         }
+        var unreached: Set<Int32> = []
         for (kind, given) in Dictionary(grouping: all, by: \.kind) {
             let publisher = try await publisher(for: kind)
             let own = await failure(
@@ -145,8 +151,9 @@ extension ClientAPI {
             var passed = AgentRequest(.PUT, request.path, ["program": program])
             passed.body = Array(JSONValue.array(given.map(\.json)).text.utf8)
             let others = isPassedOn ? [] : await failures(passing: [passed], to: host.peers(sharing: kind))
-            try judge([own] + others, skipsDown: true)
+            unreached.formUnion(try judge([own] + others, skipsDown: true))
         }
+        return unreached.sorted()
     }
 
     private func set(_ given: [OwnCount], of program: String, through publisher: Publisher) async throws {
@@ -191,7 +198,8 @@ extension ClientAPI {
                 .PUT, request.path, ["node": "\(node)", "tag": tag, "reply": request.value("reply")])
             // A longer one is refused all the same.
             passed.body = Array(request.body.prefix(ProgramRoute.pieceLimit))
-            return try judge(await failures(passing: [passed], to: [peer]), skipsDown: false)
+            try judge(await failures(passing: [passed], to: [peer]), skipsDown: false)
+            return
         }
         let message = ClusterSignal.Message(
             node: node, text: String(binBytes: request.body), tag: tag, isRequest: !request.isSet("reply"))

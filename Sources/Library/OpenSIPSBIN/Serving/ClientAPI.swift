@@ -1,6 +1,7 @@
 package import AgentProtocol
 import BINFormats
 package import BINHTTPClient
+import BINManagement
 import BINMember
 import BINReplica
 package import BINSources
@@ -40,8 +41,17 @@ package final class ClientAPI: Sendable {
         self.host = host
         self.publishes = publishes
         access = LocalAccess(follower: follower, source: source, timeout: Self.patience)
-        hub = ChangeHub(of: follower, limit: history ?? 64 << 20)
+        let peers: @Sendable (ClusterRecord.Kind) -> [Int32: PeerReach] = { kind in
+            let disturbed = host.disturbedPeers
+            let reaches = host.peers(sharing: kind).map { id, isDown -> (Int32, PeerReach) in
+                (id, isDown ? .down : disturbed.contains(id) ? .disturbed : .direct)
+            }
+            return Dictionary(reaches) { $1 }
+        }
+        hub = ChangeHub(of: follower, limit: history ?? 64 << 20, peers: host.node == nil ? nil : peers)
     }
+
+    package func leases() async -> [LeaseHolder] { await host.leases() }
 
     var uptime: Duration { .now - start }
 
@@ -49,6 +59,7 @@ package final class ClientAPI: Sendable {
     package func run() async {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.hub.run() }
+            tasks.addTask { await PeerChanges(of: self).run() }
             let peers = PeerSignals(of: self)
             tasks.addTask { await peers.run() }
             tasks.addTask { await self.board.run(members: { self.host.members }, obstacle: peers.update) }
@@ -94,18 +105,22 @@ package final class ClientAPI: Sendable {
             case (.GET, ProgramRoute.records): return try await records(request)
             case (.GET, ProgramRoute.signals): return try signals(request)
             case (.GET, ProgramRoute.signalLog) where isPassedOn: return try await signalLog(request, wait: wait)
+            case (.GET, ProgramRoute.changeLog) where isPassedOn: return try await changeLog(request, wait: wait)
+            case (.GET, ProgramRoute.leaseList): return await leaseList(isPassedOn)
             // Browsers do not let pages of other sites send PUT and DELETE requests.
             case (.PUT, ProgramRoute.published), (.DELETE, ProgramRoute.published):
-                try await publish(request, isPassedOn)
-                return .json(
-                    JSONValue.object([("ok", .bool(true)), ("domains", usesDomains.map(JSONValue.bool) ?? .null)]).text)
-            case (.PUT, ProgramRoute.counts): try await count(request, isPassedOn)
+                let unreached = try await publish(request, isPassedOn)
+                return confirmation(unreached, [("domains", usesDomains.map(JSONValue.bool) ?? .null)])
+            case (.PUT, ProgramRoute.counts): return confirmation(try await count(request, isPassedOn))
             case (.PUT, ProgramRoute.messages): try await sendMessage(request, isPassedOn)
             case (.PUT, let path) where path.hasPrefix(ProgramRoute.leases),
                 (.DELETE, let path) where path.hasPrefix(ProgramRoute.leases):
                 return try await lease(String(path.dropFirst(ProgramRoute.leases.count)), request)
             default:
-                let reads = [ProgramRoute.cluster, ProgramRoute.changes, ProgramRoute.records, ProgramRoute.signals]
+                let reads = [
+                    ProgramRoute.cluster, ProgramRoute.changes, ProgramRoute.records, ProgramRoute.signals,
+                    ProgramRoute.leaseList,
+                ]
                 let puts = [ProgramRoute.counts, ProgramRoute.messages]
                 let methods =
                     reads.contains(request.path) ? "GET" : puts.contains(request.path) ? "PUT" : "PUT and DELETE"
@@ -115,6 +130,15 @@ package final class ClientAPI: Sendable {
         } catch {
             return Self.response(to: error)
         }
+    }
+
+    /// - Parameter unreached: the servers that are down, or cut off from this agent.
+    private func confirmation(_ unreached: [Int32], _ further: JSONMembers = []) -> HTTPResponse {
+        let members: JSONMembers = [
+            ("ok", .bool(true)), ("node", host.node.map { .of($0) } ?? .null), ("majority", .bool(host.hasMajority)),
+            ("unreached", .array(unreached.map { .of($0) })),
+        ]
+        return .json(JSONValue.object(members + further).text)
     }
 
     package static func response(to error: ClusterError) -> HTTPResponse {
@@ -150,6 +174,26 @@ package final class ClientAPI: Sendable {
         throw ClusterError(.notConfirmed, "node \(node) is not reached, because \(reason)", nodes: [node])
     }
 
+    /// Only the agent that has a lease knows the program that holds it.
+    private func leaseList(_ isPassedOn: Bool) async -> HTTPResponse {
+        let leases = await host.leases()
+        let others = isPassedOn || host.node == nil ? [] : Set(leases.compactMap(\.node)).filter { $0 != host.node }
+        let answers = try? await Array(others).concurrentMap {
+            await self.briefly(AgentRequest(.GET, ProgramRoute.leaseList), $0)?.json?["leases"]?.array ?? []
+        }
+        let list = leases.map { lease -> JSONValue in
+            let fence: JSONValue = lease.fence.map { .string("\($0)") } ?? .null
+            let told = answers?.joined().first { $0["name"]?.string == lease.name && $0["fence"] == fence }
+            let program = lease.fence.flatMap { fence in claims.act { $0.program(holding: lease.name, fence: fence) } }
+            return [
+                "name": .string(lease.name), "holder": lease.node.map { .of($0) } ?? .null, "fence": fence,
+                "program": program.map { .string($0) } ?? told?["program"] ?? .null,
+                "majority": .bool(lease.hasMajority),
+            ]
+        }
+        return .json(JSONValue.object([("leases", .array(list))]).text)
+    }
+
     private func lease(_ name: String, _ request: HTTPRequest) async throws(ClusterError) -> HTTPResponse {
         let program = try request.program
         guard request.method == .PUT else {
@@ -169,7 +213,9 @@ package final class ClientAPI: Sendable {
                 }
             }
         }
+        let holder = await host.leases().first { $0.name == name }
         let answer: JSONValue = [
+            "holder": holder?.node.map { .of($0) } ?? .null, "majority": .bool(holder?.hasMajority ?? host.hasMajority),
             "held": .bool(grant != nil), "fence": grant.map { .string("\($0.fence)") } ?? .null,
             "milliseconds": .of((grant?.time.wholeNanoseconds ?? 0) / 1_000_000),
         ]

@@ -17,6 +17,10 @@ package struct LeaseClaims: Sendable {
 
     var isEmpty: Bool { claims.isEmpty }
 
+    func program(holding name: String, fence: UInt64) -> String? {
+        claims[name].flatMap { $0.ownership?.fence == fence ? $0.program : nil }
+    }
+
     /// Notes that a program wants a lease. Returns false if another one of this host was first.
     mutating func claim(_ name: String, by program: String, at now: Duration) -> Bool {
         guard claims[name].map({ $0.program == program }) ?? (claims.count < Self.limit) else { return false }

@@ -39,7 +39,7 @@ struct PeerSignals: Sendable {
     private func readPage(of node: Int32, after place: inout SignalLog.Place?) async -> Bool {
         let request = AgentRequest(
             .GET, ProgramRoute.signalLog, ["run": place.map { "\($0.run)" }, "next": place.map { "\($0.next)" }])
-        guard let page = await api.briefly(request, node, wait: Self.longestWait), let run = page["run"]?.integer,
+        guard let page = await api.briefly(request, node, wait: Self.longestWait)?.json, let run = page["run"]?.integer,
             let next = page["next"]?.integer
         else {
             answering.act { _ = $0.remove(node) }

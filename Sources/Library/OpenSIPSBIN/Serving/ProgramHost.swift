@@ -17,6 +17,8 @@ package protocol ProgramHost: Sendable {
     /// Returns the servers that other agents write to.
     /// - Parameter kind: nil for those of any kind.
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)]
+    /// The peers whose packets to the own server may have been lost or held back just now.
+    var disturbedPeers: Set<Int32> { get }
     /// Returns the answer of the agent of a peer, or a refusal.
     func ask(_ content: AgentMessage.Content, of node: Int32) async -> AgentMessage.Content
     /// Returns the place for the contacts that a member sends; nil if only the follower needs them.
@@ -24,6 +26,25 @@ package protocol ProgramHost: Sendable {
     func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper?
     /// Says whether a program of this host wants a lease, and returns its state.
     func lease(_ name: String, isWanted: Bool) async -> LeaseState
+    func leases() async -> [LeaseHolder]
+    /// Whether this agent reaches more than half of the servers, including its own.
+    var hasMajority: Bool { get }
+}
+
+/// The agent that has a lease, as far as the own one knows.
+package struct LeaseHolder: Sendable {
+    package let name: String
+    /// Nil if the lease is free, or its holder is out of reach.
+    package let node: Int32?
+    let fence: UInt64?
+    /// Whether the own agent reaches enough voters to get the lease.
+    let hasMajority: Bool
+
+    package init(_ name: String, _ owner: (node: Int32, fence: UInt64)?, hasMajority: Bool) {
+        self.name = name
+        (node, fence) = (owner?.node, owner?.fence)
+        self.hasMajority = hasMajority
+    }
 }
 
 /// The place of published contacts in an agent. Servers do not send them back.
@@ -60,15 +81,13 @@ package enum ProgramRoute {
     static let signals = "/v1/signals"
     static let messages = "/v1/messages"
     static let leases = "/v1/leases/"
-    /// Only other agents can ask for this one.
+    static let leaseList = "/v1/leases"
+    /// Only other agents can ask for these two.
+    static let changeLog = "/v1/change-log"
     static let signalLog = "/v1/signal-log"
 
     /// The media type of ``ChangeFrame``s.
     package static let frames = "application/vnd.opensips-bin.frames"
     /// The largest body that also fits into a message between agents, in bytes.
     static let pieceLimit = 56_000
-
-    package static func serves(_ path: String) -> Bool {
-        [cluster, changes, records, published, counts, signals, messages].contains(path) || path.hasPrefix(leases)
-    }
 }

@@ -25,6 +25,17 @@ extension TestCluster {
         }
     }
 
+    /// Cuts a stand-in for an agent off from the servers and the other agents, or lets it return. Programs still reach it.
+    ///
+    /// Meanwhile its streams are stale, its writes reach no server, and it loses its leases. Afterwards its streams get all
+    /// changes that they have missed.
+    /// - Parameter agent: the address that ``withAgent(port:_:)`` has passed.
+    public func setReachable(_ isReachable: Bool, agent: String) throws(ClusterError) {
+        guard agents.act({ $0.setReachable(isReachable, agent: agent) }) else {
+            throw ClusterError(.invalidSetting, "no agent of this test cluster runs at \(agent.printable)")
+        }
+    }
+
     /// Connects to a stand-in for an agent while `body` runs.
     public nonisolated(nonsending) func connect<Result>(
         options: Cluster.Options = Cluster.Options(), _ body: nonisolated(nonsending) (Cluster) async throws -> Result
@@ -46,15 +57,20 @@ extension Cluster {
         let clientAPI = ClientAPI(in: agent, local.follower, of: source, publishes: true)
         let listener = try await TestListener(port: port)
         async let _: Void = clientAPI.run()
+        let address = "127.0.0.1:\(listener.port)"
+        let partition = TestPartition(of: clientAPI) { !agent.hasMajority }
+        shared.act { $0.addresses[address] = agent.id }
         async let _: Void = listener.run { request in
-            request.path.hasPrefix("/state/") ? shared.act { $0.respond(request) } : await clientAPI.respond(request)
+            request.path.hasPrefix("/state/") ? shared.act { $0.respond(request) } : await partition.respond(request)
         }
-        return try await body("127.0.0.1:\(listener.port)")
+        return try await body(address)
     }
 }
 
 /// What the agents of one test cluster share.
 struct TestAgents: Sendable {
+    var addresses: [String: Int32] = [:]
+    private(set) var cutOff: Set<Int32> = []
     private var lastID: Int32 = 99
     private var state: [String: (value: [UInt8], end: TimePoint?)] = [:]
     private var owners: [String: (node: Int32, fence: UInt64)] = [:]
@@ -67,13 +83,30 @@ struct TestAgents: Sendable {
         return lastID
     }
 
+    /// Returns false for an unknown agent.
+    mutating func setReachable(_ isReachable: Bool, agent: String) -> Bool {
+        guard let node = addresses[agent] else { return false }
+        if isReachable { cutOff.remove(node) } else if cutOff.insert(node).inserted { endLeases(of: node) }
+        return true
+    }
+
     mutating func leave(_ node: Int32) {
+        addresses = addresses.filter { $1 != node }
+        cutOff.remove(node)
+        endLeases(of: node)
+    }
+
+    func leases(seenBy node: Int32) -> [LeaseHolder] {
+        cutOff.contains(node) ? [] : owners.sorted { $0.key < $1.key }.map { LeaseHolder($0, $1, hasMajority: true) }
+    }
+
+    private mutating func endLeases(of node: Int32) {
         hasLoss = hasLoss || owners.values.contains { $0.node == node }
         owners = owners.filter { $1.node != node }
     }
 
     mutating func lease(_ name: String, for node: Int32, isWanted: Bool) -> LeaseState {
-        if owners[name] == nil, isWanted {
+        if owners[name] == nil, isWanted, !cutOff.contains(node) {
             lastFence += 1
             owners[name] = (node, lastFence)
         }
@@ -100,16 +133,22 @@ private struct TestAgent: ProgramHost {
     let source: MemberSource
     let shared: SharedValue<TestAgents>
 
+    var id: Int32 { source.member?.node ?? 0 }
     var node: Int32? { nil }
+    var hasMajority: Bool { shared.act { !$0.cutOff.contains(id) } }
     var members: [MemberSource] { [source] }
 
     func member(sharing kind: ClusterRecord.Kind?) -> MemberSource { source }
     func servers() async -> [ClusterStatus.Server] { await ClusterStatus.Server.all(in: source) }
+    var disturbedPeers: Set<Int32> { [] }
+
     func peers(sharing kind: ClusterRecord.Kind?) -> [(id: Int32, isDown: Bool)] { [] }
     func ask(_ content: AgentMessage.Content, of node: Int32) -> AgentMessage.Content { .refusal("it has no peers") }
     func keeper(for member: MemberSource, isOrigin: Bool) -> ContactKeeper? { nil }
 
     func lease(_ name: String, isWanted: Bool) -> LeaseState {
-        shared.act { $0.lease(name, for: source.member?.node ?? 0, isWanted: isWanted) }
+        shared.act { $0.lease(name, for: id, isWanted: isWanted) }
     }
+
+    func leases() -> [LeaseHolder] { shared.act { $0.leases(seenBy: id) } }
 }

@@ -113,6 +113,8 @@ final class AgentHost: ProgramHost {
         }
     }
 
+    var disturbedPeers: Set<Int32> { own.logs.disturbedPeers }
+
     func ask(_ content: AgentMessage.Content, of node: Int32) async -> AgentMessage.Content {
         // An agent that has returned is asked before its report comes, but one that is gone must not hold up the others.
         let isKnown = others.table.act { $0.hosts[node]?.isKnown == true }
@@ -128,7 +130,24 @@ final class AgentHost: ProgramHost {
         return ClusterStatus.Server.all(answers, silent: reports.keys.filter { answers[$0] == nil }, without: guests)
     }
 
+    var hasMajority: Bool {
+        let peers = peers(sharing: nil)
+        return (peers.count { !$0.isDown } + 1) * 2 > peers.count + 1
+    }
+
     // MARK: Leases
+
+    func leases() async -> [LeaseHolder] {
+        guard !settings.programs.leases.isEmpty, let gossip = gossip() else { return [] }
+        let alive = Set(await gossip.members.filter { $0.status == .alive }.map(\.node))
+        var holders: [LeaseHolder] = []
+        for (flag, owner) in await gossip.owners {
+            guard let name = flag.leaseName else { continue }
+            let hasMajority = await gossip.quorums(of: flag.name).allSatisfy { $0.isMet(by: alive) }
+            holders.append(LeaseHolder(name, owner, hasMajority: hasMajority))
+        }
+        return holders
+    }
 
     func lease(_ name: String, isWanted: Bool) async -> LeaseState {
         guard let flag = settings.programs.leases.first(where: { $0.name == FlagConfiguration.name(ofLease: name) })

@@ -28,44 +28,54 @@ struct AgentSite: Sendable {
     private var service: AgentService { model.operations.settings.current }
 
     @Sendable func respond(_ request: HTTPRequest) async -> HTTPResponse {
+        let routes = AgentRoute.all.filter { $0.matches(request.path) }
+        let route = routes.first { $0.method == request.method }
+        // Programs that supervise the process have no token, and some ask with another method.
+        if routes.first?.part == .health { return await respond(request, in: .health) }
+        if let refusal = service.access.refusal(of: request, onlyReads: Self.isQuestion(request)) { return refusal }
+        if let route { return await respond(request, in: route.part) }
+        guard !routes.isEmpty else { return await console.respond(request) }
+        let methods = routes.map(\.method.rawValue)
+        var response = HTTPResponse.text(.methodNotAllowed, "this path takes \(methods.listed)")
+        response.headers = [("allow", methods.joined(separator: ", "))]
+        return response
+    }
+
+    private func respond(_ request: HTTPRequest, in part: AgentRoute.Part) async -> HTTPResponse {
         let parts = model.parts.act { $0 }
-        // Programs that supervise the process have no token.
-        if request.path == "/healthz" {
+        switch part {
+        case .health:
             if let problem = model.problem ?? parts.mirror?.problem() { return .text(.serviceUnavailable, problem) }
             return await parts.failover?.respond(request) ?? .text(.ok, "ok")
-        }
-        if let refusal = service.access.refusal(of: request, onlyReads: Self.isQuestion(request)) { return refusal }
-        switch request.path {
-        case "/metrics", "/findings":
+        case .description: return AgentRoute.description
+        case .doctor:
             measure()
+            await measureLeases()
             await parts.failover?.measure()
             parts.healing?.measure()
             return await doctor.respond(request)
-        case AgentMessage.path: return await model.pass(request)
-        case ClusterHistory.path: return await ClusterHistory.respond(to: request, model)
-        case "/v1/report": return request.method == .GET ? await report() : .onlyGET
-        case "/v1/keys": return request.method == .GET ? await keys(in: parts.gossip) : .onlyGET
-        case "/v1/notify":
-            guard request.method == .POST else { return .text(.methodNotAllowed, "this path takes POST") }
-            return await model.operations.notifier.test().map { .text(.conflict, $0) } ?? .text(.ok, "ok")
-        case let path where path == PlannedWorkSite.path || path.hasPrefix(PlannedWorkSite.path + "/"):
-            return await PlannedWorkSite(model: model).respond(request)
-        case let path where HealingService.Route(rawValue: path) != nil:
+        case .agents: return await model.pass(request)
+        case .history: return await ClusterHistory.respond(to: request, model)
+        case .report: return await report()
+        case .keys: return await keys(in: parts.gossip)
+        case .notify: return await model.operations.notifier.test().map { .text(.conflict, $0) } ?? .text(.ok, "ok")
+        case .planned: return await PlannedWorkSite(model: model).respond(request)
+        case .healing:
             guard service.settings.heal.mode != .off else {
                 return .text(.notFound, "this agent does not heal: give it 'heal: on', or --heal")
             }
             return await parts.healing?.respond(request) ?? .text(.serviceUnavailable, model.absence)
-        case let path where path.hasPrefix("/tags/") && model.operations.planner.isPaused:
-            return .text(.conflict, "failover is paused; 'opensips-bin failover pause --end' ends that")
-        case let path where path == "/failover" || path.hasPrefix("/tags/") || path.hasPrefix("/drained/"):
+        case .failover:
+            if request.path.hasPrefix("/tags/"), model.operations.planner.isPaused {
+                return .text(.conflict, "failover is paused; 'opensips-bin failover pause --end' ends that")
+            }
             return await parts.failover?.respond(request) ?? .text(.notFound, Self.noTags)
-        case let path where ProgramRoute.serves(path):
+        case .programs:
             return await model.clientAPI?.respond(request)
                 ?? ClientAPI.response(to: ClusterError(.unavailable, model.absence))
-        case let path where GossipSite.serves(path):
+        case .gossip:
             guard let gossip = parts.gossip else { return Self.alone }
             return await GossipSite(beside: gossip).respond(request)
-        default: return await console.respond(request)
         }
     }
 
@@ -92,6 +102,12 @@ struct AgentSite: Sendable {
             ["node": .of(node), "alive": .bool(isAlive), "keys": .array(ring.fingerprints.map { .string($0) })]
         }
         return .json(JSONValue.object([("nodes", .array(nodes))]).text)
+    }
+
+    private func measureLeases() async {
+        for lease in await model.clientAPI?.leases() ?? [] {
+            Gauge(label: "bin_agent_lease_holder", dimensions: [("lease", lease.name)]).record(lease.node ?? 0)
+        }
     }
 
     private func measure() {

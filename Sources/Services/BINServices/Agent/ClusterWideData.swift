@@ -4,9 +4,11 @@ import BINCapture
 import BINFormats
 import BINMember
 import BINReplica
+import BINSources
 import BINTransport
 import NIOHTTP1
 import NIOPosix
+import OpenSIPSBIN
 
 /// The latest records of all servers whose agents answer. Each agent searches its own.
 struct ClusterWideData: ConsoleData {
@@ -30,8 +32,20 @@ struct ClusterWideData: ConsoleData {
     func dialogs(_ query: ConsoleQuery) async throws -> ConsolePage { try await page(.dialog, query) }
 
     // Each server sends its counters to all others.
-    func profileCounters() -> [ProfileRecord] { own.replica.latest.profiles }
-    func pipeCounters() -> [PipeRecord] { own.replica.latest.pipes }
+    func profileCounters() -> [ProfileRecord] {
+        counters(of: .profile)?.compactMap { if case .profile(let count) = $0 { count } else { nil } }
+            ?? own.replica.latest.profiles
+    }
+
+    func pipeCounters() -> [PipeRecord] {
+        counters(of: .pipe)?.compactMap { if case .pipe(let pipe) = $0 { pipe } else { nil } }
+            ?? own.replica.latest.pipes
+    }
+
+    /// Returns the counters that programs get, which include their own counts; nil while none asks for them.
+    private func counters(of kind: ClusterRecord.Kind) -> [ClusterRecord]? {
+        own.replica.follower.act { $0.followed.contains(kind) && $0.hasRead(kind) ? $0.replica.records(of: kind) : nil }
+    }
 
     private func page(_ kind: ClusterRecord.Kind, _ query: ConsoleQuery) async throws -> ConsolePage {
         let after = query.after.flatMap { UInt64($0) }

@@ -24,9 +24,6 @@ extension HealingService {
 
     func respond(_ request: HTTPRequest) async -> HTTPResponse {
         let route = Route(rawValue: request.path) ?? .list
-        guard request.method == (route == .list ? .GET : .POST) else {
-            return route == .list ? .onlyGET : .text(.methodNotAllowed, "this path takes POST")
-        }
         // Even a browser that does not name the origin of a form cannot send this type.
         guard
             route == .list || route == .resume || request.headers["content-type"]?.hasPrefix("application/json") == true

@@ -31,7 +31,6 @@ struct PlannedWorkSite: Sendable {
 
     private func answer(_ request: HTTPRequest) async throws -> JSONValue {
         guard request.path != Self.path else {
-            guard request.method == .GET else { throw ConsoleProblem(.methodNotAllowed, "this path takes GET") }
             return ["node": planner.node.map { .of($0) } ?? .null, "orders": .array(planner.active.map(\.json))]
         }
         let parts = model.parts.act { $0 }

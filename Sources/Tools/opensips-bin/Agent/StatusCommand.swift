@@ -5,6 +5,7 @@ import BINFormats
 import BINWeb
 import BINWire
 import ManagementProtocol
+import NIOHTTP1
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -33,6 +34,8 @@ struct StatusCommand: AsyncParsableCommand {
         let (verdict, status): (String, Int32) =
             state.findings.contains { $0.severity > .notice }
             ? ("faulty", 3) : state.blindSpots.isEmpty ? ("healthy", 0) : ("unproved", 4)
+        // A witness, and an earlier agent, have no list of leases.
+        let leases = (try? await agent.client(isQuiet: true).object(.GET, "/v1/leases"))?["leases"]?.array ?? []
         let output = OutputBuffer()
         if json {
             output.append(
@@ -42,15 +45,16 @@ struct StatusCommand: AsyncParsableCommand {
                     "counts": .array(state.counts), "findings": .array(state.findings.map(\.json)),
                     "notChecked": .array(state.blindSpots.map { .string($0) }), "ledger": state.verdict.json,
                     "takeovers": .array(state.takeovers), "silenced": .array(state.silenced.map(\.json)),
+                    "leases": .array(leases),
                 ])
         } else {
-            write(state, verdict, to: output)
+            write(state, verdict, leases, to: output)
         }
         output.flush()
         if status != 0 { throw ExitCode(status) }
     }
 
-    private func write(_ state: AgentState, _ verdict: String, to output: OutputBuffer) {
+    private func write(_ state: AgentState, _ verdict: String, _ leases: [JSONValue], to output: OutputBuffer) {
         let (view, nodes) = (state.view, state.list("nodes"))
         let place = view["node"]?.int32.map { "cluster \(view.plain("cluster")), seen from node \($0)" } ?? "seen"
         output.append("\(verdict): \(place) on \(view.plain("host").printable)\n")
@@ -70,6 +74,7 @@ struct StatusCommand: AsyncParsableCommand {
             table.write(to: output)
         }
         writeOwners(in: view["failover"] ?? .null, to: output)
+        write(leases, to: output)
         let planned = (view["planned"]?.array ?? []).compactMap(PlannedWork.Order.init)
         if !state.unchecked.isEmpty || !state.takeovers.isEmpty || !planned.isEmpty { output.append("\n") }
         for order in planned { output.append("planned: \(order.sentence.printable)\n") }
@@ -87,6 +92,20 @@ struct StatusCommand: AsyncParsableCommand {
                 tag["owner"] != .null ? tag.plain("owner") : tag["seen"] == .bool(false) ? "unknown" : "no lease"
             let preference = (tag["preference"]?.array ?? []).map(\.text)
             table.append([tag.plain("tag"), owner, preference.joined(separator: ", "), voters.joined(separator: ", ")])
+        }
+        output.append("\n")
+        table.write(to: output)
+    }
+
+    private func write(_ leases: [JSONValue], to output: OutputBuffer) {
+        guard !leases.isEmpty else { return }
+        var table = TextTable(["lease", "holder", "program"])
+        for lease in leases {
+            let absence = lease["majority"] == .bool(false) ? "unknown" : "free"
+            table.append([
+                lease.plain("name"), lease["holder"]?.int32.map { "node \($0)" } ?? absence,
+                lease["program"]?.string?.printable ?? "",
+            ])
         }
         output.append("\n")
         table.write(to: output)

@@ -83,7 +83,7 @@ import BINWire
             let json = String(value.dropFirst(RedisStore.sortKeyLength))
             if let record = ListedRecord(json: json) { try requireListable(record) }
             if let contact = Contact(stored: json, using: PacketComposer()) {
-                let stored = ListedRecord(contact, node: nil).object.text
+                let stored = ListedRecord(contact, node: nil).storedText
                 try require(Contact(stored: stored, using: PacketComposer()) == contact, "\(stored) reads differently")
             }
             if let dialog = Dialog(stored: json, using: PacketComposer()) {
@@ -99,8 +99,8 @@ import BINWire
         private static let valueExamples: [String] = {
             let key = String(repeating: "0", count: RedisStore.sortKeyLength)
             let objects =
-                StoredExamples.contacts.map { ListedRecord($0, node: nil).object.text }
-                + StoredExamples.dialogs.map { ListedRecord($0, node: nil).object.text }
+                StoredExamples.contacts.map { ListedRecord($0, node: nil).storedText }
+                + StoredExamples.dialogs.map { ListedRecord($0, node: nil).storedText }
                 + [
                     #"{"profile":"p","value":"v","pipe":"p","algorithm":2,"limit":5,"flags":1,"count":3,"nodes":{"1":3},"time":9}"#
                 ]
