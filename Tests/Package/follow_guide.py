@@ -137,7 +137,8 @@ def operate():
         CONFIG.write_text(good + line)
         run("systemctl reload opensips-bin", 1)
     CONFIG.write_text(good + "notify: cat >/var/lib/opensips-bin/notified\n")
-    run("openssl rand -hex 32 >>/etc/opensips-bin/gossip.keys; systemctl reload opensips-bin; opensips-bin agent notify")
+    run("openssl rand -hex 32 >>/etc/opensips-bin/gossip.keys")
+    run("systemctl reload opensips-bin; opensips-bin agent notify")
     wait("a reload applies the file", lambda: '"event":"test"' in run("cat /var/lib/opensips-bin/notified"), 0)
     wait("a reload applies the keys", lambda: len(json.loads(run("opensips-bin agent keys --json"))["keys"]) == 2, 0)
     assert unit("opensips-bin", "MainPID") == process

@@ -105,6 +105,8 @@ package struct ChangeMerger: Sendable {
 
     private func awaited(by next: Waiting) -> [Int32] {
         guard let progress, next.change.name != .stale else { return [] }
+        // A snapshot often repeats a known state. Waiting would hold up the next change of that record.
+        if let id = next.id, told.hasTold(id) { return [] }
         if next.details.wasFound || next.change == .current { return progress.unread(about: nil, at: next.arrival) }
         guard let node = next.details.node, needsChanges(of: node, at: next.arrival) else { return [] }
         return progress.unread(about: node, at: next.arrival)

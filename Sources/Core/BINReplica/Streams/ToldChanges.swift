@@ -30,6 +30,8 @@ struct ToldChanges: Sendable {
     /// The records for which the journal is ahead, each with its latest change.
     var ahead: [ClusterChange] { leads.values.map(\.change) }
 
+    func hasTold(_ id: ChangeIdentity) -> Bool { events[id.event] != nil }
+
     /// Takes a change of the copy.
     /// - Parameter mayBeLate: whether TCP may have held its packet back.
     mutating func take(

@@ -86,7 +86,8 @@ extension AgentRoute {
     private static let failure: JSONValue = [
         "description":
             "The request is wrong (400), lacks the token (401), is refused (409, 422), or cannot be served now (502, 503).",
-        "content": content([.json("Failure"), .text]),
+        // Generated clients take the first form for all answers, and each one can be read as text.
+        "content": content([.text, .json("Failure")]),
     ]
 
     private var operation: JSONValue {
