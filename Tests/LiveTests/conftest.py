@@ -86,3 +86,9 @@ def older(request, checkout):
     """The checkout of the next older release."""
     found = [other for other in checkouts(request.config) if release_of(other) < release_of(checkout)]
     return max(found, key=release_of) if found else pytest.skip("OPENSIPS names no checkout of an older release")
+
+
+@pytest.fixture
+def oldest(request, older):
+    """The checkout of the oldest release, if the test runs with a later one."""
+    return min(checkouts(request.config), key=release_of)

@@ -6,7 +6,7 @@ import subprocess
 import time
 
 import pytest
-from harness.agents import at, findings, healing_problem, repairs
+from harness.agents import at, findings, healing_problem, repairs, wait_for_health
 from harness.cluster import MEMBERS
 from harness.configuration import (
     FEDERATION,
@@ -23,7 +23,6 @@ from harness.faults import APART, CUT, filtered
 from harness.mi import interface
 from harness.network import NODES, ROW, address
 from harness.phones import Phones
-from harness.server import packets_differ
 from harness.stores import start_redis
 from harness.waiting import wait
 
@@ -224,21 +223,43 @@ def test_twins_heal(cluster, earlier):
     check_healing(cluster)
 
 
-def start_mid_registrar(cluster, mode):
+@pytest.mark.parametrize("mode", [0, 1, 2])
+def test_a_mid_registrar_heals(cluster, mode):
     cluster.start(mid_registrar(mode), phones=Truth)
     cluster.start_agents("heal: on")
     cluster.phones.register(1, "first")
-
-
-def test_a_mid_registrar_that_mirrors_heals(cluster):
-    start_mid_registrar(cluster, 0)
     check_healing(cluster)
 
 
-@pytest.mark.parametrize("mode", [1, 2])
-def test_a_mid_registrar_that_throttles_is_refused(cluster, mode):
-    start_mid_registrar(cluster, mode)
-    check_refusal(cluster, "mid_registrar")
+def test_the_cache_heals(cluster):
+    def store(node, key, value, *lifetime):
+        cluster.servers[node - 1].ask("cache_store", system="local", attr=key, value=value, **dict(lifetime))
+
+    def values(server):
+        answers = {key: server.try_to_ask("cache_fetch", system="local", attr=key) for key in keys}
+        return {key: answer["value"] for key, answer in answers.items() if answer}
+
+    cluster.start(modules("cachedb_local") + parameters(
+        "cachedb_local", cachedb_url="local://", cache_collections="default/r", cluster_id=1))
+    keys = [f"{name}{node}" for name in ("new", "changes", "leaves", "expires") for node in (1, 2)] + ["both"]
+    for node in (1, 2):
+        store(node, f"changes{node}", "old")
+    cluster.start_agents("heal: on")
+    wait_for_health(cluster)
+    for node in (1, 2):
+        store(node, f"leaves{node}", "old")
+    time.sleep(3)
+    with split(cluster, is_apart=True):
+        for node in (1, 2):
+            store(node, f"new{node}", "new")
+            store(node, f"changes{node}", "new")
+            store(node, f"expires{node}", "new", ("expire", 2))
+            cluster.servers[node - 1].ask("cache_remove", system="local", attr=f"leaves{node}")
+            store(node, "both", f"of {node}")
+            time.sleep(2)
+    truth = {"both": "of 2", **dict.fromkeys(["new1", "new2", "changes1", "changes2"], "new")}
+    expect("the caches are right", lambda: [own for own in map(values, cluster.servers) if own != truth], lasting=3)
+    wait_for_health(cluster)
 
 
 def with_sites(text, server):
@@ -267,19 +288,38 @@ def test_sites_that_share_all_heal(cluster):
     check_healing(cluster)
 
 
-def test_a_federation_with_sip_address_is_refused(cluster):
+def check_calls_alone(cluster):
+    """Splits once. The agents must heal the calls, and write no contact."""
+    expect("the agents heal", lambda: [cause for cause in map(obstacle, NODES) if cause], 60, lasting=1)
+    change = prepare_changes(cluster.phones, "cut")
+    time.sleep(3)
+    with split(cluster):
+        change()
+        time.sleep(4)
+    expect("the calls are right", lambda: [
+        server.node for server in cluster.servers if server.calls() != set(cluster.phones.byes)], lasting=3)
+    assert not [repair for repair in written() if repair[2]]
+
+
+def test_a_federation_with_sip_address_heals_only_calls(cluster):
     start_federation(cluster)
     cluster.start_agents(f"heal: on\nsip-address: {address(1)}", (1, 2))
     cluster.start_agents(f"heal: on\nsip-address: {address(3)}", (3,))
-    check_refusal(cluster, "federation")
+    check_calls_alone(cluster)
 
 
-def test_a_federation_without_sip_address_is_refused(cluster):
+def test_a_federation_without_sip_address_heals_only_calls(cluster):
     if cluster.release < "4":
         pytest.skip("only from 4.0 on can Redis hold a federation")
     start_federation(cluster)
     cluster.start_agents("heal: on")
-    check_refusal(cluster, "federation")
+    check_calls_alone(cluster)
+
+
+def test_only_the_listed_kinds_heal(cluster):
+    cluster.start(phones=Truth)
+    cluster.start_agents("heal: {kinds: [dialogs]}")
+    check_calls_alone(cluster)
 
 
 def test_links_with_tls_heal(cluster):
@@ -289,14 +329,11 @@ def test_links_with_tls_heal(cluster):
     check_healing(cluster)
 
 
-def test_mixed_releases_heal_or_are_refused(cluster, older):
+def test_mixed_releases_heal(cluster, older):
     cluster.servers[1].checkout = older
     cluster.start(phones=Truth)
     cluster.start_agents("heal: on")
-    if packets_differ(older, cluster.checkout):
-        check_refusal(cluster, "whose packets differ")
-    else:
-        check_healing(cluster)
+    check_healing(cluster)
 
 
 @pytest.mark.cluster(row=False)

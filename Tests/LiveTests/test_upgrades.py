@@ -158,19 +158,16 @@ def publish(cluster):
 
 
 @pytest.mark.cluster(**MEMBERS)
-def test_members_publish_and_heal_after_an_upgrade_and_a_rollback(cluster, checkouts, differ):
-    started = cluster.start_with_agents(settings="heal: on\nprograms: {publish: true}")
-    for number, checkout in enumerate(checkouts, 1):
+def test_members_publish_and_heal_after_an_upgrade_and_a_rollback(cluster, checkouts):
+    cluster.start_with_agents(settings="heal: on\nprograms: {publish: true}")
+    for checkout in checkouts:
         cluster.servers[0].register(earlier := cluster.user())
         publish(cluster)
         replace(cluster, cluster.servers, checkout)
         wait_for_health(cluster)
         publish(cluster)
         register_at_each(cluster)
-        logs = [agent.errors for agent in started]
-        assert all(log.count("the log of changes begins anew") == number * differ for log in logs), logs
-        if not differ:
-            expect_everywhere(cluster, {earlier})
+        expect_everywhere(cluster, {earlier})
         with filtered(CUT):
             cluster.servers[1].register(missed := cluster.user())
             wait("the agents carry a phone", lambda user=missed: user in cluster.servers[0].users(), 30)
@@ -179,12 +176,12 @@ def test_members_publish_and_heal_after_an_upgrade_and_a_rollback(cluster, check
 
 
 @pytest.mark.cluster(**MEMBERS)
-def test_a_slow_poll_lets_no_former_log_reach_an_upgraded_server(cluster, checkouts, differ):
+def test_a_slow_poll_does_not_keep_the_log_from_an_upgraded_server(cluster, checkouts):
     delay = 0
     with proxies(lambda method: time.sleep(delay * ("statistics" in method))):
         cluster.start_with_agents(settings="heal: on\nmi: http://127.0.34.NODE:8889/mi")
         register_at_each(cluster)
-        expected, delay = set() if differ else cluster.servers[0].users(), 4
+        expected, delay = cluster.servers[0].users(), 4
         replace(cluster, cluster.servers, checkouts[0])
         delay = 0
         wait_for_health(cluster)

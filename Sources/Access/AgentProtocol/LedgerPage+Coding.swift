@@ -12,6 +12,7 @@ extension LedgerRequest {
             ("announcement", .of(announcement)), ("nextCount", .of(nextCount)),
         ]
         if !heard.isEmpty { members.append(("heard", .array(heard.sorted().map { .of($0) }))) }
+        if let cluster { members.append(("cluster", .of(cluster))) }
         if let known { members.append(("known", .of(known))) }
         return members + JSONValue.member("wait", milliseconds: wait)
     }
@@ -28,6 +29,7 @@ extension LedgerRequest {
         announcement = object["announcement"]?.int32 ?? 0
         heard = Set((object["heard"]?.array ?? []).prefix(Int(ClustererLimits.nodes)).compactMap(\.int32))
         wait = object.milliseconds(of: "wait")
+        cluster = object["cluster"]?.int32
         known = object["known"]?.integer
     }
 }

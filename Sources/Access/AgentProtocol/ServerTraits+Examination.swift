@@ -9,6 +9,7 @@ extension ServerTraits {
         // A server that loads its contacts from SQL asks for no sync when it starts (MI-17).
         loadsContacts = examination.syncReports[CapabilityName.contacts]?.isEmpty
         guard let settings = examination.settings, !settings.isNewer else { return }
+        isFederated = settings.locationMode?.hasPrefix("federation") == true
         keepsTwins = settings.value("usrloc.matching_mode", default: "0").map { $0 == "1" }
         pingedContacts =
             settings.value("nathelper.remove_on_timeout_bflag").map { $0.isEmpty ? .none : .flagged($0) } ?? .anyFlagged

@@ -43,7 +43,7 @@ package struct SnapshotRequest: Hashable, Sendable {
         guard let ticket = object["ticket"]?.int32, let names = object["kinds"]?.array?.compactMap(\.string),
             let packet = object["packet"]?.int32, let offset = object["offset"]?.int32, min(packet, offset) >= 0
         else { throw .malformed }
-        self.init(ticket: ticket, kinds: RecordVersion.Kind.allCases.filter { names.contains("\($0)") })
+        self.init(ticket: ticket, kinds: RecordVersion.Kind.repairable.filter { names.contains("\($0)") })
         self.packet = Int(packet)
         self.offset = Int(offset)
     }

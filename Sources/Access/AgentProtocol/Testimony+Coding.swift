@@ -15,6 +15,7 @@ extension Testimony {
             "gap": .of(gaps.latest), "blind": .of(gaps.blind), "checks": .array(checks), "tenures": .array(tenures),
             "addresses": hasAddresses.map { .bool($0) } ?? .null, "age": .of(serverAge),
             "outage": outage.map(Self.json) ?? .null, "writes": .bool(writes),
+            "unlogged": .array(unlogged.map { Int($0.rawValue) }.sorted().map { .of($0) }),
         ]
     }
 
@@ -23,6 +24,10 @@ extension Testimony {
         gaps = LogGaps(latest: try Self.time(object["gap"]), blind: try Self.time(object["blind"]))
         serverAge = try Self.time(object["age"])
         writes = object["writes"] != .bool(false)
+        if let kinds = object["unlogged"]?.array {
+            unlogged = Set(
+                kinds.compactMap { $0.integer.flatMap(UInt8.init(exactly:)).flatMap(RecordVersion.Kind.init) })
+        }
         if case .bool(let value)? = object["addresses"] { hasAddresses = value }
         if let value = object["outage"], value != .null { outage = try Self.period(value) }
         for row in try Self.rows(object["tenures"], width: 2, limit: LedgerPage.tagLimit) {

@@ -46,6 +46,7 @@ extension Provisioning {
             AgentSetting("heal.mode", heal.mode, isReloadable: true),
             AgentSetting("heal.restore", heal.restore, isReloadable: true),
             AgentSetting("heal.removal-limit", heal.removalLimit, isReloadable: true),
+            AgentSetting("heal.kinds", heal.kinds, shown: heal.kinds.map { "\($0)" }.joined(separator: ", ")),
             AgentSetting("heal.readers", heal.readers),
             AgentSetting("heal.matching-mode", optional: heal.matchingMode),
             AgentSetting("notify", notify, shown: notify == nil ? "none" : "set", isReloadable: true),

@@ -15,6 +15,9 @@ package struct HealSettings: Hashable, Sendable {
 
     package var restore = RestoreScope.contacts
 
+    /// The kinds of records to heal. The others are only compared.
+    package var kinds = RecordVersion.Kind.allCases
+
     /// The ids of the members that change no records, such as mirrors. They need no agent.
     package var readers: [Int32] = []
 
@@ -25,7 +28,7 @@ package struct HealSettings: Hashable, Sendable {
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
         enum Key: String, CaseIterable {
-            case mode, readers, restore
+            case mode, kinds, readers, restore
             case removalLimit = "removal-limit"
             case matchingMode = "matching-mode"
         }
@@ -37,6 +40,10 @@ package struct HealSettings: Hashable, Sendable {
         try item.forEach(Key.self, of: "heal") { (key, value) throws(ProvisioningError) in
             switch key {
             case .mode: mode = value.isNull ? .on : try Self.mode(value)
+            case .kinds where value.isNull: break
+            case .kinds:
+                let named = try value.list(Self.kind)
+                kinds = RecordVersion.Kind.allCases.filter(named.contains)
             case .readers:
                 readers = try value.list { (item) throws(ProvisioningError) in try item.number(1...Int32.max) }
             case .restore where value.isNull: break
@@ -48,6 +55,16 @@ package struct HealSettings: Hashable, Sendable {
             case .matchingMode: matchingMode = try value.number(0...1)
             case .removalLimit: removalLimit = try value.number(0...100)
             }
+        }
+    }
+
+    private static func kind(_ value: YAMLValue) throws(ProvisioningError) -> RecordVersion.Kind {
+        switch value.word?.lowercased() {
+        case "contacts"?, "contact"?: .contact
+        case "dialogs"?, "dialog"?, "calls"?: .dialog
+        case "gateways"?, "gateway"?: .gateway
+        case "cache"?: .cache
+        default: throw value.error("kinds needs a list of contacts, dialogs, gateways and cache")
         }
     }
 

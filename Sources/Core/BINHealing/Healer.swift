@@ -1,4 +1,5 @@
 package import BINMessages
+import BINWire
 
 /// Heals one server from the logs of all agents (Spec/extensions/healing.md). It does no I/O and reads no clock.
 ///
@@ -15,8 +16,12 @@ package struct Healer: Sendable {
 
     package struct Settings: Equatable, Sendable {
         package var node: Int32
-        /// The kinds of records that the server shares.
-        package var kinds = Kind.allCases
+        /// The kinds of records that the server shares, and that the agent heals.
+        package var kinds = Kind.repairable
+        /// The other kinds that the server shares.
+        package var unlogged: Set<Kind> = []
+        /// The branch flags of the server in the order of their bits; nil to ask the server if that is needed.
+        package var flags: [String]?
         /// The share of the records of one kind that repairs may remove, in percent.
         package var removalShare = 20
         package var restore = RestoreScope.contacts
@@ -37,7 +42,8 @@ package struct Healer: Sendable {
     private var triggers = RepairTriggers()
     private var writer = RepairWriter()
     private var removals = OwnRemovals()
-    private var gateways = GatewayWatch()
+    private var watches = SilentChanges()
+    private var aorValues = AoRValues()
     private var contests = TagContests()
     private var pages: PageWriter
     private var upkeep: LedgerUpkeep
@@ -102,8 +108,8 @@ package struct Healer: Sendable {
     package mutating func advance(to now: Instant) {
         guard evidence.clock.advance(to: now) else { return }
         reconciler = nil
-        gateways.forgetStates()
-        agenda.snapshots.request([.gateway], for: .logGap, at: evidence.now)
+        watches.forget()
+        agenda.snapshots.request([.gateway, .cache], for: .logGap, at: evidence.now)
     }
 
     // MARK: The own server
@@ -112,7 +118,7 @@ package struct Healer: Sendable {
     package mutating func log(_ packet: [UInt8], at now: Instant) {
         advance(to: now)
         if let version = packets.version(in: packet) {
-            log(version, isWhole: true)
+            log(aorValues.complete(version, packets), isWhole: true)
         } else if packets.hasCounts(packet, of: evidence.node) {
             pages.counts.append(packet, at: uptime.milliseconds)
         } else if let update = packets.update(in: packet, by: evidence.node) {
@@ -127,6 +133,8 @@ package struct Healer: Sendable {
             removals.noteRemoval(of: group, at: evidence.now)
         } else if let version = packets.dialog(amendedBy: packet, among: { ownDialogs(in: $0) }) {
             log(version, isWhole: false)
+        } else {
+            aorValues.note(packet, packets)
         }
     }
 
@@ -149,18 +157,19 @@ package struct Healer: Sendable {
         }
         switch version.kind {
         case .contact: TwinRules.judge(&entry, after: known, &ledger, &evidence)
-        case .gateway: gateways.judge(&entry, as: id, at: uptime)
+        case .gateway: watches.gateways.judge(&entry, as: id, at: uptime)
+        case .cache: watches.cache.note(entry, ledger, isDisturbed: evidence.disturbance != nil)
         case .dialog: if known == nil, awaitsDialogs { agenda.queue.urgent.append(id) }
         }
         if entry.isOnTrial { agenda.snapshots.request([.contact], for: .conflict, at: evidence.now) }
-        RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)
+        RepairTriggers.merge(entry, &ledger, evidence, &agenda)
     }
 
     /// Notes what a logged change shows about the registrar, and returns whether the ledger takes the change.
     private mutating func accepts(_ version: RecordVersion) -> Bool {
         guard !upkeep.isFull, kinds.contains(version.kind) else { return false }
         if version.kind == .contact { evidence.registrar.sendsContacts = true }
-        if version.isOfMidRegistrar { evidence.registrar.isMidRegistrar = true }
+        if evidence.registrar.midRegistrar == nil { evidence.registrar.midRegistrar = MidRegistrar(version, packets) }
         return true
     }
 
@@ -170,7 +179,7 @@ package struct Healer: Sendable {
         evidence.own.stopListening(evidence.clock)
         evidence.tags.noteGap(at: uptime)
         pages.announcement.forget()
-        gateways.forgetStates()
+        watches.forget()
         reconciler = nil
     }
 
@@ -193,6 +202,17 @@ package struct Healer: Sendable {
         if !mayBeFederated { evidence.registrar.sendsContacts = true }
     }
 
+    /// The question that makes the server name its branch flags; nil unless a repair waits for them.
+    package var flagProbe: FlagProbe? {
+        guard evidence.flagOrder == nil, evidence.settings.writes, evidence.syncs[.contact] != .receiving,
+            let waiting = agenda.queue.heldForFlags.flatMap({ ledger[$0] })
+        else { return nil }
+        return FlagProbe(like: waiting.version, packets, at: evidence.clock.unixSeconds)
+    }
+
+    /// Takes the branch flags of the running server, in the order of their bits.
+    package mutating func note(flags: [String]) { evidence.askedFlags = flags }
+
     /// Takes the sharing tags that are active on the server.
     package mutating func note(tags: Set<String>) {
         guard evidence.own.isListening else { return }
@@ -200,7 +220,7 @@ package struct Healer: Sendable {
         if hasGained || hasLost {
             agenda.snapshots.requestSettled([.dialog, .gateway], for: .takeover, after: evidence.now)
         }
-        if hasLost { gateways.noteLostTag(&ledger, evidence) }
+        if hasLost { watches.gateways.noteLostTag(&ledger, evidence) }
     }
 
     /// Takes the state of the server's own sync of a kind (HE-23, HE-24).
@@ -244,7 +264,7 @@ package struct Healer: Sendable {
         if evidence.peers.note(links, evidence.clock) || removals.mistakes != mistakes { noteDisturbance() }
         evidence.peers.updateHeardLogs(own: evidence.node, isLarge: isLarge, at: uptime)
         triggers.tick(ledger, evidence, &agenda.queue)
-        gateways.tick(&ledger, evidence, &agenda.snapshots)
+        watches.gateways.tick(&ledger, evidence, &agenda.snapshots)
         reconcile()
         if !upkeep.sweep(&ledger, evidence) { forgetAll() }
     }
@@ -252,7 +272,10 @@ package struct Healer: Sendable {
     private mutating func listen(to start: String) {
         let keepsRecords = evidence.traits.loadsContacts != false
         // The new process may have another configuration.
-        if start != evidence.own.serverStart { evidence.traits.loadsContacts = nil }
+        if start != evidence.own.serverStart {
+            evidence.traits.loadsContacts = nil
+            evidence.askedFlags = nil
+        }
         guard let gap = evidence.own.listen(to: start, keepsRecords: keepsRecords, evidence.clock) else { return }
         evidence.gaps.merge(gap)
         agenda.queue = RepairQueue()
@@ -311,7 +334,7 @@ package struct Healer: Sendable {
 
     private mutating func reconcile() {
         if var running = reconciler.take(), !running.isOutdated(at: uptime) {
-            if let result = running.advance(&ledger, &evidence, &gateways, &agenda) {
+            if let result = running.advance(&ledger, &evidence, &watches, &agenda) {
                 writer.accept(result, ledger, evidence, &agenda)
             } else {
                 reconciler = running
@@ -331,6 +354,7 @@ package struct Healer: Sendable {
 
     package func request(to node: Int32) -> LedgerRequest {
         var request = evidence.peers.request(to: node, from: evidence.node, isLarge: isLarge)
+        request.cluster = packets.routing.cluster
         request.now = evidence.now
         request.wait = needsRecentPages ? 0 : LedgerRequest.longestWait
         return request
@@ -353,8 +377,8 @@ package struct Healer: Sendable {
         // A page that has waited is as recent as the answer to a later request.
         let askedAt = min(Uptime(askedAt) + Int64(page.waited), max(uptime, Uptime(askedAt)))
         guard let former = evidence.peers[node].map(\.page), !upkeep.isFull else { return [] }
-        guard packets.accepts(page.release) else {
-            noteFailure(.otherRelease(page.release, own: packets.release), of: node)
+        guard RecordPackets.canHeal(page.release) else {
+            noteFailure(.otherRelease(page.release), of: node)
             return []
         }
         guard let entries = LedgerEntry.list(in: page.entries, packets), !entries.contains(where: \.isFound) else {
@@ -373,7 +397,7 @@ package struct Healer: Sendable {
                 page.testimony == nil && entry.version.isRemoval
                 && evidence.wasCutOff(since: entry.time - Periods.probingRound)
             guard let entry = isUnjudged ? OwnRemovals.doubted(entry, ledger, evidence) : entry else { continue }
-            triggers.take(entry, from: node, &ledger, &evidence, &agenda)
+            triggers.take(entry, from: node, &ledger, &evidence, &watches.cache, &agenda)
         }
         if let former, former.run == page.run, former.link.drains != page.link.drains {
             triggers.noteLatePackets(ledger, evidence, &agenda.queue)
@@ -409,11 +433,10 @@ package struct Healer: Sendable {
         where ledger.outline(of: id)?.state == .live && evidence.own.isListening {
             repairs.append(writer.repair(id, .init(.dialog, .protected), &ledger, evidence, &agenda))
         }
-        for kind in kinds where !evidence.registrar.isMidRegistrar {
+        for kind in kinds {
             repairs.append(
                 evidence.syncs.takeDoubled(kind, at: uptime).map { packets.repair(completing: kind, chunks: $0) })
         }
-        if evidence.registrar.isMidRegistrar { agenda.queue = RepairQueue() }
         var written = repairs.compactMap(\.self)
         guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime),
             !evidence.peers.hasOverduePage(at: uptime)
@@ -431,7 +454,7 @@ package struct Healer: Sendable {
             guard evidence.settings.writes else { continue }
             evidence.syncs.noteRepair(of: item.kind)
             if item.kind == .gateway, let state = ledger[id]?.version.gatewayState {
-                gateways.noteWrite(of: state, to: id)
+                watches.gateways.noteWrite(of: state, to: id)
             }
         }
         return written
@@ -478,7 +501,7 @@ package struct Healer: Sendable {
     package mutating func review(_ plan: inout OperatorPlan, applies: Bool, at now: Instant) {
         advance(to: now)
         for entry in plan.entries(beside: ledger, evidence.clock) where applies {
-            RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)
+            RepairTriggers.merge(entry, &ledger, evidence, &agenda)
         }
     }
 
@@ -499,12 +522,12 @@ package struct Healer: Sendable {
         -> Bool
     {
         guard saved.isPlausible, LedgerEntry.numbers.contains(downtime ?? 0),
-            let (restored, hasMidRegistrar) = Ledger.read(batches, packets, ids: ids)
+            let (restored, midRegistrar) = Ledger.read(batches, packets, ids: ids)
         else { return false }
         ledger = restored
         writer = RepairWriter(stopped: saved.stopped)
         saved.restore(&evidence, downtime: downtime)
-        evidence.registrar.isMidRegistrar = hasMidRegistrar
+        evidence.registrar.midRegistrar = midRegistrar
         // The removals of that time may be forgotten. The wall clock decides no conflict here.
         let away =
             downtime == nil ? (evidence.clock.unixSeconds - saved.unixSeconds) * 1000 : evidence.now - saved.clock

@@ -112,6 +112,7 @@ package struct HealerMemory: Hashable, Sendable {
 
     private static let stops: [(RecordVersion.Kind, String)] = [
         (.contact, "stopped"), (.dialog, "stopped-dialogs"), (.gateway, "stopped-gateways"),
+        (.cache, "stopped-cache"),
     ]
 
     private static var numbers: [String: WritableKeyPath<Self, Int64>] {

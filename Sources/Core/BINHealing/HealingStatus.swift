@@ -4,21 +4,14 @@ package struct HealingStatus: Sendable {
     package enum Obstacle: Hashable, Sendable {
         case full
         case deaf
-        case midRegistrar
-        case possibleFederation
         /// The changes of a node reach the server, but not the log.
         case unloggedPeer(Int32, cause: LogFailure)
 
         init?(_ evidence: Evidence, isFull: Bool) {
-            let registrar = evidence.registrar
             if isFull {
                 self = .full
             } else if !evidence.own.isListening {
                 self = .deaf
-            } else if registrar.isMidRegistrar {
-                self = .midRegistrar
-            } else if registrar.mayBeFederated, !registrar.sendsContacts, evidence.settings.kinds.contains(.contact) {
-                self = .possibleFederation
             } else if evidence.follows(.restraintInDoubt), let node = evidence.unheardPeer {
                 self = .unloggedPeer(node, cause: evidence.peers[node]?.failure ?? .unanswered)
             } else {
@@ -31,6 +24,10 @@ package struct HealingStatus: Sendable {
     package enum Doubt: Hashable, Sendable {
         /// The removals of a kind would exceed this share, in percent.
         case removalLimit(RecordVersion.Kind, share: Int)
+        /// The server may belong to a federation, whose changes of contacts the agent would not get.
+        case possibleFederation
+        /// A contact cannot be translated, because the server has not named its branch flags.
+        case unknownFlags
         /// A snapshot is due after a gap in a log.
         case unread
         /// The server gives no snapshots of a kind, because it waits for a sync of its own.
@@ -58,6 +55,12 @@ package struct HealingStatus: Sendable {
             doubt = .removalLimit(stopped, share: evidence.settings.removalShare)
         } else if let kind = unread ?? agenda.snapshots.overdue(among: kinds, at: evidence.now) {
             doubt = evidence.syncs[kind] != .complete ? .unsynced(kind) : unread == nil ? .unconfirmed(kind) : .unread
+        } else if kinds.contains(.contact), evidence.registrar.mayBeFederated, !evidence.registrar.sendsContacts,
+            !evidence.traits.isFederated
+        {
+            doubt = .possibleFederation
+        } else if evidence.flagOrder == nil, agenda.queue.heldForFlags != nil {
+            doubt = .unknownFlags
         } else {
             doubt = nil
         }

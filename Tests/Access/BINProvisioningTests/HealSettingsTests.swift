@@ -25,7 +25,16 @@ import Testing
     }
 
     @Test(arguments: [
-        ("maybe", "on, off or report"), ("{removal-limit: 101}", "100"), ("{mod: on}", "'mode'"),
+        ("on", RecordVersion.Kind.allCases), ("{kinds: }", RecordVersion.Kind.allCases), ("{kinds: []}", []),
+        ("{kinds: [Calls, contacts, dialogs]}", [.contact, .dialog]), ("{kinds: [cache]}", [.cache]),
+    ])
+    func `all kinds heal unless the file lists some`(text: String, kinds: [RecordVersion.Kind]) throws {
+        #expect(try read("heal: \(text)").kinds == kinds)
+    }
+
+    @Test(arguments: [
+        ("{kinds: [presence]}", "contacts, dialogs, gateways and cache"), ("maybe", "on, off or report"),
+        ("{removal-limit: 101}", "100"), ("{mod: on}", "'mode'"),
         ("{matching-mode: 2}", "1"), ("{restore: calls}", "none, contacts or all"),
     ])
     func `a mistake is named`(text: String, words: String) {

@@ -74,10 +74,10 @@ import Testing
         #expect(pair.phones == [["alice c1 2"], ["alice c1 2"]])
     }
 
-    @Test func `servers with mid_registrar get no repair`() {
+    @Test func `a contact of mid_registrar ends without a packet that unregisters it`() {
         var pair = Pair()
         var contact = Pair.contact("alice")
-        contact.keyValues["expO"] = .string("600")
+        contact.keyValues["expO"] = 600
         pair.register(contact, at: 0)
         pair.run(4)
         pair.link(false)
@@ -86,20 +86,33 @@ import Testing
         pair.link(true)
         let isRestored = pair.restartAgent(1) { _ in }
         pair.run(10)
-        #expect(isRestored && pair.repairs.isEmpty)
-        #expect(pair.agents.allSatisfy { $0?.status.obstacle == .midRegistrar })
+        #expect(isRestored && pair.phones == [[], []])
+        #expect(!pair.repairs.flatMap(\.packets).contains(where: ModelServer.unregisters))
     }
 
-    @Test func `a possible federation gets no repair until a change of contacts arrives`() {
+    @Test func `in a possible federation, calls heal, and the contacts stay in doubt until one changes`() {
         var pair = Pair()
         for index in 0...1 { pair.agents[index]?.note(mayBeFederated: true) }
         pair.serversAreLinked = false
         pair.run(4)
         pair.change(at: 0) { $0.invite(ModelCall("call")) }
-        pair.run(4)
-        #expect(pair.repairs.isEmpty && pair.agents[1]?.status.obstacle == .possibleFederation)
+        pair.run(8)
+        #expect(pair.calls[1] == ["call"] && pair.agents[1]?.status.doubt == .possibleFederation)
         pair.register(Pair.contact("alice"), at: 0)
         pair.run(4)
-        #expect(pair.servers[1].dialogs.count == 1 && pair.phones[1] == ["alice c 1"])
+        #expect(pair.phones[1] == ["alice c 1"] && pair.agents[1]?.status.doubt == nil)
+    }
+
+    @Test func `a kind that one agent leaves out heals nowhere, and the others go on`() {
+        var pair = Pair { settings in
+            guard settings.node == 1 else { return }
+            settings.kinds = [.contact]
+            settings.unlogged = [.dialog, .gateway]
+        }
+        pair.partition { pair in
+            pair.register(Pair.contact("alice"), at: 0)
+            pair.change(at: 1) { $0.invite(ModelCall("call")) }
+        }
+        #expect(pair.phones[1] == ["alice c 1"] && pair.calls == [[], ["call"]])
     }
 }

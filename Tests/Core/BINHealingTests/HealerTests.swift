@@ -295,18 +295,18 @@ import Testing
         #expect(pair.servers[1].dialogs.first?.variables["k"] == "v")
     }
 
-    @Test func `the log of another release is refused with its cause`() throws {
+    @Test func `the log of a release that cannot be healed is refused with its cause`() throws {
         var pair = Pair()
         pair.agentsAreLinked = false
         pair.run(4)
         let passed = pair.agents[0]?.take(
-            LedgerPage(release: Release(3, 4, 18)), of: 2, askedAt: pair.now, at: pair.now)
+            LedgerPage(release: Release(3, 1, 17)), of: 2, askedAt: pair.now, at: pair.now)
         #expect(
             passed == []
                 && pair.agents[0]?.status.obstacle
-                    == .unloggedPeer(2, cause: .otherRelease(Release(3, 4, 18), own: Release(3, 6, 8)))
+                    == .unloggedPeer(2, cause: .otherRelease(Release(3, 1, 17)))
         )
-        #expect(RecordPackets(Release(3, 3, 10), routing: Routing(cluster: 1, source: 9, destination: 1)) == nil)
+        #expect(RecordPackets(Release(3, 2, 3), routing: Routing(cluster: 1, source: 9, destination: 1)) == nil)
     }
 
     @Test func `a damaged log is refused whole`() throws {

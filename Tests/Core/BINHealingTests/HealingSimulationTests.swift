@@ -9,6 +9,14 @@ import Testing
         #expect(result.violations + result.mishaps == [])
     }
 
+    @Test(arguments: [HealingScenario.Shape.mixedReleases, .midRegistrar, .cache], 1...UInt64(12))
+    func `the same holds for mixed releases and further kinds`(shape: HealingScenario.Shape, seed: UInt64) {
+        var scenario = HealingScenario(seed: seed)
+        scenario.shape = shape
+        let result = scenario.run()
+        #expect(result.violations + result.mishaps == [])
+    }
+
     /// These histories have rare orders of events, which the first seeds do not reach.
     @Test(
         arguments: [

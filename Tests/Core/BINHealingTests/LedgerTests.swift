@@ -35,7 +35,7 @@ import Testing
 
     @Test mutating func `an entry keeps each of its values`() throws {
         var entry = try Self.entry(7, cseq: .max)
-        (entry.state, entry.origin, entry.slack, entry.replacedTwinsAt) = (.abandoned, .min, 1 << 49, 3)
+        (entry.state, entry.origin, entry.slack, entry.overruledAt) = (.abandoned, .min, 1 << 49, 3)
         (entry.highestSequence, entry.highestModified, entry.writtenAt) = (1 << 40, 5, -9)
         (entry.isMissing, entry.isOnTrial, entry.position) = (true, true, 1)
         for flag in [\LedgerEntry.isTimeout, \.isOrdered, \.isAbsent, \.isRewritten] { entry[keyPath: flag] = true }

@@ -35,8 +35,15 @@ struct Pair {
     private var schedulers = [SyncScheduler(), SyncScheduler()]
     private var milliseconds: Int64 = 0
     private var settings = Healer.Settings(node: 0)
+    private let configure: (inout Healer.Settings) -> Void
 
-    init(writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil, restore: RestoreScope = .contacts) {
+    /// - Parameter configure: changes the settings of each agent.
+    init(
+        writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil, restore: RestoreScope = .contacts,
+        second: Release = ModelServer.release, configure: @escaping (inout Healer.Settings) -> Void = { _ in }
+    ) {
+        self.configure = configure
+        servers[1] = ModelServer(2, release: second)
         settings.writes = writes
         settings.restore = restore
         settings.slice = slice ?? settings.slice
@@ -55,7 +62,9 @@ struct Pair {
     func agent(_ index: Int) -> Healer {
         var settings = settings
         settings.node = Int32(index + 1)
-        return Healer(settings, Self.packets, run: Int32(milliseconds % 1_000_000 + 1), at: now)
+        configure(&settings)
+        let packets = RecordPackets(servers[index].release, routing: Self.packets.routing) ?? Self.packets
+        return Healer(settings, packets, run: Int32(milliseconds % 1_000_000 + 1), at: now)
     }
 
     /// The Call-IDs of the dialogs of each server.
@@ -115,6 +124,7 @@ struct Pair {
                 agent.tick(links: [other: link], serverStart: deaf.contains(index) ? nil : starts[index], at: now)
                 agent.note(traits[index])
                 agent.note(tags: servers[index].tags)
+                agent.note(.complete, of: .cache)
                 if agentsAreLinked, var page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
                     if !sendsTestimony { page.testimony = nil }
                     passed += agent.take(page, of: other, askedAt: now, at: now)
@@ -136,7 +146,9 @@ struct Pair {
         let former = deaf
         (serversAreLinked, deaf) = (false, former.union([index]))
         run(seconds)
-        (servers[index], starts[index]) = (ModelServer(Int32(index + 1)), starts[index] + "a")
+        (servers[index], starts[index]) = (
+            ModelServer(Int32(index + 1), release: servers[index].release), starts[index] + "a"
+        )
         let donor = servers[1 - index]
         servers[index].syncContacts(from: donor)
         servers[index].syncDialogs(from: donor)

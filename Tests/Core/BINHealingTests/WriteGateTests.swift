@@ -78,6 +78,17 @@ import Testing
 
     // MARK: The operator
 
+    @Test mutating func `a gateway that was off before the agents knew it follows the operator who switches it on`() {
+        for index in 0...1 {
+            pair.servers[index].gateways["a"] = 12
+            let isRestored = pair.restartAgent(index) { _ in }
+            #expect(isRestored)
+        }
+        pair.run(8)
+        pair.partition { $0.change(at: 0) { $0.set(gateway: "a", flags: 0) } }
+        #expect(pair.servers.map { $0.gateways["a"] } == [0, 0])
+    }
+
     @Test mutating func `a gateway that is drained on the backup stays off`() {
         pair.servers[1].gateways["a"] = 12
         pair.partition { $0.change(at: 0) { $0.set(gateway: "a", flags: 0) } }
@@ -109,7 +120,7 @@ import Testing
         }
         let before = pair
         let agent = try #require(pair.agents[0])
-        let records = pair.servers.compactMap { $0.snapshot(of: Healer.Kind.allCases, for: agent) }
+        let records = pair.servers.compactMap { $0.snapshot(of: Healer.Kind.repairable, for: agent) }
         var plan = OperatorPlan(following: Int32(trusted + 1), records[trusted], since: pair.now)
         plan.compare(records[1 - trusted], of: Int32(2 - trusted)) { _ in true }
         pair.agents[0]?.review(&plan, applies: applies, at: before.now)

@@ -1,3 +1,4 @@
+import BINMessages
 import BINTransport
 import Testing
 
@@ -11,6 +12,12 @@ import Testing
     func `a sync is safe if the kernel can hold what the server cannot`(contacts: Int, buffer: Int, isSafe: Bool) {
         let obstacle = SyncSize(contacts: contacts, buffer: buffer).obstacle
         #expect(isSafe ? obstacle == nil : obstacle?.contains("net.core.rmem_max=600000000") == true)
+    }
+
+    @Test func `early releases queue less of a sync`() {
+        let releases = ["3.2.19", "3.4.9", "3.4.10", "3.5.2", "3.5.3", "3.6.0"].map { Release($0) }
+        let areSafe = releases.map { SyncSize(contacts: 40_000, release: $0, buffer: 0).obstacle == nil }
+        #expect(areSafe == [false, false, true, false, true, true])
     }
 
     @Test func `only a list of many contacts is long`() {

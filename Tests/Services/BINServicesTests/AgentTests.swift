@@ -172,7 +172,7 @@ import Testing
     @Test func `no step is proposed that the agent would refuse`() {
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .none)
         #expect(steps.tags(["vip/1"], servers: [1, 2], hasRow: false, obstacle: nil).next == nil)
-        #expect(AgentSteps.heal(nil, limit: .unsupported(Release(3, 2, 19))).next == nil)
+        #expect(AgentSteps.heal(nil, limit: .unsupported(Release(3, 1, 17))).next == nil)
         #expect(AgentSteps.heal(nil, limit: nil).next?.last == "heal: on")
     }
 

@@ -14,7 +14,6 @@
         private let path = FileManager.default.temporaryDirectory.appendingPathComponent("\(UUID()).db").path
         /// A minute after the specimen was written.
         private let now = Instant(nanoseconds: 0, unixSeconds: 1_798_400_467)
-        private var warnings: [String] = []
 
         init() throws { try copy("agent-heal.db") }
 
@@ -30,7 +29,7 @@
             var settings = Healer.Settings(node: 1)
             settings.restore = .all
             var healer = Healer(settings, packets, run: 1, at: now)
-            _ = try LedgerSaver.open(path, for: &healer) { warnings.append($0) }
+            _ = try LedgerSaver.open(path, for: &healer)
             return healer
         }
 
@@ -82,11 +81,22 @@
             #expect(try file.read().repairs == ["b", "c"])
         }
 
-        @Test func `the log begins anew after an upgrade to other packets`() throws {
-            #expect(try open(Release(4, 0, 1)).status.size.entries == 15)
-            #expect(warnings.isEmpty)
-            #expect(try open(Release(3, 4, 18)).status.size.entries == 0)
-            #expect(warnings.map { $0.contains("of 3.4.18 differ from those of 3.6.8") } == [true])
+        @Test(arguments: [Release(3, 2, 19), Release(3, 4, 18), Release(4, 0, 1)])
+        func `a log of another release restores the server in its own layouts`(release: Release) throws {
+            var healer = try open(release)
+            healer.tick(links: [:], serverStart: "later", at: now)
+            healer.note(flags: ["NAT"])
+            let packets = healer.repairs(limit: 100, at: now).flatMap(\.packets)
+            var consumer = ReplicationConsumer(release: release)
+            var (contacts, calls) = (0, 0)
+            for packet in packets {
+                for event in try consumer.events(of: packet) {
+                    if case .contactInserted = event.change { contacts += 1 }
+                }
+                if String(decoding: packet, as: UTF8.self).contains(CapabilityName.dialogs) { calls += 1 }
+            }
+            #expect(contacts == 5)
+            #expect(calls == 3)
         }
 
         @Test func `the time without an agent is known only within one boot`() {

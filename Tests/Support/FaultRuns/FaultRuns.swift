@@ -7,6 +7,7 @@ import LibC
 ///     fault-runs leases 1000000  only the leases of one flag; each second run has slow disks or distant nodes
 ///     fault-runs voters 1000000  the same, while the voters change
 ///     fault-runs healing 20000   histories of servers, each with agents that heal and without
+///     fault-runs healing cache 2000  the same with a cache; the other shapes are mixedReleases and midRegistrar
 ///     fault-runs traceless 2000  the same, with ends that leave no trace; it only counts the outcomes
 ///     fault-runs story 17        all that happens in one of these histories
 ///     fault-runs agents 128      one split among that many agents, and their traffic
@@ -18,9 +19,10 @@ import LibC
         let arguments = CommandLine.arguments.dropFirst()
         if arguments.first == "agents" { return measureAgents(arguments.compactMap { Int($0) }) }
         let runs = arguments.last.flatMap { UInt64($0) } ?? 2000
-        if arguments.first == "healing" { return await heal(runs, hidesEnds: false) }
-        if arguments.first == "traceless" { return await heal(runs, hidesEnds: true) }
-        if arguments.first == "story" { return tell(runs) }
+        let shape = HealingScenario.Shape.allCases.first { arguments.contains("\($0)") } ?? .plain
+        if arguments.first == "healing" { return await heal(runs, shape, hidesEnds: false) }
+        if arguments.first == "traceless" { return await heal(runs, shape, hidesEnds: true) }
+        if arguments.first == "story" { return tell(runs, shape) }
         let changesVoters = arguments.first == "voters"
         let runsLeases = arguments.first == "leases" || changesVoters
         // Short runs are grouped, because a task costs more than one of them.
@@ -66,13 +68,14 @@ import LibC
         }
     }
 
-    private static func heal(_ runs: UInt64, hidesEnds: Bool) async {
+    private static func heal(_ runs: UInt64, _ shape: HealingScenario.Shape, hidesEnds: Bool) async {
         let results = await withTaskGroup { group in
             for first in 1...UInt64(16) {
                 group.addTask {
                     stride(from: first, through: runs, by: 16).map { seed in
                         var scenario = HealingScenario(seed: seed)
                         scenario.hidesEnds = hidesEnds
+                        scenario.shape = shape
                         return (seed, scenario.run())
                     }
                 }
@@ -92,8 +95,9 @@ import LibC
         if broken > 0, !hidesEnds { exit(1) }
     }
 
-    private static func tell(_ seed: UInt64) {
+    private static func tell(_ seed: UInt64, _ shape: HealingScenario.Shape) {
         var scenario = HealingScenario(seed: seed)
+        scenario.shape = shape
         scenario.tellsStory = true
         let result = scenario.run()
         for line in result.story + result.violations + result.mishaps { print(line) }

@@ -27,7 +27,7 @@ package struct RepairNotices: Sendable {
             var delay = Self.delay.usual
             switch repair.reason {
             // Members get these changes from their origins.
-            case .conflict, .protected, .disputed, .stuck: continue
+            case .conflict, .translated, .protected, .disputed, .stuck: continue
             // Members also get most carried changes. These continue while a link is broken, so the notice waits.
             case .carried:
                 afterPause[capability] = now.nanoseconds + Periods.transit * 1_000_000

@@ -1,3 +1,5 @@
+import BINMessages
+
 /// Everything apart from the ledger on which an agent bases a write.
 struct Evidence: Sendable {
     typealias Kind = RecordVersion.Kind
@@ -15,12 +17,18 @@ struct Evidence: Sendable {
     var tags = SharingTags()
     var traits = ServerTraits()
     var registrar = RegistrarHabits()
+    /// The branch flags that the running server has named, in the order of their bits.
+    var askedFlags: [String]?
+    /// The number of keys in the latest snapshot of the cache. The ledger has only those that have changed lately.
+    var cacheSize = 0
     /// The period in which the links have changed, until snapshots have shown the result. Packets of that time may be lost or late.
     var disturbance: ClosedRange<ClusterTime>?
 
     var node: Int32 { settings.node }
     var now: ClusterTime { clock.now }
     var keepsTwins: Bool { traits.keepsTwins ?? registrar.keepsTwins }
+
+    var flagOrder: [String]? { settings.flags ?? askedFlags }
 
     func follows(_ rule: HealingRule) -> Bool { settings.ignoredRule != rule }
 
@@ -51,6 +59,16 @@ struct Evidence: Sendable {
 
     /// A node whose changes reach the server, but not the log.
     var unheardPeer: Int32? { peers.first { $1.link.delivers && !isCurrent($1) } }
+
+    /// Whether a peer's server cannot read the contacts of the own one.
+    var hasOlderPeer: Bool {
+        packets.contacts.hasFlagNames && firstPage { $1.release < Release(3, 6, 0) } != nil
+    }
+
+    /// Returns whether the agent of a peer leaves a kind out of its log, although its server shares it.
+    func isUnlogged(_ kind: Kind) -> Bool {
+        peers.all.values.contains { $0.page.map { ($0.testimony ?? Testimony()).unlogged.contains(kind) } == true }
+    }
 
     /// Whether a peer without a current log has a stalled connection. Its packets can arrive before the link shows as up.
     var mayGetUnloggedPackets: Bool { peers.all.values.contains { $0.link.path == .stalled && !isCurrent($0) } }

@@ -9,6 +9,6 @@ package enum LogFailure: Hashable, Sendable {
     case unreadable
     /// The peer's agent gets no changes from its server.
     case deaf
-    /// The packets of the peer's release have another layout.
-    case otherRelease(Release, own: Release)
+    /// The peer's server runs a release that cannot be healed.
+    case otherRelease(Release)
 }

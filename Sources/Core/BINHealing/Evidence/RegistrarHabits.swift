@@ -4,8 +4,8 @@ struct RegistrarHabits: Hashable, Sendable {
     var sendsContacts = false
     /// Whether the server has a SIP address in its cluster, as the servers of a federation do.
     var mayBeFederated = false
-    /// Whether a contact of `mid_registrar` has been seen.
-    var isMidRegistrar = false
+    /// Nil until a contact of `mid_registrar` has been seen.
+    var midRegistrar: MidRegistrar?
     /// Whether the server keeps twins: contacts that differ only in their Call-ID (HE-8).
     var keepsTwins = false
     /// Whether the ledger has all records of the server, because a snapshot has been compared with it.

@@ -17,5 +17,8 @@ package struct ServerTraits: Hashable, Sendable {
     /// Whether the host has each address on which the server listens; nil if that is unknown.
     package var hasAddresses: Bool?
 
+    /// Whether the configuration names a federation, whose contacts are only compared.
+    package var isFederated = false
+
     package init() {}
 }

@@ -15,6 +15,9 @@ package struct Testimony: Hashable, Sendable {
     /// The latest period in which no packet of the server got to the server of the reader.
     package var outage: ClosedRange<ClusterTime>?
 
+    /// The kinds that the server shares, and that the log leaves out. The default is that of earlier versions.
+    package var unlogged: Set<RecordVersion.Kind> = [.cache]
+
     package init() {}
 }
 

@@ -3,6 +3,8 @@ package import BINMessages
 /// A request of one agent for the log of another one (HE-9).
 package struct LedgerRequest: Hashable, Sendable {
     package var reader: Int32
+    /// Nil for an agent of an earlier version, which reads only the layouts of its own server, and no cache.
+    package var cluster: Int32?
     /// The reader's time on the common clock.
     package var now: Int64 = 0
     /// The values of the latest page; 0 at first.

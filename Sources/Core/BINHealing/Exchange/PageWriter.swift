@@ -12,6 +12,9 @@ struct PageWriter: Sendable {
             page.announcements = [packet]
         }
         page.next = ledger.read(from: isContinued ? request.next : 0, without: isContinued ? request.heard : []) {
+            if request.cluster == nil, $0.version.kind == .cache || !evidence.packets.hasOwnLayout($0.version) {
+                return true
+            }
             guard page.entries.isEmpty || page.entries.count + $0.version.packet.count < LedgerEntry.packetLimit
             else { return false }
             $0.append(to: &page.entries, forOwnUse: false)
@@ -55,6 +58,7 @@ struct PageWriter: Sendable {
     private func testimony(for reader: Int32, _ evidence: Evidence) -> Testimony {
         var testimony = Testimony()
         testimony.writes = evidence.settings.writes
+        testimony.unlogged = evidence.settings.unlogged
         testimony.gaps = evidence.gaps
         testimony.hasAddresses = evidence.traits.hasAddresses
         testimony.serverAge = evidence.own.serverAge(evidence.clock) ?? 0

@@ -35,6 +35,8 @@ package enum Restraint: String, CaseIterable, Sendable {
     case awaitsSync = "awaits-sync"
     case awaitsReplacement = "awaits-replacement"
     case awaitsRetry = "awaits-retry"
+    case unknownFlags = "unknown-flags"
+    case unlogged
     case ownerLacks = "owner-lacks"
     case noHolder = "no-holder"
     case mayHaveEnded = "may-have-ended"
@@ -47,8 +49,9 @@ package enum Restraint: String, CaseIterable, Sendable {
     /// Whether the write can become possible without another snapshot of the own server.
     var isTransient: Bool {
         switch self {
-        case .awaitsSnapshot, .awaitsLog, .awaitsSync, .awaitsReplacement, .awaitsRetry, .ownerLacks: true
-        case .noHolder, .mayHaveEnded, .timeout, .operatorChange, .ambiguous, .refused, .removalLimit: false
+        case .awaitsSnapshot, .awaitsLog, .awaitsSync, .awaitsReplacement, .awaitsRetry, .unknownFlags, .ownerLacks:
+            true
+        case .unlogged, .noHolder, .mayHaveEnded, .timeout, .operatorChange, .ambiguous, .refused, .removalLimit: false
         }
     }
 }

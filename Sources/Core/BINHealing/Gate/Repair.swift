@@ -12,6 +12,8 @@ package struct Repair: Hashable, Sendable {
         case stale
         /// The link to the server that made the change is broken.
         case carried
+        /// The server cannot read the packet of the release that made the change.
+        case translated
         /// Another change can have hit the record by mistake.
         case conflict
         /// Late packets can have undone the change.
@@ -26,6 +28,9 @@ package struct Repair: Hashable, Sendable {
         case ordered
         /// The server has a record that another one lacks, and either may be right. Such a record is never written.
         case disputed
+
+        /// Whether the write stands in for the packet of a fresh change.
+        package var bringsNews: Bool { self == .carried || self == .translated }
     }
 
     package enum Action: String, Sendable {
@@ -41,7 +46,7 @@ package struct Repair: Hashable, Sendable {
     /// The record as people know it.
     package struct Subject: Hashable, Sendable {
         package enum Kind: String, Sendable {
-            case contact, dialog, gateway, sync, tag, link
+            case contact, dialog, gateway, cache, sync, tag, link
         }
 
         package let kind: Kind
@@ -49,7 +54,7 @@ package struct Repair: Hashable, Sendable {
         /// The URI of a contact.
         package var contact: String?
         package var callID: String?
-        /// The gateway, the sharing tag, the link, or the capability of a sync.
+        /// The gateway, the key of the cache, the sharing tag, the link, or the capability of a sync.
         package var name: String?
 
         package init(_ kind: Kind) { self.kind = kind }
@@ -71,16 +76,31 @@ package struct Repair: Hashable, Sendable {
     }
 }
 
+extension Repair.Subject.Kind {
+    fileprivate init(_ kind: RecordVersion.Kind) {
+        self =
+            switch kind {
+            case .contact: .contact
+            case .dialog: .dialog
+            case .gateway: .gateway
+            case .cache: .cache
+            }
+    }
+}
+
 extension RecordPackets {
     func subject(of version: RecordVersion) -> Repair.Subject {
         let key = version.key
-        var subject = Repair.Subject(version.kind == .contact ? .contact : version.kind == .dialog ? .dialog : .gateway)
+        var subject = Repair.Subject(Repair.Subject.Kind(version.kind))
         switch version.kind {
         case .contact:
             subject.aor = String(wire: Array(key.group.name.drop { $0 != 0 }.dropFirst()))
             (subject.contact, subject.callID) = (String(wire: key.name), String(wire: key.instance))
         case .dialog: subject.callID = String(wire: key.name)
         case .gateway: subject.name = gateway(in: version.packet)?.title
+        case .cache:
+            let parts = key.group.name.split(separator: 0, maxSplits: 1, omittingEmptySubsequences: false)
+            subject.name = parts.map { String(wire: Array($0)) }.joined(separator: "/")
         }
         return subject
     }

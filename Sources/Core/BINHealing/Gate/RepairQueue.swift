@@ -12,7 +12,10 @@ struct RepairQueue: Sendable {
             self.removesFirst = removesFirst
         }
 
-        var isFresh: Bool { reason == .carried || reason == .conflict }
+        /// Whether the server has the record twice.
+        var isDoubled = false
+
+        var isFresh: Bool { reason.bringsNews || reason == .conflict }
         /// Whether a snapshot has shown the difference.
         var isShown: Bool { reason == .missing || reason == .outdated || reason == .stale }
     }
@@ -36,6 +39,9 @@ struct RepairQueue: Sendable {
 
     /// Whether the gate must judge a held record again.
     var hasTransientHold: Bool { held.values.contains(where: \.restraint.isTransient) }
+
+    /// A record that waits for the order of the branch flags.
+    var heldForFlags: RecordID? { held.first { $1.restraint == .unknownFlags }?.key }
 
     /// Returns whether no record of a kind still waits to be restored.
     func hasRestored(_ kind: RecordVersion.Kind) -> Bool {

@@ -16,9 +16,10 @@ struct RepairTriggers: Sendable {
     var isRepeating: Bool { !repeatTimes.isEmpty }
 
     /// Merges a change into the ledger, and queues the records that it puts in doubt.
-    /// - Parameter carries: whether the server probably gets the change in no other way.
+    /// - Parameter carrying: why the server probably gets the change in no other way; nil if it does.
     static func merge(
-        _ entry: LedgerEntry, carries: Bool, _ ledger: inout Ledger, _ evidence: Evidence, _ agenda: inout Agenda
+        _ entry: LedgerEntry, carrying: Repair.Reason? = nil, _ ledger: inout Ledger, _ evidence: Evidence,
+        _ agenda: inout Agenda
     ) {
         let kind = entry.version.kind
         let uptime = evidence.clock.uptime
@@ -37,12 +38,15 @@ struct RepairTriggers: Sendable {
         guard kind != .gateway else {
             return agenda.snapshots.requestSettled([kind], for: .takeover, after: evidence.now)
         }
+        if kind == .cache, entry.isMissing {
+            return agenda.snapshots.requestSettled([kind], for: .link, after: evidence.now)
+        }
         // Servers with a higher CSeq ignore this removal.
         let isIgnored =
             kind == .contact && entry.state == .removed && known?.state == .live
             && known?.version.sequence ?? 0 > entry.version.sequence
-        for id in changed where carries || isIgnored || ledger.outline(of: id)?.mayBeOvertaken == true {
-            agenda.queue.add(id, .init(kind, carries ? .carried : .conflict), at: uptime)
+        for id in changed where carrying != nil || isIgnored || ledger.outline(of: id)?.mayBeOvertaken == true {
+            agenda.queue.add(id, .init(kind, carrying ?? .conflict), at: uptime)
         }
         guard !entry.isFound, evidence.now - entry.latestTime < Periods.transit,
             before.contains(where: { kind.policy.collides(entry, with: $0) })
@@ -60,7 +64,7 @@ struct RepairTriggers: Sendable {
     /// Takes an entry from the log of a peer.
     func take(
         _ logged: LedgerEntry, from source: Int32, _ ledger: inout Ledger, _ evidence: inout Evidence,
-        _ agenda: inout Agenda
+        _ cache: inout CacheWatch, _ agenda: inout Agenda
     ) {
         let kind = logged.version.kind
         let uptime = evidence.clock.uptime
@@ -72,12 +76,15 @@ struct RepairTriggers: Sendable {
         let isLate = age + logged.slack >= Periods.staleLog || logged.time < evidence.checkedAt(kind)
         let isBroken = evidence.peers[logged.origin].map { $0.hasBrokenLink(at: uptime) || uptime < doubtsLinksUntil }
         var entry = logged
-        entry.isMissing = isBroken == true || isLate || kind == .gateway
+        let isUnread = Self.isUnread(entry, ledger, evidence)
+        entry.isMissing = isBroken == true || isLate || isUnread || kind == .gateway
         entry.isOnTrial = false
         entry.source = source
         let carries = isLate ? cannotAwaitSnapshot(entry, ledger, evidence) : isBroken == true
+        let reason: Repair.Reason? = carries ? .carried : isUnread && !isLate ? .translated : nil
         let end = ledger.end
-        Self.merge(entry, carries: carries, &ledger, evidence, &agenda)
+        if kind == .cache { cache.note(entry, ledger, isDisturbed: entry.isMissing || evidence.disturbance != nil) }
+        Self.merge(entry, carrying: reason, &ledger, evidence, &agenda)
         guard ledger.end != end, entry.isMissing else { return }
         if let merged = ledger.outline(of: entry.key), merged.state == .live {
             evidence.checks[kind, default: SnapshotCheck()].noteLack(of: merged)
@@ -86,6 +93,15 @@ struct RepairTriggers: Sendable {
         // The agents were apart, so the servers probably were.
         agenda.snapshots.request([kind], for: .lateChanges, at: evidence.now)
         agenda.snapshots.requestSettled([kind], for: .lateChanges, after: entry.latestTime)
+    }
+
+    /// Returns whether the own server drops or misreads the packet of a change, because its origin runs another release (HE-44).
+    private static func isUnread(_ entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
+        let packets = evidence.packets
+        guard let theirs = evidence.peers[entry.origin]?.page?.release, theirs != packets.release else { return false }
+        return !packets.isRead(entry.version)
+            || packets.isUnreadValue(entry.version, of: entry.origin, running: theirs)
+                && ledger[entry.key]?.version.variables != entry.version.variables
     }
 
     /// Returns whether the snapshot that would show the lack of a late change is impossible, or takes many seconds.
@@ -139,7 +155,7 @@ struct RepairTriggers: Sendable {
     /// Queues the groups that have changed since the links were last in order. Late packets can have hit any of them.
     private func queueRepeats(onlyContested: Bool, _ ledger: Ledger, _ evidence: Evidence, _ queue: inout RepairQueue) {
         let since = evidence.disturbance?.lowerBound ?? evidence.now
-        let changed = ledger.records { !$0.isFound && $0.latestTime >= since && $0.version.kind != .gateway }
+        let changed = ledger.records { !$0.isFound && $0.latestTime >= since && !$0.version.kind.changesSilently }
         var plain: [(id: RecordID, kind: Kind)] = []
         var contested = plain
         for hash in Set(changed.lazy.map(\.group)).sorted() {

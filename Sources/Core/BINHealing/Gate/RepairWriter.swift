@@ -55,7 +55,7 @@ struct RepairWriter: Sendable {
                     return nil
                 }
                 budgets[item.kind]?.spend()
-            } else if item.reason == .carried, entry.state == .live, entry.isAbsent {
+            } else if item.reason.bringsNews, entry.state == .live, entry.isAbsent {
                 budgets[item.kind]?.credit()
             }
             if evidence.settings.writes { noteWrite(of: id, item, &ledger, evidence, &agenda) }
@@ -95,7 +95,8 @@ struct RepairWriter: Sendable {
 
     private mutating func allows(_ count: Int, _ kind: Kind, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
         budgets[kind, default: RemovalBudget()].allows(
-            count, remaining: ledger.liveCount(of: kind), share: evidence.settings.removalShare,
+            count, remaining: kind == .cache ? evidence.cacheSize : ledger.liveCount(of: kind),
+            share: evidence.settings.removalShare,
             at: evidence.clock.uptime)
     }
 }

@@ -45,7 +45,8 @@ struct WriteGate {
     /// Whether the server's lack of a live record can be an end that no log has. The entry must then be abandoned.
     var isContradicted: Bool {
         guard evidence.follows(.serversHoldTheTruth), policy.canEndUnseen(entry, evidence) else { return false }
-        if evidence.own.blindUntil > confirmedAt {
+        // A server that cannot read the packet has never had the record.
+        if evidence.own.blindUntil > confirmedAt, entry.wasOnServer || evidence.packets.isRead(entry.version) {
             let outage = evidence.page(of: entry.origin)?.testimony?.outage
             if entry.wasOnServer || outage?.contains(entry.time) != true { return true }
         }
@@ -61,6 +62,9 @@ struct WriteGate {
 
     private var obstacleOfServer: Restraint? {
         guard evidence.syncs.hasRoom(for: kind) else { return .awaitsSync }
+        if entry.state == .live, evidence.flagOrder == nil, evidence.packets.needsFlagOrder(entry.version) {
+            return .unknownFlags
+        }
         guard cause.isShown, entry.attempts > 0 else { return nil }
         guard entry.attempts < Self.attemptLimit else { return .refused }
         // An ended dialog lingers for some seconds, and the server cannot create it again meanwhile.
@@ -70,6 +74,7 @@ struct WriteGate {
     /// The evidence that is still to come, and may speak against the write.
     private var doubt: Restraint? {
         guard evidence.follows(.restraintInDoubt) else { return nil }
+        if evidence.isUnlogged(kind) { return .unlogged }
         let isPending = evidence.firstPage { evidence.isPending($1.check(of: kind), since: confirmedAt) } != nil
         if isPending || evidence.own.blindUntil > max(confirmedAt, evidence.checkedAt(kind)) { return .awaitsSnapshot }
         if restoresAll, evidence.hasRestarted(since: entry) { return nil }

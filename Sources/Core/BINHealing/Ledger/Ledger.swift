@@ -138,8 +138,8 @@ struct Ledger: Sendable {
         var twins = twins(of: entry.version)
         guard !twins.isEmpty else { return [] }
         twins.append(entry)
-        guard let latest = twins.max(by: { $0.replacedTwinsAt < $1.replacedTwinsAt }) else { return [] }
-        let end = latest.replacedTwinsAt
+        guard let latest = twins.max(by: { $0.overruledAt < $1.overruledAt }) else { return [] }
+        let end = latest.overruledAt
         return twins.filter { $0.state != .removed && $0.latestTime < end && $0.key != latest.key }.map { twin in
             var removal = twin
             (removal.state, removal.isFound) = (.removed, false)
@@ -250,23 +250,24 @@ struct Ledger: Sendable {
         if entry.state == .live { liveCounts[Int(entry.version.kind.rawValue)] += step }
     }
 
-    /// Returns the ledger in a file, and whether it has a contact of `mid_registrar`; nil if the file is damaged.
-    static func read(_ batches: some Sequence<LedgerBatch>, _ packets: RecordPackets, ids: RecordIDs) -> (Ledger, Bool)?
-    {
+    /// Returns the ledger in a file, and what its contacts show of `mid_registrar`; nil if the file is damaged.
+    static func read(_ batches: some Sequence<LedgerBatch>, _ packets: RecordPackets, ids: RecordIDs) -> (
+        Ledger, MidRegistrar?
+    )? {
         var ledger = Ledger(packets, ids: ids)
         var count = 0
-        var hasMidRegistrar = false
+        var midRegistrar: MidRegistrar?
         for batch in batches {
             guard let forgotten = LedgerEntry.list(in: batch.forgotten, packets),
                 let entries = LedgerEntry.list(in: batch.entries, packets)
             else { return nil }
             for entry in forgotten { ledger.remove(ids.id(of: entry.key)) }
             for entry in entries { ledger.put(entry) }
-            if entries.contains(where: \.version.isOfMidRegistrar) { hasMidRegistrar = true }
+            for entry in entries where midRegistrar == nil { midRegistrar = MidRegistrar(entry.version, packets) }
             count += forgotten.count + entries.count
         }
         ledger.saving = LedgerSaving(after: count)
-        return (ledger, hasMidRegistrar)
+        return (ledger, midRegistrar)
     }
 
     /// Returns what the file lacks.

@@ -23,7 +23,7 @@ extension LedgerEntry {
         append(slack)
         append(highestSequence)
         append(highestModified)
-        append(replacedTwinsAt)
+        append(overruledAt)
         bytes.append(littleEndian: Int32(version.packet.count))
         bytes += version.packet
     }
@@ -50,7 +50,7 @@ extension LedgerEntry {
         else { return nil }
         let marks = word(4)
         self.init(version, origin: word(8), time: number(0), slack: number(1))
-        (self.state, highestSequence, highestModified, replacedTwinsAt) = (state, number(2), number(3), number(4))
+        (self.state, highestSequence, highestModified, overruledAt) = (state, number(2), number(3), number(4))
         (isFound, isMissing, isContested, isOnTrial) = (marks & 1 != 0, marks & 2 != 0, marks & 4 != 0, marks & 8 != 0)
         isTimeout = marks & 16 != 0 && state == .abandoned
         isOrdered = marks & 32 != 0

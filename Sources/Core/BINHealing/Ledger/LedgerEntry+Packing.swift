@@ -23,7 +23,7 @@ extension LedgerEntry {
         bytes.append(varying: version.expires ^ version.modified)
         bytes.append(varying: highestSequence ^ version.sequence)
         bytes.append(varying: highestModified ^ version.modified)
-        bytes.append(varying: replacedTwinsAt == 0 ? 0 : (replacedTwinsAt ^ time) &+ 1)
+        bytes.append(varying: overruledAt == 0 ? 0 : (overruledAt ^ time) &+ 1)
         bytes.append(varying: position)
         bytes.append(varying: Int64(source))
         if let writtenAt {
@@ -52,7 +52,7 @@ extension LedgerEntry {
         entry.highestSequence ^= packed.varying(at: &offset)
         entry.highestModified ^= packed.varying(at: &offset)
         let twins = packed.varying(at: &offset)
-        entry.replacedTwinsAt = twins == 0 ? 0 : (twins &- 1) ^ time
+        entry.overruledAt = twins == 0 ? 0 : (twins &- 1) ^ time
         entry.position = packed.varying(at: &offset)
         entry.source = Int32(truncatingIfNeeded: packed.varying(at: &offset))
         (entry.isFound, entry.isMissing) = (marks >> 7 & 1 == 1, marks >> 8 & 1 == 1)

@@ -17,8 +17,9 @@ struct LedgerEntry: Hashable, Sendable {
     /// The highest numbers of all versions that this one has replaced, and of itself.
     var highestSequence: Int64
     var highestModified: Int64
-    /// The time at which it last replaced the contacts with its URI and another Call-ID; 0 for never.
-    var replacedTwinsAt: Int64 = 0
+    /// The time at which a change last ended states that may be in no log; 0 for never. For a contact, these are the contacts
+    /// with its URI and another Call-ID. For a gateway, it is the state off, which only an operator ends.
+    var overruledAt: Int64 = 0
     /// Whether the entry is abandoned because a server that was cut off has given the record up.
     var isTimeout = false
     /// Whether an operator has named the origin as right.
@@ -101,8 +102,8 @@ struct LedgerEntry: Hashable, Sendable {
     /// Returns whether a page would have the same bytes for both.
     func isShared(as other: LedgerEntry) -> Bool {
         (state, origin, time, slack) == (other.state, other.origin, other.time, other.slack)
-            && (highestSequence, highestModified, replacedTwinsAt)
-                == (other.highestSequence, other.highestModified, other.replacedTwinsAt)
+            && (highestSequence, highestModified, overruledAt)
+                == (other.highestSequence, other.highestModified, other.overruledAt)
             && version.packet == other.version.packet
     }
 
@@ -154,7 +155,7 @@ struct LedgerEntry: Hashable, Sendable {
         }
         result.highestSequence = max(highestSequence, other.highestSequence)
         result.highestModified = max(highestModified, other.highestModified)
-        result.replacedTwinsAt = max(replacedTwinsAt, other.replacedTwinsAt)
+        result.overruledAt = max(overruledAt, other.overruledAt)
         return result
     }
 

@@ -28,7 +28,8 @@ struct LedgerUpkeep: Sendable {
         let rest = ledger.removeAll(from: sweepsFrom, among: Self.sweptPerMillisecond * Int(min(max(elapsed, 1), 1000)))
         {
             clock.now - $0.latestTime > Periods.retention
-                && ($0.state != .live || $0.version.kind == .gateway || $0.version.hasExpired(at: clock.unixSeconds))
+                && ($0.state != .live || $0.version.kind.changesSilently
+                    || $0.version.hasExpired(at: clock.unixSeconds))
         }
         sweepsFrom = rest ?? 0
         if rest == nil { sweptAt = clock.uptime }
@@ -40,7 +41,7 @@ struct LedgerUpkeep: Sendable {
         for id in ledger.records(where: { $0.origin == node && $0.latestTime >= step.start }) {
             guard var entry = ledger[id] else { continue }
             if entry.time >= step.start { entry.time += step.length } else { entry.slack += step.length }
-            step.correct(&entry.replacedTwinsAt)
+            step.correct(&entry.overruledAt)
             ledger.put(entry)
         }
     }

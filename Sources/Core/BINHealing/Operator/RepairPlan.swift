@@ -155,7 +155,7 @@ package struct RepairPlan: Sendable {
         where (adds || !held.isEmpty) && !held.map(Mark.init).contains(Mark(winner)) {
             var repair = repair(held.isEmpty ? .missing : .outdated, winner, from: origin, server.packets)
             repair.packets += held.filter { $0.key != winner.key }.compactMap {
-                server.packets.packet(removing: $0, upTo: $0.sequence, by: .names)
+                server.packets.packet(removingContact: $0, upTo: $0.sequence, by: .names)
             }
             repairs.append((server.node, repair))
             copies.append((winner, origin, server.packets))
@@ -180,9 +180,12 @@ package struct RepairPlan: Sendable {
     {
         let match: RecordPackets.Match = spirals.contains(record.key) ? .asSent : .names
         let packet =
-            reason == .stale
-            ? packets.packet(removing: record, upTo: record.sequence, by: match)
-            : packets.packet(storing: record, overwrites: true, by: match)
+            switch (record.kind, reason) {
+            case (.contact, .stale): packets.packet(removingContact: record, upTo: record.sequence, by: match)
+            case (.contact, _): packets.packet(storingContact: record, by: match)
+            case (_, .stale): packets.packet(removingDialog: record, by: match)
+            default: packets.packet(storingDialog: record, overwrites: true, by: match)
+            }
         var repair = Repair(reason == .stale ? .remove : .store, packets.subject(of: record), reason, origin: origin)
         repair.justification = .held(by: origin)
         repair.packets = packet.map { [$0] } ?? []

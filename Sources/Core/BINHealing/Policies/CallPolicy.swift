@@ -20,7 +20,7 @@ struct CallPolicy: RecordPolicy {
             }
         }
         guard entry.state == .live else {
-            return evidence.packets.packet(removing: entry.version, upTo: 0, by: match).map { [$0] }
+            return evidence.packets.packet(removingDialog: entry.version, by: match).map { [$0] }
         }
         // An update replaces even a later state, which the server can have as the origin, or after a gap.
         let isLatest =
@@ -29,7 +29,7 @@ struct CallPolicy: RecordPolicy {
         let overwrites =
             cause.reason == .outdated || cause.reason == .ordered
             || isLatest && cause.reason != .restored
-        return evidence.packets.packet(storing: entry.version, overwrites: overwrites, by: match).map { [$0] }
+        return evidence.packets.packet(storingDialog: entry.version, overwrites: overwrites, by: match).map { [$0] }
     }
 
     /// Returns whether a restarted server has only the older copy of a call that its agent has restored.

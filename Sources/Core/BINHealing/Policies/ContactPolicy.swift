@@ -10,17 +10,38 @@ struct ContactPolicy: RecordPolicy {
     {
         let packets = evidence.packets
         let match: RecordPackets.Match = usesParameters(entry, cause, ledger, packets) ? .asSent : .names
-        var all: [[UInt8]?] = []
-        if entry.state == .removed || cause.removesFirst {
-            all.append(packets.packet(removing: entry.version, upTo: entry.highestSequence, by: match))
+        let midRegistrar = evidence.registrar.midRegistrar
+        func removal(of gone: LedgerEntry, upTo sequence: Int64, isLast: Bool? = nil, by match: RecordPackets.Match)
+            -> [UInt8]?
+        {
+            guard let midRegistrar else {
+                return packets.packet(removingContact: gone.version, upTo: sequence, by: match)
+            }
+            let isLast =
+                isLast ?? !ledger.siblings(of: gone.key).contains {
+                    $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+                }
+            return midRegistrar.packet(ending: gone.version, upTo: sequence, isLast: isLast, by: match, packets)
         }
-        if entry.state == .live { all.append(packets.packet(storing: entry.version, overwrites: true, by: match)) }
+        var all: [[UInt8]?] = []
+        // The end of a contact of `mid_registrar` could overtake a following insert. So one write changes one copy.
+        let replaces = cause.removesFirst && midRegistrar != nil
+        if replaces, cause.isDoubled, entry.state == .live {
+            return removal(of: entry, upTo: entry.highestSequence, isLast: false, by: match).map { [$0] }
+        }
+        if entry.state == .removed || cause.removesFirst && !replaces {
+            all.append(removal(of: entry, upTo: entry.highestSequence, by: match))
+        }
+        if entry.state == .live {
+            let flags = evidence.flagOrder ?? []
+            all.append(packets.packet(storingContact: entry.version, by: match, flags: flags, replaces: replaces))
+        }
         // A later packet of a server would change only one of two twins.
         for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
             // Without a gap since the entry, each version of a replaced twin is older, even one that no log has.
-            let isOver = twin.state == .removed && entry.replacedTwinsAt > 0 && entry.time >= evidence.gaps.latest
+            let isOver = twin.state == .removed && entry.overruledAt > 0 && entry.time >= evidence.gaps.latest
             let highest = isOver ? .max : twin.highestSequence
-            all.append(packets.packet(removing: twin.version, upTo: highest, by: .names))
+            all.append(removal(of: twin, upTo: highest, by: .names))
         }
         return all.compactMap(\.self)
     }
@@ -30,7 +51,7 @@ struct ContactPolicy: RecordPolicy {
         let isUnlogged = entry.isFound || entry.slack > 0 || entry.time < evidence.gaps.latest
         let isRefresh = entry.version.matching == .updated
         guard entry.state == .live, !entry.isOrdered,
-            entry.replacedTwinsAt > 0 || isUnlogged && !evidence.keepsTwins
+            entry.overruledAt > 0 || isUnlogged && !evidence.keepsTwins
                 || isRefresh && evidence.traits.keepsTwins == false
         else { return [] }
         return ledger.twins(of: entry.version).filter {
@@ -54,7 +75,7 @@ struct ContactPolicy: RecordPolicy {
     func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
         -> Restraint?
     {
-        guard evidence.registrar.sendsContacts else { return .awaitsLog }
+        guard evidence.registrar.sendsContacts else { return evidence.traits.isFederated ? .unlogged : .awaitsLog }
         let twins = ledger.twins(of: entry.version)
         // A snapshot must first show which of them the server keeps without any repair.
         if entry.isOnTrial || twins.contains(where: \.isOnTrial) { return .awaitsSnapshot }
@@ -65,9 +86,9 @@ struct ContactPolicy: RecordPolicy {
             return isLast && evidence.settings.writes ? .awaitsReplacement : nil
         }
         if !evidence.keepsTwins, twins.contains(where: { $0.isTimeout && $0.time > entry.time }) { return .timeout }
-        if twins.contains(where: { $0.version.isRemoval && $0.replacedTwinsAt > entry.time }) { return .mayHaveEnded }
+        if twins.contains(where: { $0.version.isRemoval && $0.overruledAt > entry.time }) { return .mayHaveEnded }
         // No log tells the order of these. Only their own times do, and only if the server is known to keep no twins.
-        let replaces = evidence.traits.keepsTwins == false || entry.replacedTwinsAt > 0
+        let replaces = evidence.traits.keepsTwins == false || entry.overruledAt > 0
         let isUnclear = displaced(by: entry, ledger, evidence).contains {
             $0.state != .removed && (!replaces || $0.version.modified >= entry.version.modified)
         }

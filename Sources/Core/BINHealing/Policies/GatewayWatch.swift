@@ -21,6 +21,7 @@ struct GatewayWatch: Sendable {
     /// Takes a change of the own server. A host without a network sees all gateways fail, so its failures are withheld.
     mutating func judge(_ entry: inout LedgerEntry, as id: RecordID, at uptime: Uptime) {
         guard let state = entry.version.gatewayState else { return }
+        if seen[id]?.state == .off, state != .off { entry.overruledAt = entry.time }
         seen[id] = Seen(state: state)
         withheld.remove(id)
         failedAt[id] = state == .failed ? uptime : nil
@@ -100,7 +101,10 @@ struct GatewayWatch: Sendable {
                 continue
             }
             let isLogged = entry?.version.gatewayState == state
-            let isDrained = state == .off && !isLogged && (former?.state != .off || former?.isDrained == true)
+            // An operator who switches a gateway on overrules an earlier one who has switched it off.
+            let isLifted = former.map { $0.operatedUntil < entry?.overruledAt ?? 0 } == true
+            let isDrained =
+                state == .off && !isLogged && (former?.state != .off || former?.isDrained == true && !isLifted)
             var operatedUntil = isLogged && entry?.isMissing == true && entry?.state == .live ? 0 : horizon
             if let former, former.state == state { operatedUntil = min(operatedUntil, former.operatedUntil) }
             seen[id] = Seen(state: state, isDrained: isDrained, operatedUntil: operatedUntil)

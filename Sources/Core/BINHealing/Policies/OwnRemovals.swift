@@ -85,7 +85,7 @@ struct OwnRemovals: Sendable {
             var removal = LedgerEntry(entry.version, origin: evidence.node, time: entry.time + 1)
             removal.state = .removed
             if entry.version.kind == .contact, !evidence.keepsTwins { TwinRules.endTwins(with: &removal) }
-            RepairTriggers.merge(removal, carries: false, &ledger, evidence, &agenda)
+            RepairTriggers.merge(removal, &ledger, evidence, &agenda)
         }
     }
 

@@ -29,11 +29,15 @@ protocol RecordPolicy: Sendable {
 }
 
 extension RecordVersion.Kind {
+    /// Whether servers also change such records without a packet, so that only a snapshot can call for a write.
+    var changesSilently: Bool { self == .gateway || self == .cache }
+
     var policy: any RecordPolicy {
         switch self {
         case .contact: ContactPolicy()
         case .dialog: CallPolicy()
         case .gateway: GatewayPolicy()
+        case .cache: CachePolicy()
         }
     }
 }

@@ -28,13 +28,13 @@ enum TwinRules {
             // A server that keeps twins updates only a contact that it had.
             if matching == .updated, known == nil { evidence.registrar.keepsTwins = false }
         }
-        if !isDefault || !evidence.keepsTwins && !entry.isOnTrial { entry.replacedTwinsAt = entry.time }
+        if !isDefault || !evidence.keepsTwins && !entry.isOnTrial { entry.overruledAt = entry.time }
     }
 
     /// Lets a removal also end the earlier contacts of the phone that its server has missed.
     static func endTwins(with removal: inout LedgerEntry) {
         // A registration that follows at once at another server may seem to be the earlier change.
-        removal.replacedTwinsAt = max(removal.time - LedgerEntry.tolerance, 0)
+        removal.overruledAt = max(removal.time - LedgerEntry.tolerance, 0)
     }
 
     /// Lets each contact on trial replace its twins, unless a snapshot shows that the server has kept one.
@@ -59,9 +59,9 @@ enum TwinRules {
             ledger.mark(ledger.ids.id(of: entry.key)) { $0.isOnTrial = false }
             guard !evidence.keepsTwins else { continue }
             entry.isOnTrial = false
-            entry.replacedTwinsAt = entry.time
+            entry.overruledAt = entry.time
             entry.source = 0
-            RepairTriggers.merge(entry, carries: false, &ledger, evidence, &agenda)
+            RepairTriggers.merge(entry, &ledger, evidence, &agenda)
         }
     }
 

@@ -34,12 +34,12 @@ extension RecordPackets {
     /// Returns a live version with only the names of a removed record. An entry that is not a removal needs such a packet.
     func placeholder(for removal: RecordVersion) -> RecordVersion? {
         guard let state = dialog(in: removal.packet) else {
-            return packet(storing: removal, overwrites: true, by: .asSent).flatMap(version)
+            return packet(storingContact: removal, by: .asSent).flatMap(version)
         }
         var updated = DialogUpdated()
         updated.content = state
         updated.content.state = 3
-        return encode(updated, .l, removal.packet).flatMap(version)
+        return encode(updated, dialogs, removal.packet).flatMap(version)
     }
 
     /// Returns whether two contacts of an address of record belong to one phone.

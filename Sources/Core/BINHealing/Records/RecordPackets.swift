@@ -3,15 +3,16 @@ import BINReplica
 package import BINWire
 
 /// Reads the packets of a server as versions of records, and writes the packets that repair it.
+///
+/// It reads the layouts of all releases that can be healed, because each packet shows its own (HE-44).
 package struct RecordPackets: Sendable {
     package let release: Release
     private let messages: ReleaseMessages
-    private let contacts: ContactLayout
+    let contacts: ContactLayout
+    let dialogs: DialogLayout
     let sync: ClustererLayout
     package let routing: Routing
 
-    /// The layout of 3.4 to 4.0.
-    private static let dialogs = DialogLayout.l
     /// The key under which `mid_registrar` keeps the expiry at the main registrar if it throttles.
     private static let midRegistrarKey = Array(#""expO":"#.utf8)
 
@@ -19,27 +20,35 @@ package struct RecordPackets: Sendable {
     /// - Parameter routing: leads from the agent's member to its server.
     package init?(_ release: Release, routing: Routing) {
         messages = ReleaseMessages(release)
-        guard messages.layouts.dialog == Self.dialogs, let contacts = messages.layouts.contact,
+        guard Self.canHeal(release), let contacts = messages.layouts.contact, let dialogs = messages.layouts.dialog,
             let sync = messages.layouts.sync
         else { return nil }
-        (self.release, self.contacts, self.sync, self.routing) = (release, contacts, sync, routing)
+        self.release = release
+        self.contacts = contacts
+        self.dialogs = dialogs
+        self.sync = sync
+        self.routing = routing
     }
 
     /// Returns the packets of the newest release that can have sent a sync; nil if none can be healed.
     package init?(reading sync: [[UInt8]], routing: Routing) {
         let candidates = ReleaseSet.all.releases.filter { $0 <= .newest }.reversed().lazy
         let found = candidates.compactMap { RecordPackets($0, routing: routing) }.first { packets in
-            sync.allSatisfy { packets.versions(inSync: $0) != nil }
+            packets.versions(inSync: sync)?.allSatisfy(packets.hasOwnLayout) == true
         }
         guard let found else { return nil }
         self = found
     }
 
-    /// Returns whether the servers of a release send the same packets.
-    package func accepts(_ other: Release) -> Bool {
-        guard other != release else { return true }
+    /// Before 3.2.4, the end of a dialog lacks its number, or updates of capabilities have no order.
+    package static func canHeal(_ release: Release) -> Bool {
+        release >= Release(3, 2, 4) && release < Release(4, 1, 0)
+    }
+
+    /// Returns whether the servers of a release send the same contacts and dialogs.
+    package func hasLayouts(of other: Release) -> Bool {
         let layouts = ReplicationLayouts(other)
-        return layouts.contact == contacts && layouts.dialog == Self.dialogs
+        return layouts.contact == contacts && layouts.dialog == dialogs
     }
 
     // MARK: Reading
@@ -56,28 +65,32 @@ package struct RecordPackets: Sendable {
         try? M(decoding: packet.span.bytes, range: body, in: layout)
     }
 
-    func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind)? {
-        guard let (kind, body, _) = message(in: packet) else { return nil }
+    func contact(in packet: [UInt8]) -> (record: ContactRecord, kind: MessageKind, layout: ContactLayout)? {
+        guard let (kind, body, header) = message(in: packet),
+            let layout = Self.contactLayout(of: Int32(header.version))
+        else { return nil }
         switch kind {
-        case .contactInsert: return decode(ContactInsert.self, packet, body, contacts).map { ($0.record, kind) }
-        case .contactUpdate: return decode(ContactUpdate.self, packet, body, contacts).map { ($0.record, kind) }
+        case .contactInsert: return decode(ContactInsert.self, packet, body, layout).map { ($0.record, kind, layout) }
+        case .contactUpdate: return decode(ContactUpdate.self, packet, body, layout).map { ($0.record, kind, layout) }
         case .contactDelete:
-            guard let delete = decode(ContactDelete.self, packet, body, contacts) else { return nil }
+            guard let delete = decode(ContactDelete.self, packet, body, layout) else { return nil }
             var record = ContactRecord()
             (record.domain, record.aor, record.contact) = (delete.domain, delete.aor, delete.contact)
             (record.callID, record.cseq, record.match) = (delete.callID, delete.cseq, delete.match)
-            return (record, kind)
+            return (record, kind, layout)
         default: return nil
         }
     }
 
+    static func contactLayout(of version: Int32?) -> ContactLayout? { version == 5 ? .k : version == 3 ? .j : nil }
+
     func dialog(in packet: [UInt8]) -> DialogState? {
         guard let (kind, body, _) = message(in: packet) else { return nil }
         switch kind {
-        case .dialogCreated: return decode(DialogCreated.self, packet, body, Self.dialogs)?.content
-        case .dialogUpdated: return decode(DialogUpdated.self, packet, body, Self.dialogs)?.content
+        case .dialogCreated: return decode(DialogCreated.self, packet, body, dialogs)?.content
+        case .dialogUpdated: return decode(DialogUpdated.self, packet, body, dialogs)?.content
         case .dialogDeleted:
-            guard let delete = decode(DialogDeleted.self, packet, body, Self.dialogs) else { return nil }
+            guard let delete = decode(DialogDeleted.self, packet, body, dialogs) else { return nil }
             var state = DialogState()
             (state.callID, state.fromTag, state.toTag) = (delete.callID, delete.fromTag, delete.toTag)
             (state.hashID, state.state) = (delete.hashID, 5)
@@ -89,7 +102,7 @@ package struct RecordPackets: Sendable {
     /// Returns the state of a record that a packet sets; nil for other packets.
     package func version(in packet: [UInt8]) -> RecordVersion? {
         func text(_ text: Text) -> [UInt8] { Array(packet[text.range]) }
-        if let (record, kind) = contact(in: packet) {
+        if let (record, kind, _) = contact(in: packet) {
             guard Self.isUsable(record, in: packet) else { return nil }
             let group = Self.group(record.domain, record.aor, in: packet)
             var version = RecordVersion(
@@ -111,6 +124,7 @@ package struct RecordPackets: Sendable {
             version.sequence = gateway.state.rawValue
             return version
         }
+        if let version = cacheVersion(in: packet) { return version }
         // An empty Call-ID would crash the server (DL-37).
         guard let state = dialog(in: packet), !state.callID.isEmpty, (3...5).contains(state.state) else { return nil }
         let tags = text(state.fromTag) + [0] + text(state.toTag)
@@ -146,7 +160,7 @@ package struct RecordPackets: Sendable {
         return decode(AoRDelete.self, packet, body, contacts).map { Self.group($0.domain, $0.aor, in: packet) }
     }
 
-    private static func group(_ table: Text, _ aor: Text, in packet: [UInt8]) -> RecordVersion.Group {
+    static func group(_ table: Text, _ aor: Text, in packet: [UInt8]) -> RecordVersion.Group {
         var name: [UInt8] = []
         writeGroup(table, aor, in: packet, to: &name)
         return RecordVersion.Group(kind: .contact, name: name)
@@ -166,7 +180,8 @@ package struct RecordPackets: Sendable {
     }
 
     func variables(of state: DialogState, in packet: [UInt8]) -> [DialogText.Record] {
-        DialogText.records(packet.span.bytes.extracting(state.variables.range), .typed) ?? []
+        let text = packet.span.bytes.extracting(state.variables.range)
+        return DialogText.records(text, .typed) ?? DialogText.records(text, .untyped) ?? []
     }
 
     /// Returns a dialog with the variable or the CSeq that a packet changes; nil if it changes none.
@@ -175,8 +190,8 @@ package struct RecordPackets: Sendable {
         amendedBy packet: [UInt8], among candidates: (RecordVersion.Group) -> [RecordVersion]
     ) -> RecordVersion? {
         guard let (kind, body, _) = message(in: packet) else { return nil }
-        let value = kind == .dialogValue ? decode(DialogValue.self, packet, body, Self.dialogs) : nil
-        let cseq = kind == .dialogCSeqUpdate ? decode(DialogCSeqUpdate.self, packet, body, Self.dialogs) : nil
+        let value = kind == .dialogValue ? decode(DialogValue.self, packet, body, dialogs) : nil
+        let cseq = kind == .dialogCSeqUpdate ? decode(DialogCSeqUpdate.self, packet, body, dialogs) : nil
         guard let number = value?.hashID ?? cseq?.hashID, let callID = value?.callID ?? cseq?.callID,
             case let name = Array(packet[callID.range]),
             let known = candidates(Self.group(ofDialog: number)).first(where: { $0.key.name == name }),
@@ -191,14 +206,14 @@ package struct RecordPackets: Sendable {
             if value.valueType == 2 { new.append(.init(name: name, type: 2, value: Array("\(value.integer)".utf8))) }
             // A donor repeats values during each sync (DL-38).
             guard Set(new) != Set(old) else { return nil }
-            texts += DialogText.write(new, .typed)
+            texts += DialogText.write(new, dialogForm)
             message.content.variables = Text(known.packet.count..<texts.count)
         } else if let cseq, texts[former.fromTag.range] == packet[cseq.legTag.range] {
             message.content.caller.generatedCSeq = cseq.generatedCSeq
         } else if let cseq {
             message.content.callee.generatedCSeq = cseq.generatedCSeq
         }
-        return encode(message, Self.dialogs, texts).flatMap(version)
+        return encode(message, dialogs, texts).flatMap(version)
     }
 
     /// Returns the records in all packets of syncs; nil if one cannot be read.
@@ -211,20 +226,23 @@ package struct RecordPackets: Sendable {
         return all
     }
 
-    /// Returns the records in a packet of a sync; nil if it is damaged, or in the layout of another release.
+    /// Returns the records in a packet of a sync; nil if it is damaged, or of a release that cannot be healed.
     package func versions(inSync packet: [UInt8]) -> [RecordVersion]? {
         guard let (capability, dataVersion, chunks) = chunks(inSync: packet) else { return nil }
         var versions: [RecordVersion] = []
         for chunk in chunks {
             let single: [UInt8]?
             if capability == CapabilityName.contacts {
-                guard readsContacts(of: dataVersion), let message = contactChunk(chunk, chunk.indices) else {
-                    return nil
-                }
-                single = self.packet(of: message, in: chunk)
+                guard let layout = Self.contactLayout(of: dataVersion),
+                    let message = decode(ContactSyncChunk.self, chunk, chunk.indices, layout)
+                else { return nil }
+                single = self.packet(of: message, in: chunk, layout)
             } else if capability == CapabilityName.dialogs {
-                guard let message = decode(DialogCreated.self, chunk, chunk.indices, Self.dialogs) else { return nil }
-                single = encode(message, Self.dialogs, chunk)
+                guard let message = decode(DialogCreated.self, chunk, chunk.indices, dialogs) else { return nil }
+                single = encode(message, dialogs, chunk)
+            } else if capability == Self.cacheCapability {
+                guard let packet = self.packet(ofCacheChunk: chunk) else { return nil }
+                single = packet
             } else {
                 guard let gateway = gateway(inChunk: chunk, of: capability) else { return nil }
                 single = packets(setting: gateway).last
@@ -234,22 +252,14 @@ package struct RecordPackets: Sendable {
         return versions
     }
 
-    /// Returns the chunks in a packet of a sync; nil if it is damaged, or in the layout of another release.
+    /// Returns the chunks in a packet of a sync; nil if it is damaged, or of a release that cannot be healed.
     package func chunks(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [[UInt8]])? {
         chunkRanges(inSync: packet).map { ($0, $1, $2.map { Array(packet[$0]) }) }
     }
 
-    func readsContacts(of dataVersion: Int32) -> Bool {
-        dataVersion == ContactSyncChunk.identity(in: contacts)?.version.map(Int32.init)
-    }
-
-    func contactChunk(_ bytes: [UInt8], _ range: Range<Int>) -> ContactSyncChunk? {
-        decode(ContactSyncChunk.self, bytes, range, contacts)
-    }
-
     /// Returns the packet that inserts the contact of a chunk; nil for the chunk of an address of record.
-    func packet(of chunk: ContactSyncChunk, in bytes: [UInt8]) -> [UInt8]? {
-        chunk.kind == 0 ? nil : encode(chunk.contact, contacts, bytes)
+    func packet(of chunk: ContactSyncChunk, in bytes: [UInt8], _ layout: ContactLayout) -> [UInt8]? {
+        chunk.kind == 0 ? nil : encode(chunk.contact, layout, bytes)
     }
 
     func chunkRanges(inSync packet: [UInt8]) -> (capability: String, dataVersion: Int32, chunks: [Range<Int>])? {
@@ -310,55 +320,6 @@ package struct RecordPackets: Sendable {
 
     func encode<M: Message>(_ message: M, _ layout: M.Layout, _ texts: [UInt8]) -> [UInt8]? {
         message.packet(in: layout, texts: texts, routing: routing)
-    }
-
-    /// The way in which a server finds the record that a packet means (HE-14).
-    enum Match {
-        /// A contact by its URI and Call-ID, and a dialog by its Call-ID and tags.
-        case names
-        /// A contact as its origin has matched it, and a dialog by its number.
-        case asSent
-
-        fileprivate var layout: DialogLayout { self == .names ? .jTyped : dialogs }
-    }
-
-    /// Returns the packet that gives a server a contact or a dialog.
-    /// - Parameter overwrites: whether a server that has the dialog takes its fields.
-    func packet(storing version: RecordVersion, overwrites: Bool, by match: Match) -> [UInt8]? {
-        if let record = contact(in: version.packet)?.record {
-            var insert = ContactInsert()
-            insert.record = record
-            if match == .names { insert.record.match = Self.exactMatch }
-            return encode(insert, contacts, version.packet)
-        }
-        guard let state = dialog(in: version.packet) else { return nil }
-        var (created, updated) = (DialogCreated(), DialogUpdated())
-        (created.content, updated.content) = (state, state)
-        return overwrites
-            ? encode(updated, match.layout, version.packet) : encode(created, match.layout, version.packet)
-    }
-
-    /// Returns the packet that removes a contact or a dialog. A contact with a higher CSeq stays.
-    func packet(removing version: RecordVersion, upTo sequence: Int64, by match: Match) -> [UInt8]? {
-        if let record = contact(in: version.packet)?.record {
-            var delete = ContactDelete()
-            (delete.domain, delete.aor, delete.contact) = (record.domain, record.aor, record.contact)
-            // Servers add one to the number (UL-35).
-            (delete.callID, delete.cseq) = (record.callID, Int32(min(sequence, Int64(Int32.max - 1))))
-            delete.match = match == .names ? Self.exactMatch : record.match
-            return encode(delete, contacts, version.packet)
-        }
-        guard let state = dialog(in: version.packet) else { return nil }
-        var delete = DialogDeleted()
-        (delete.callID, delete.fromTag, delete.toTag) = (state.callID, state.fromTag, state.toTag)
-        delete.hashID = state.hashID
-        return encode(delete, match.layout, version.packet)
-    }
-
-    private static var exactMatch: ContactMatch {
-        var match = ContactMatch()
-        match.mode = 1
-        return match
     }
 }
 

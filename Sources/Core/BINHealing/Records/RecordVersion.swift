@@ -1,7 +1,10 @@
-/// One state of a contact, a dialog or a gateway, as a server has sent it.
+/// One state of a contact, a dialog, a gateway or a key of the cache, as a server has sent it.
 package struct RecordVersion: Hashable, Sendable {
     package enum Kind: UInt8, CaseIterable, Sendable {
-        case contact, dialog, gateway
+        case contact, dialog, gateway, cache
+
+        /// The kinds of which an operator can name the right server.
+        package static let repairable: [Kind] = [.contact, .dialog, .gateway]
     }
 
     /// The records that one packet can hit together: the contacts of an AoR, or the dialogs with one number (HE-3).
@@ -33,9 +36,10 @@ package struct RecordVersion: Hashable, Sendable {
     package let key: Key
     package var isRemoval = false
     /// A number that grows with each request: the CSeq of a contact, or the CSeqs and the state of a dialog. For a
-    /// gateway, it is the state.
+    /// gateway, it is the state, and for a key of the cache its lifetime in seconds.
     var sequence: Int64 = 0
     /// The `lastModified` of a contact. For agents, it only tells versions apart, because the clock of its server may be wrong.
+    /// For a key of the cache, it is a hash of the value.
     var modified: Int64 = 0
     /// The Unix time of the expiry; 0 for never.
     var expires: Int64 = 0

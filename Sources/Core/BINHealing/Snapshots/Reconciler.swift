@@ -47,12 +47,12 @@ struct Reconciler: Sendable {
 
     /// Does the next step. Returns the differences after the last one.
     mutating func advance(
-        _ ledger: inout Ledger, _ evidence: inout Evidence, _ gateways: inout GatewayWatch, _ agenda: inout Agenda
+        _ ledger: inout Ledger, _ evidence: inout Evidence, _ watches: inout SilentChanges, _ agenda: inout Agenda
     ) -> Result? {
         guard let records, hasLogs(evidence) else { return nil }
         advancedAt = evidence.clock.uptime
         if case .waiting = stage {
-            begin(records, &ledger, &evidence, &gateways, &agenda)
+            begin(records, &ledger, &evidence, &watches, &agenda)
             stage = .contacts(next: 0)
         }
         let judge = SnapshotJudge(horizon: horizon, evidence: evidence)
@@ -83,10 +83,10 @@ struct Reconciler: Sendable {
 
     /// Does the part of a comparison that is not about single contacts.
     private mutating func begin(
-        _ records: ServerRecords, _ ledger: inout Ledger, _ evidence: inout Evidence, _ gateways: inout GatewayWatch,
+        _ records: ServerRecords, _ ledger: inout Ledger, _ evidence: inout Evidence, _ watches: inout SilentChanges,
         _ agenda: inout Agenda
     ) {
-        if records.hasMidRegistrar { evidence.registrar.isMidRegistrar = true }
+        evidence.registrar.midRegistrar = evidence.registrar.midRegistrar ?? records.midRegistrar
         if kinds.contains(.contact) {
             TwinRules.endTrials(by: records, before: horizon + LedgerEntry.tolerance, &ledger, &evidence, &agenda)
             if !evidence.registrar.hasBeenRead, records.hasTwins { evidence.registrar.keepsTwins = true }
@@ -101,9 +101,14 @@ struct Reconciler: Sendable {
                 }
             }
         }
+        if kinds.contains(.cache) {
+            let keys = records.others.filter { $0.kind == .cache }
+            result.differences += watches.cache.compare(keys, before: horizon, &ledger, evidence)
+            evidence.cacheSize = watches.cache.count
+        }
         guard kinds.contains(.gateway) else { return }
         let listed = records.others.filter { $0.kind == .gateway }
-        result.differences += gateways.compare(listed, before: horizon, &ledger, evidence, &agenda.snapshots)
+        result.differences += watches.gateways.compare(listed, before: horizon, &ledger, evidence, &agenda.snapshots)
     }
 
     /// - Parameter work: the number of records that this step may still look at.
@@ -128,7 +133,7 @@ struct Reconciler: Sendable {
         }
         work = eighths / 8
         guard next == records.contacts.count else { return stage = .contacts(next: next) }
-        let listed = kinds.filter { $0 != .gateway }
+        let listed = kinds.filter { !$0.changesSilently }
         let expected = listed.isEmpty ? [] : ledger.records { listed.contains($0.version.kind) && judge.expects($0) }
         stage = .absent(expected.filter { !records.has($0) })
     }

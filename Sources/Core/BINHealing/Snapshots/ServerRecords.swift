@@ -16,9 +16,10 @@ package struct ServerRecords: Sendable {
 
     /// Ordered by id. A server can have a contact twice.
     private(set) var contacts: [Contact] = []
-    /// The dialogs and gateways.
+    /// The dialogs, gateways and keys of the cache.
     private(set) var others: [RecordVersion] = []
-    private(set) var hasMidRegistrar = false
+    private(set) var midRegistrar: MidRegistrar?
+    private var layout = ContactLayout.k
     /// The index of each of them.
     private var otherIDs: [RecordID: Int] = [:]
     private let sync: [[UInt8]]
@@ -31,9 +32,11 @@ package struct ServerRecords: Sendable {
         for (number, packet) in sync.enumerated() {
             guard let (capability, dataVersion, chunks) = packets.chunkRanges(inSync: packet) else { return nil }
             if capability == CapabilityName.contacts {
-                guard chunks.isEmpty || packets.readsContacts(of: dataVersion), add(chunks, of: packet, number) else {
-                    return nil
-                }
+                guard !chunks.isEmpty else { continue }
+                guard let sent = RecordPackets.contactLayout(of: dataVersion), contacts.isEmpty || sent == layout
+                else { return nil }
+                layout = sent
+                guard add(chunks, of: packet, number) else { return nil }
             } else {
                 guard let versions = packets.versions(inSync: packet) else { return nil }
                 for version in versions { add(version) }
@@ -52,9 +55,9 @@ package struct ServerRecords: Sendable {
         let bytes = packet.span.bytes
         var group: [UInt8] = []
         for chunk in chunks {
-            guard let message = packets.contactChunk(packet, chunk), let end = UInt16(exactly: chunk.upperBound) else {
-                return false
-            }
+            guard let message = packets.decode(ContactSyncChunk.self, packet, chunk, layout),
+                let end = UInt16(exactly: chunk.upperBound)
+            else { return false }
             let record = message.contact.record
             guard message.kind != 0, RecordPackets.isUsable(record, in: packet) else { continue }
             RecordPackets.writeGroup(record.domain, record.aor, in: packet, to: &group)
@@ -65,15 +68,15 @@ package struct ServerRecords: Sendable {
                 Contact(
                     id: id, sequence: record.sequence, modified: record.modified, packet: Int32(number),
                     chunk: UInt16(chunk.lowerBound)..<end))
-            if RecordPackets.isOfMidRegistrar(record, in: packet) { hasMidRegistrar = true }
+            if midRegistrar == nil { midRegistrar = MidRegistrar(record, in: packet) }
         }
         return true
     }
 
     func version(of contact: Contact) -> RecordVersion? {
         let (packet, chunk) = (sync[Int(contact.packet)], contact.chunk)
-        return packets.contactChunk(packet, Int(chunk.lowerBound)..<Int(chunk.upperBound))
-            .flatMap { packets.packet(of: $0, in: packet) }.flatMap(packets.version)
+        return packets.decode(ContactSyncChunk.self, packet, Int(chunk.lowerBound)..<Int(chunk.upperBound), layout)
+            .flatMap { packets.packet(of: $0, in: packet, layout) }.flatMap(packets.version)
     }
 
     /// Returns whether the server has the contact at an index more than once.

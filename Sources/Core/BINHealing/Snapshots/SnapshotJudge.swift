@@ -66,7 +66,9 @@ struct SnapshotJudge {
         }
         noteDifference(id, isAbsent: false, &ledger)
         let isHigher = record.kind == .contact && (record.sequence >= known.version.sequence || isDoubled)
-        return (id, .init(record.kind, known.state == .live ? .outdated : .stale, removesFirst: isHigher))
+        var item = RepairQueue.Item(record.kind, known.state == .live ? .outdated : .stale, removesFirst: isHigher)
+        item.isDoubled = isDoubled
+        return (id, item)
     }
 
     private func isOlder(_ record: RecordVersion, than entry: LedgerEntry) -> Bool {
@@ -125,6 +127,13 @@ struct SnapshotJudge {
             entry.isFound = false
             // A logged end may be the later change.
             if let known, known.state != .live, known.time >= gap.time { entry.state = .abandoned }
+        }
+        // An older peer has dropped the packet of this contact, and only a log can bring it there (HE-45).
+        if entry.isFound, known == nil, record.kind == .contact, !evidence.registrar.hasBeenRead, evidence.hasOlderPeer,
+            record.packet.count <= LedgerEntry.packetLimit
+        {
+            entry.time = max(horizon - Periods.transit, 0)
+            entry.isFound = false
         }
         // Nothing tells whether this version is later than the logged end, so it must not be written back.
         if entry.isFound, let known, !known.isFound, known.state == .removed, known.time >= evidence.gaps.blind {

@@ -170,7 +170,7 @@ package final class LoopbackMembers: SourceObserver {
         var settled: [Kind: Duration] { Dictionary(uniqueKeysWithValues: Kind.allCases.map { ($0, uptime) }) }
         switch event {
         case .server(let server, let contacts):
-            let size = contacts.map { SyncSize(contacts: $0) }
+            let size = contacts.map { SyncSize(contacts: $0, release: server.release) }
             if let size, let (_, seat) = seat(sharing: .contact) { seat.member?.source.expect(size) }
             state.act { state in
                 state.size = size ?? state.size
@@ -317,7 +317,7 @@ package final class LoopbackMembers: SourceObserver {
         func note(_ event: SourceEvent) {
             switch event {
             case .gap(let gap, _), .unproved(let gap?, _): members.note(gap: gap.reason, in: cluster)
-            case .other(let packet, let capability, _) where Gateway.capabilities.contains(capability):
+            case .other(let packet, let capability, _) where MemberSource.signalCapabilities.contains(capability):
                 members.tap?.receive(packet, in: cluster, isRoutine: false)
             case .replaced: members.tap?.noteGap(in: cluster)
             case .unsynced: members.linkChanges.ring()

@@ -1,3 +1,4 @@
+import BINMessages
 import BINTransport
 
 /// What the number of a server's contacts means for their sync (GU-10).
@@ -9,16 +10,23 @@ struct SyncSize: Sendable {
     /// Whether a list of the contacts would block the management interface for a noticeable time.
     let hasLongList: Bool
 
-    /// The bytes of a usual contact with its address of record, and those that the queue of a server and the sockets hold by default.
-    private static let bytes = (contact: 300, held: 42_000_000)
+    /// The bytes of a usual contact with its address of record, and those that the sockets hold by default.
+    private static let bytes = (contact: 300, sockets: 10_000_000)
+
+    /// Returns the bytes that a server queues by default (TR-12).
+    private static func queue(of release: Release?) -> Int {
+        guard let release else { return 32_000_000 }
+        return release < Release(3, 4, 10) || (Release(3, 5, 0)..<Release(3, 5, 3)).contains(release)
+            ? 1_000_000 : 32_000_000
+    }
 
     /// - Parameters:
     ///   - contacts: zero if the number is unknown.
     ///   - buffer: the bytes that the kernel can hold. Evaluated only for a large server, because that opens a socket.
-    init(contacts: Int = 0, buffer: @autoclosure () -> Int = ReceiveBuffer.available) {
+    init(contacts: Int = 0, release: Release? = nil, buffer: @autoclosure () -> Int = ReceiveBuffer.available) {
         effort = .seconds(min(contacts / 200_000 * 2, 10))
         hasLongList = contacts > 2000
-        let safe = Self.bytes.held / Self.bytes.contact
+        let safe = (Self.bytes.sockets + Self.queue(of: release)) / Self.bytes.contact
         let isSafe = contacts <= safe || contacts <= safe + buffer() / Self.bytes.contact
         let reason =
             "a sync of so many contacts could break the links of the server; "

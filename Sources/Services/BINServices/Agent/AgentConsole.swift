@@ -31,7 +31,7 @@ final class AgentConsole: ConsoleModel {
         var gossip: GossipNode?
         var mirror: MirrorService?
         var failover: FailoverSite?
-        var healing: HealingService?
+        var healing: Healers?
         var scriptState: ScriptState?
         /// Why the server cannot get its tags, as a phrase after "because".
         var tagObstacle: String?
@@ -49,7 +49,7 @@ final class AgentConsole: ConsoleModel {
         /// Returns the parts that are not shown to work, as phrases after "not checked".
         /// - Parameter failed: the duties that have a finding instead.
         func blindSpots(besides failed: Set<DutyFailure.Duty> = []) -> [String] {
-            let state = healing?.state.act { $0 }
+            let state = healing?.state
             let parts: [(duty: DutyFailure.Duty, name: String, reason: String?)] = [
                 (.failover, "failover", tagObstacle ?? tagDoubt), (.mirror, "mirror", mirror?.problem()),
                 (.healing, "healing", state?.problem?.description), (.healing, "healing", state?.stopOfPeer),
@@ -166,7 +166,7 @@ final class AgentConsole: ConsoleModel {
         ]
         if let script = parts.scriptState { list.insert(AgentSteps.state(problem: script.problem), at: 3) }
         // A fault of the healing matters more than the steps that an operator has not taken.
-        let limit = ServerState.limit(of: own, isFederated: !report.site.isEmpty)
+        let limit = ServerState.limit(of: own)
         list.insert(AgentSteps.heal(parts.healing, limit: limit), at: parts.healing == nil ? list.count : 3)
         return .array((list + [token]).map(\.json))
     }

@@ -170,8 +170,9 @@ package struct AgentService: Sendable {
         let healing =
             settings.heal.mode == .off
             ? nil
-            : HealingService(
-                model.operations.settings.heal, folder: stateFolder, isFederated: settings.sipAddress?.isEmpty == false,
+            : Healers(
+                model.operations.settings.heal, settings, folder: stateFolder,
+                clusters: group.servers.first?.clusters.count ?? 1,
                 idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
             LoopbackMembers(settings.rowChoice, tap: healing, prepare: prepareMember), ignoring: settings.node,
@@ -212,11 +213,11 @@ package struct AgentService: Sendable {
             model.parts.act { [mirror] in $0.mirror = mirror }
         }
         services = others.thread.hosting(services)
-        if let healing {
-            source.add(healing.watch(own))
-            services.append(Job { try await healing.run(beside: own, others, snapshots, output) })
-            model.parts.act { $0.healing = healing }
+        for healer in healing?.all ?? [] {
+            source.add(healer.watch(own))
+            services.append(Job { try await healer.run(beside: own, others, snapshots, output) })
         }
+        model.parts.act { $0.healing = healing }
         let programs = AgentHost(own, others, source, settings) { model.parts.act { $0.gossip } }
             .clientAPI { model.operations.settings.current.settings.programs.publishes }
         own.clientAPI.act { $0 = programs }

@@ -186,7 +186,7 @@ struct AgentSteps: Sendable {
     }
 
     /// - Parameter limit: why the agent would refuse to heal this server.
-    static func heal(_ healing: HealingService?, limit: HealingProblem?) -> Step {
+    static func heal(_ healing: Healers?, limit: HealingProblem?) -> Step {
         guard let healing else {
             if let limit { return Step(name: "heal", isActive: false, state: "not possible, because \(limit)") }
             return Step(
@@ -194,7 +194,7 @@ struct AgentSteps: Sendable {
                 next: ["Add this to the configuration file of each host, and restart each agent:", "heal: on"],
                 cost: "memory and disk for a second copy of the records, and syncs to the agent after each fault")
         }
-        let state = healing.state.act { $0 }
+        let state = healing.state
         guard let obstacle = state.problem?.description else {
             let work =
                 healing.settings.mode == .on
@@ -208,7 +208,7 @@ struct AgentSteps: Sendable {
             ]
             return Step(name: "heal", isActive: false, state: "\(work), but \(failure)", next: next, cost: "none")
         }
-        if let limit, limit != .noRow, limit != .unknownRelease {
+        if let limit, case .unsupported = limit {
             let next = ["Remove 'heal' from the configuration file of each host, and restart each agent."]
             return Step(name: "heal", isActive: false, state: "\(limit)", next: next, cost: "none")
         }

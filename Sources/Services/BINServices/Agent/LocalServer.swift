@@ -25,7 +25,7 @@ final class LocalServer: SourceObserver {
     let console: LiveConsole
     let replica: ServerReplica
     let logs: LogFeed
-    let healing: HealingService?
+    let healing: Healers?
     private let chronicle: Chronicle
     /// The observers of the server's other clusters. The console shows only their findings.
     let otherDoctors: [ClusterDoctor]
@@ -64,7 +64,7 @@ final class LocalServer: SourceObserver {
 
     init(
         _ node: Int32, site: String, _ console: LiveConsole, _ replica: ServerReplica, _ logs: LogFeed,
-        healing: HealingService?, _ chronicle: Chronicle
+        healing: Healers?, _ chronicle: Chronicle
     ) {
         let source = console.doctor.source
         otherDoctors = source.clusters.filter { $0 != console.doctor.id }.map {
@@ -105,7 +105,7 @@ final class LocalServer: SourceObserver {
     static let busyReason = "its management interface has given no answer for \(busySeconds) s, as during a long list"
 
     /// Whether changes arrive faster than this agent can process them.
-    var isBehind: Bool { replica.isBehind || healing?.thread.isBehind == true }
+    var isBehind: Bool { replica.isBehind || healing?.isBehind == true }
 
     /// The nodes that the server lists in any cluster, without known guests; nil while it is silent.
     var listedPeers: [Int32: ClusterListing.Peer]? {
@@ -127,7 +127,7 @@ final class LocalServer: SourceObserver {
     func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
         // SYNC_END has one of these types in all releases, and is short.
         guard header.type == 11 || header.type == 12, header.length < 100 else { return }
-        healing?.thread.receive(.syncEnd(bytes.array), isRoutine: false)
+        for service in healing?.all ?? [] { service.thread.receive(.syncEnd(bytes.array), isRoutine: false) }
     }
 
     func note(_ event: SourceEvent) {
@@ -260,7 +260,7 @@ final class LocalServer: SourceObserver {
             case .askLedger(let request):
                 return try await healing?.page(for: request) ?? .refusal("its agent does not heal")
             case .askSnapshot(let request):
-                return try await healing?.operatorRepair.act { $0 }?.answer(request)
+                return try await healing?.answer(request)
                     ?? .refusal("its agent does not heal")
             case .askSite(_, let target, _, _, _) where target.hasPrefix(ClusterHistory.path):
                 return ClusterHistory.page(of: chronicle, for: target)

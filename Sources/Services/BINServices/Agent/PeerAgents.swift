@@ -48,7 +48,7 @@ final class PeerAgents: Sendable {
         self.link.act { $0 = link }
         table.act { $0.absence = .notFound(port: port) }
         var threads: [AgentLink.Lane: any Runtime] = [.reports: thread, .comparisons: thread]
-        threads[.ledgers] = own.healing?.thread.runtime
+        threads[.ledgers] = own.healing?.main.thread.runtime
         let reports = [
             Job { await forEachTask(in: self.members) { await self.followReports(of: $0, over: link) } },
             Job { try await self.watchMembers(over: link, port: port) },

@@ -132,8 +132,9 @@ final class ServerReplica: SourceObserver, LiveRecords {
     /// - Parameter isNews: false if the write only repeats a change that the history has.
     func apply(written packet: [UInt8], by origin: Int32, at address: IPAddress, isNews: Bool) {
         guard let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3) else { return }
-        follower.change(packet.span.bytes, header, of: .contact, by: origin, at: address)
-        follower.note(.pause)
+        // A translated packet says nothing about the release of its origin.
+        let release = header.version == ContactLayout.j.version ? Release(3, 5, 0) : .newest
+        follower.act { $0.receive(packet.span.bytes, header, of: .contact, from: origin, in: release) }
         state.act { $0.version &+= 1 }
         if isNews { past.record(packet.span.bytes, header, from: address) }
     }
@@ -275,9 +276,9 @@ extension ClusterRecord.Kind {
     /// The same kind in a ledger, for contacts and dialogs.
     var healed: RecordVersion.Kind { self == .contact ? .contact : .dialog }
 
-    /// Returns nil for gateways, which a replica does not keep.
+    /// Returns nil for gateways and the cache, which a replica does not keep.
     init?(_ kind: RecordVersion.Kind) {
-        guard kind != .gateway else { return nil }
+        guard kind == .contact || kind == .dialog else { return nil }
         self = kind == .contact ? .contact : .dialog
     }
 }

@@ -41,7 +41,7 @@ final class SnapshotTaker: Sendable {
         self.local = local
         self.report = report
         local.replica.needs.add(alarm)
-        local.healing?.snapshotNeeds.add(alarm)
+        local.healing?.common.snapshotNeeds.add(alarm)
     }
 
     private var milliseconds: Int64 { Int64((TimePoint.now - start) / .milliseconds(1)) }
@@ -85,7 +85,7 @@ final class SnapshotTaker: Sendable {
 
     private func requests() async throws -> [SyncScheduler.Request] {
         guard !local.isBehind else { return [] }
-        let healer = try await local.healing?.thread.act { healer, _ in healer.snapshotRequests }
+        let healer = try await local.healing?.snapshotRequests
         let possible = (healer ?? []).filter { request in
             ClusterRecord.Kind(request.kind).map { local.replica.donor(of: $0)?.isListed == false } ?? true
         }
@@ -93,8 +93,8 @@ final class SnapshotTaker: Sendable {
         return possible + local.replica.requests
     }
 
-    /// Reads some kinds for all readers, and returns the packets that the healer or an operator has got.
-    /// - Parameter keepsAll: whether to return the packets of all kinds.
+    /// Reads some kinds for all readers.
+    /// - Parameter keepsAll: whether to return the packets.
     private func take(_ due: [Kind: SyncReason], keepsAll: Bool, _ scheduler: inout SyncScheduler) async throws
         -> Result<[[UInt8]], ServerFailure>
     {
@@ -102,20 +102,30 @@ final class SnapshotTaker: Sendable {
         let synced = kinds.filter {
             ClusterRecord.Kind($0).map { local.replica.donor(of: $0)?.isListed == false } ?? true
         }
-        let healed = try await local.healing?.beginSnapshot(of: synced) ?? []
-        var result = Result<[[UInt8]], ServerFailure>.success([])
+        var readers: [(service: HealingService, kinds: [Kind])] = []
+        for service in local.healing?.all ?? [] {
+            readers.append((service, try await service.beginSnapshot(of: synced)))
+        }
+        var results: [Kind: Result<[[UInt8]], ServerFailure>] = [:]
         for kind in kinds {
-            let isKept = keepsAll || healed.contains(kind)
+            let isKept = keepsAll || readers.contains { $0.kinds.contains(kind) }
             let begin = milliseconds
             let (outcome, packets) = await local.replica.progress.watch(of: local.replica, report) {
                 await read(kind, for: due[kind] ?? .routine, isKept: isKept)
             }
             try Task.checkCancellation()
             scheduler.noteEnd(of: kind, outcome, cost: milliseconds - begin, at: milliseconds)
-            if isKept { result = result.flatMap { earlier in packets.map { earlier + $0 } } }
+            if isKept { results[kind] = packets }
         }
-        if !healed.isEmpty { try await local.healing?.endSnapshot(try? result.get()) }
-        return result
+        func packets(of kinds: [Kind]) -> Result<[[UInt8]], ServerFailure> {
+            kinds.compactMap { results[$0] }.reduce(.success([])) { sum, next in
+                sum.flatMap { earlier in next.map { earlier + $0 } }
+            }
+        }
+        for (service, kinds) in readers where !kinds.isEmpty {
+            try await service.endSnapshot(try? packets(of: kinds).get())
+        }
+        return packets(of: keepsAll ? kinds : [])
     }
 
     /// - Parameter isKept: whether a reader other than the replica needs the packets.
@@ -124,11 +134,11 @@ final class SnapshotTaker: Sendable {
     ) {
         do {
             guard let shared = ClusterRecord.Kind(kind) else {
-                return (.synced, .success(isKept ? try await gateways(for: reason) : []))
+                return (.synced, .success(isKept ? try await packets(of: kind, for: reason) : []))
             }
             guard let donor = local.replica.donor(of: shared), !donor.isListed else {
                 let failure = ServerFailure(
-                    local.healing?.isLinked == true
+                    local.healing?.service(of: kind)?.isLinked == true
                         ? "it waits for a sync of its \(shared)s" : "its agent has no link to it")
                 guard let donor = local.replica.donor(of: shared) else { throw failure }
                 return (await local.replica.read(shared, from: donor, share: nil) ?? .synced, .failure(failure))
@@ -162,11 +172,13 @@ final class SnapshotTaker: Sendable {
         return packets.act { $0 }
     }
 
-    private func gateways(for reason: SyncReason) async throws -> [[UInt8]] {
-        guard let cluster = local.healing?.place?.cluster, local.healing?.isLinked == true,
+    /// Returns the syncs of a kind that the replica does not keep.
+    private func packets(of kind: Kind, for reason: SyncReason) async throws -> [[UInt8]] {
+        guard let service = local.healing?.service(of: kind), let cluster = service.place?.cluster, service.isLinked,
             let member = local.logs.members.source(in: cluster)
         else { throw ServerFailure("its agent has no link to it") }
-        let capabilities = Gateway.capabilities.filter { local.server?.clusters[cluster]?.capabilities[$0] != nil }
+        let possible = kind == .cache ? [RecordPackets.cacheCapability] : Gateway.capabilities
+        let capabilities = possible.filter { local.server?.clusters[cluster]?.capabilities[$0] != nil }
         for capability in capabilities { reason.count(syncOf: capability) }
         return try await member.packets(of: capabilities, on: local.node)
     }

@@ -418,6 +418,7 @@ const repairReasons = {
   carried: "the link between the servers was broken", conflict: "another change may have hit it",
   repeated: "late packets may have undone it", restored: "the server had restarted, or its sync had failed",
   protected: "the server's own sync would have dropped it", stuck: "the server had missed the answer of that node",
+  translated: "the server cannot read the packets of that release",
   ordered: "an operator had named another server as right",
 };
 const repairActions = { store: "stored", remove: "removed", enable: "enabled", probe: "set to probing", disable: "disabled", complete: "completed", release: "given up" };

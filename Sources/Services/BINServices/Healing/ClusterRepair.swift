@@ -53,7 +53,7 @@ package struct ClusterRepair: Sendable {
                 server.records = after
                 return server
             }
-            guard servers.allSatisfy({ $0.packets.accepts(server.packets.release) }) else {
+            guard servers.allSatisfy({ $0.packets.hasLayouts(of: server.packets.release) }) else {
                 throw ServerFailure(Self.otherReleases)
             }
             server.activeTags =

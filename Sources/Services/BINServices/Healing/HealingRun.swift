@@ -34,7 +34,9 @@ struct HealingRun: Sendable {
     var settings: Healer.Settings {
         let wanted = service.settings
         var settings = Healer.Settings(node: place.node)
-        settings.kinds = place.kinds.map(\.healed) + [.gateway]
+        settings.kinds = place.healed
+        settings.unlogged = place.unlogged
+        settings.flags = service.common.flags
         settings.writes = wanted.mode == .on
         settings.removalShare = Int(wanted.removalLimit)
         settings.restore = wanted.restore
@@ -65,7 +67,7 @@ struct HealingRun: Sendable {
             { try await tick() }, { try await watch.askForStart() }, { try await watch.watchTraits() },
             { try await watch.watchSyncs() }, { await PageReader(run: self).readLogs() },
             { try await RepairSender(run: self).send() }, { try await LinkDuties(run: self).perform() },
-            { try await tell() },
+            { try await watch.askForFlags() }, { try await tell() },
         ]
         if let saver { tasks.append { try await saver.save() } }
         try await race(tasks)
@@ -89,7 +91,7 @@ struct HealingRun: Sendable {
         service.server.subscribers.add(thread.alarm)
         service.serverStart.subscribers.add(thread.alarm)
         traits.subscribers.add(thread.alarm)
-        service.reloadable.subscribers.add(thread.alarm)
+        service.common.settings.subscribers.add(thread.alarm)
         var linkedSince: TimePoint?
         while case let server = service.server.value, server.place == .success(place) {
             let start = server.isLinked ? service.serverStart.value.text : nil
@@ -102,6 +104,9 @@ struct HealingRun: Sendable {
                 service.journal.act { $0.writes = settings.writes }
                 healer.tick(links: server.links, serverStart: start, at: now)
                 if let traits = start.flatMap({ traits.value[$0] }) { healer.note(traits) }
+                if place.healed.contains(.cache) {
+                    healer.note(server.hasSyncedCache ? .complete : .waiting, of: .cache)
+                }
                 if let tags = server.tags { healer.note(tags: tags) }
                 if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
                 publish(healer, beside: server, isListening: start != nil)
@@ -126,7 +131,7 @@ struct HealingRun: Sendable {
         }
         sources.update { $0 = Set(healer.sources) }
         needsRecentPages.update { $0 = healer.needsRecentPages }
-        if !healer.snapshotRequests.isEmpty { service.snapshotNeeds.ring() }
+        if !healer.snapshotRequests.isEmpty { service.common.snapshotNeeds.ring() }
     }
 
     /// Reports the repairs, at most every five seconds.

@@ -11,7 +11,7 @@ import ClusterProtocol
 import NIOPosix
 import Scheduling
 
-/// Runs the ``Healer`` of an agent, and is its face to the other parts.
+/// Runs the ``Healer`` of one cluster.
 ///
 /// Each task of a ``HealingRun`` sleeps until the ``ServerState`` changes, a packet or a page arrives, or the healer has a deadline.
 final class HealingService: Sendable {
@@ -37,39 +37,61 @@ final class HealingService: Sendable {
 
         /// Why the healing of the own server is not shown to work.
         var problem: HealingProblem? { obstacle ?? doubt }
+
+        /// Adds the state of a further cluster. A failure hides a lesser problem.
+        mutating func merge(_ other: State) {
+            guard other.obstacle != .unneeded else { return }
+            if problem == nil || problem?.isFailure == false && other.problem?.isFailure == true {
+                obstacle = other.obstacle
+                doubt = other.doubt
+            }
+            stopOfPeer = stopOfPeer ?? other.stopOfPeer
+            isStopped = isStopped || other.isStopped
+            size = (size.entries + other.size.entries, size.waiting + other.size.waiting, size.left + other.size.left)
+            fileFailure = fileFailure ?? other.fileFailure
+            differedAt = differedAt ?? other.differedAt
+        }
     }
 
-    /// The settings, which a reload changes.
-    let reloadable: Published<HealSettings>
-    let folder: String?
+    /// The things that the healers of all clusters have in common.
+    struct Common: Sendable {
+        /// The settings, which a reload changes.
+        let settings: Published<HealSettings>
+        let folder: String?
+        /// The kinds to heal.
+        let kinds: [Kind]
+        /// The branch flags that the configuration names.
+        let flags: [String]?
+        /// The members of this toolkit that change no records.
+        let idleGuests: Set<Int32>
+        let journal: SharedValue<RepairJournal>
+        /// Learn of each tick at which a healer needs a snapshot.
+        let snapshotNeeds = Subscribers()
+    }
+
+    let common: Common
+    /// The position of its cluster among those that have something to heal.
+    let rank: Int
     let thread = HealerThread()
     let state = SharedValue(State())
     let server = Published(ServerState())
     /// The start of the server. It is asked anew after each gap.
     let serverStart = Published(ServerStart())
-    let journal: SharedValue<RepairJournal>
     let sharers = SharedValue<PingSharers?>(nil)
     let operatorRepair = SharedValue<OperatorRepair?>(nil)
-    /// Learn of each tick at which the healer needs a snapshot.
-    let snapshotNeeds = Subscribers()
     private let pages: PageServer
-    private let isFederated: Bool
-    /// The members of this toolkit that change no records.
-    private let idleGuests: Set<Int32>
 
     /// The thread that decodes syncs and writes the file.
     static let worker = NIOThreadPool.oneThread()
 
-    init(_ settings: Published<HealSettings>, folder: String?, isFederated: Bool, idleGuests: Set<Int32>) {
-        reloadable = settings
-        self.folder = folder
-        self.isFederated = isFederated
-        self.idleGuests = idleGuests
-        journal = SharedValue(RepairJournal(writes: settings.value.mode == .on))
+    init(_ common: Common, rank: Int) {
+        self.common = common
+        self.rank = rank
         pages = PageServer(thread)
     }
 
-    var settings: HealSettings { reloadable.value }
+    var settings: HealSettings { common.settings.value }
+    var journal: SharedValue<RepairJournal> { common.journal }
     var place: ServerState.Place? { state.act { $0.place } }
     var isLinked: Bool { server.value.isLinked }
 
@@ -84,7 +106,8 @@ final class HealingService: Sendable {
 
         func note(_ event: SourceEvent) {
             guard case .tick = event else { return }
-            let state = ServerState(of: local, isFederated: service.isFederated, idleGuests: service.idleGuests)
+            let state = ServerState(
+                of: local, rank: service.rank, wanted: service.common.kinds, idleGuests: service.common.idleGuests)
             service.server.update { $0 = state }
         }
     }
@@ -151,7 +174,7 @@ final class HealingService: Sendable {
     }
 }
 
-extension HealingService: LoopbackMembers.Tap {
+extension HealingService {
     func receive(_ packet: [UInt8], in cluster: Int32, isRoutine: Bool) {
         guard place?.cluster == cluster else { return }
         sharers.act { $0?.note(packet, at: thread.clock.now) }

@@ -11,9 +11,6 @@ extension HealingStatus.Obstacle {
         switch self {
         case .full: "the servers have more records than its log can hold"
         case .deaf: "the agent gets no changes from its server"
-        case .midRegistrar: "the servers use mid_registrar, which could pass a repair on to the main registrar"
-        case .possibleFederation:
-            "the server has a SIP address, and has sent no change of contacts yet: the contacts of a federation cannot be healed"
         case .unloggedPeer(let node, let cause):
             "the changes of node \(node) are not logged: \(cause.phrase(after: failures[node]))"
         }
@@ -28,7 +25,7 @@ extension LogFailure {
         case .partlyRead: "this agent is still reading its log"
         case .unreadable: "its agent has sent a log that cannot be read"
         case .deaf: "its agent gets no changes from it"
-        case .otherRelease(let release, let own): "it runs \(release), whose packets differ from those of \(own)"
+        case .otherRelease(let release): "it runs \(release), which cannot be healed"
         }
     }
 }
@@ -41,6 +38,9 @@ extension HealingStatus.Doubt {
         switch self {
         case .removalLimit(let kind, let share):
             "it has stopped rather than remove more than \(share) % of the \(kind)s; \(Self.resuming)"
+        case .possibleFederation:
+            "the server has a SIP address, and has sent no change of contacts yet: the contacts of a federation cannot be healed"
+        case .unknownFlags: Restraint.unknownFlags.phrase
         case .unread: "the agent has not read its server since its start or a gap in a log"
         case .unsynced(let kind): "the server waits for a sync of its \(kind)s, so the agent cannot check them"
         case .unconfirmed(let kind):
@@ -81,6 +81,9 @@ extension Restraint {
         case .awaitsSync: "the server must first end its own sync"
         case .awaitsReplacement: "the newer contact of the phone cannot be written"
         case .awaitsRetry: "the server has not taken the repair, which is tried again soon"
+        case .unknownFlags:
+            "the server has not named its branch flags yet; 'flags' in the configuration file can list them"
+        case .unlogged: "an agent does not log this kind of record; 'kinds' of 'heal' must name it on all hosts"
         case .ownerLacks: "the owner of the call's sharing tag lacks the call, and may have refused its BYE"
         case .noHolder: "no running server has the state in the log"
         case .mayHaveEnded: "another server lacks the record, and no log tells whether it has ended"

@@ -26,12 +26,12 @@ struct LedgerSaver: Sendable {
         let opened = SharedValue<Result<LedgerFile?, StoreFailure>>(.success(nil))
         try await run.thread.replace { now in
             var healer = Healer(run.settings, run.packets, run: .random(in: 1 ... .max), at: now)
-            guard let path = service.folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else {
+            guard let path = service.common.folder.map({ "\($0)/agent-\(place.cluster)-\(place.node).db" }) else {
                 return healer
             }
             let result = Result { () throws(StoreFailure) -> LedgerFile? in
-                let (file, repairs) = try Self.open(path, for: &healer) { run.output.complain($0) }
-                service.journal.act { $0.restore(repairs) }
+                let (file, repairs) = try Self.open(path, for: &healer)
+                if service.rank == 0 { service.journal.act { $0.restore(repairs) } }
                 return file
             }
             opened.act { $0 = result }
@@ -52,20 +52,13 @@ struct LedgerSaver: Sendable {
         }
     }
 
-    /// - Parameter warn: learns that the log in the file is given up.
-    static func open(_ path: String, for healer: inout Healer, warn: (String) -> Void) throws(StoreFailure) -> (
+    /// The log may have the packets of another release, because each shows its own layout.
+    static func open(_ path: String, for healer: inout Healer) throws(StoreFailure) -> (
         file: LedgerFile, repairs: [String]
     ) {
         let file = try LedgerFile(path: path)
         let (values, repairs) = try file.read()
         guard !values.isEmpty else { return (file, repairs) }
-        // The packets of another release are of no use after an upgrade. The first batch then replaces the log.
-        if let former = values["release"].flatMap({ Release($0) }), !healer.packets.accepts(former) {
-            warn(
-                "the log of changes begins anew, because the packets of \(healer.packets.release) differ from those of "
-                    + "\(former); phones and calls of that time cannot be restored from it")
-            return (file, repairs)
-        }
         var failure: StoreFailure?
         let batches = sequence(state: Int64(0)) { position -> LedgerBatch? in
             do throws(StoreFailure) { return try file.batch(after: &position).map(LedgerBatch.init) } catch {
@@ -104,7 +97,9 @@ struct LedgerSaver: Sendable {
             start = .now
             // A task of its own is not cancelled, so no batch is lost between the healer and the file.
             let writing = Task(executorPreference: Current.executor) { [saved, isLast] in
-                if isLast, (try? await run.local.server?.client.start(within: .milliseconds(500))) != nil {
+                // After an upgrade, the server that answers has just started, and the next healer goes on.
+                let isExit = isLast && run.service.server.value.place == .success(run.place)
+                if isExit, (try? await run.local.server?.client.start(within: .milliseconds(500))) != nil {
                     try await thread.act { healer, _ in healer.noteExit() }
                 }
                 return try await write(after: saved)
@@ -128,7 +123,7 @@ struct LedgerSaver: Sendable {
     {
         let taken = try await thread.act { healer, _ in (healer.takeUnsaved(), BootClock.now) }
         guard let ((memory, batch), moment) = taken else { return saved }
-        let repairs = journal.act { $0.unsavedLines }
+        let repairs = run.service.rank == 0 ? journal.act { $0.unsavedLines } : []
         guard !batch.isEmpty || !repairs.isEmpty || saved.map(memory.isAhead) != false else { return saved }
         let values = memory.values.merging(["release": "\(run.place.release)", "boot": moment]) { $1 }
         try await HealingService.worker.offload { [file] in

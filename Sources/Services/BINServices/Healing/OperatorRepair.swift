@@ -33,6 +33,8 @@ final class OperatorRepair: Sendable {
         failures = run.failures
     }
 
+    func heals(_ kind: Kind) -> Bool { place.healed.contains(kind) }
+
     /// Returns the plan, and the nodes that it leaves out. With `applies`, the agents begin to write it.
     func plan(
         following node: Int32, kinds: [Kind], applies: Bool,
@@ -97,7 +99,7 @@ final class OperatorRepair: Sendable {
     }
 
     private func snapshot(of kinds: [Kind]) async throws -> [[UInt8]] {
-        try await snapshots.snapshot(of: kinds.filter { $0 == .gateway || place.kinds.map(\.healed).contains($0) })
+        try await snapshots.snapshot(of: kinds.filter(heals))
     }
 
     private func read(_ kinds: [Kind]) async throws -> [[UInt8]] {

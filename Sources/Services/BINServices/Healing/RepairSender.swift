@@ -53,16 +53,18 @@ struct RepairSender: Sendable {
     /// Lets the replica follow a write, which neither the traffic nor the logs show (AG-24).
     private func tellReplica(of repair: Repair, isConfirmed: Bool) {
         switch (repair.subject.kind, repair.reason, repair.origin) {
-        case (.contact, .carried, let origin?) where isConfirmed, (.contact, .conflict, let origin?) where isConfirmed:
+        case (.contact, let reason, let origin?) where isConfirmed && (reason.bringsNews || reason == .conflict):
             let url = run.local.server?.clusters[run.place.cluster]?.peers[origin]?.url
             let route = [UInt8](littleEndian: origin) + [UInt8](littleEndian: run.place.node)
             for packet in repair.packets {
                 run.local.replica.apply(
                     written: packet.dropLast(route.count) + route, by: origin,
-                    at: url.flatMap { IPAddress($0.host) } ?? .unspecified, isNews: repair.reason == .carried)
+                    at: url.flatMap { IPAddress($0.host) } ?? .unspecified, isNews: reason.bringsNews)
             }
-        // The replica already has protected calls.
-        case (.dialog, .protected, _), (.gateway, _, _), (.tag, _, _), (.link, _, _): break
+        // The replica already has protected and translated calls.
+        case (.dialog, .protected, _), (.dialog, .translated, _), (.gateway, _, _), (.cache, _, _), (.tag, _, _),
+            (.link, _, _):
+            break
         case (.contact, _, _): run.local.logs.noteRepairs(of: .contact)
         case (.dialog, _, _): run.local.logs.noteRepairs(of: .dialog)
         case (.sync, _, _): for kind in run.place.kinds { run.local.logs.noteRepairs(of: kind) }

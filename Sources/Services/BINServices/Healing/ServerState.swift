@@ -18,7 +18,12 @@ struct ServerState: Equatable, Sendable {
         let node: Int32
         let row: Int32
         let release: Release
-        let kinds: [ClusterRecord.Kind]
+        /// The kinds that are healed in this cluster, and those that are shared but left out.
+        let healed: [RecordVersion.Kind]
+        let unlogged: Set<RecordVersion.Kind>
+
+        /// The healed kinds that the replica has.
+        var kinds: [ClusterRecord.Kind] { healed.compactMap(ClusterRecord.Kind.init) }
     }
 
     var place = Result<Place, HealingProblem>.failure(.justStarted)
@@ -31,14 +36,17 @@ struct ServerState: Equatable, Sendable {
     var mayBeFederated: Bool?
     /// The kinds of which the server gives syncs.
     var syncable: [ClusterRecord.Kind] = []
+    var hasSyncedCache = false
     /// Why no sync of contacts is safe.
     var syncProblem: HealingProblem?
 
     init() {}
 
-    /// - Parameter idleGuests: the members that change no records.
-    init(of local: LocalServer, isFederated: Bool, idleGuests: Set<Int32>) {
-        place = Result { () throws(HealingProblem) in try Self.place(of: local, isFederated: isFederated) }
+    /// - Parameters:
+    ///   - rank: the position of the cluster among those that have something to heal.
+    ///   - idleGuests: the members that change no records.
+    init(of local: LocalServer, rank: Int, wanted: [RecordVersion.Kind], idleGuests: Set<Int32>) {
+        place = Result { () throws(HealingProblem) in try Self.place(of: local, rank: rank, wanted: wanted) }
         guard case .success(let place) = place else { return }
         let members = local.logs.members
         let member = members.source(in: place.cluster)
@@ -49,35 +57,50 @@ struct ServerState: Equatable, Sendable {
         loopbackObstacle = members.obstacle(in: place.cluster)
         mayBeFederated = member.map { $0.roster.possiblyFederated != nil }
         syncable = place.kinds.filter(members.canSync)
+        hasSyncedCache = listing?.capabilities[SharedData.cache] == true
         syncProblem = member?.syncObstacle.map(HealingProblem.smallBuffer)
     }
 
     /// Returns why an agent could not heal a server; nil if nothing speaks against it.
-    static func limit(of local: LocalServer, isFederated: Bool) -> HealingProblem? {
-        if let release = local.server?.release,
-            RecordPackets(release, routing: Routing(cluster: 1, source: 1, destination: 2)) == nil
-        {
-            return .unsupported(release)
-        }
-        let settings = local.report.examination?.settings
-        if settings?.loads("mid_registrar") == true { return .obstacle(.midRegistrar, failures: [:]) }
+    static func limit(of local: LocalServer) -> HealingProblem? {
         do {
-            _ = try place(
-                of: local, isFederated: isFederated || settings?.locationMode?.hasPrefix("federation") == true)
+            _ = try place(of: local, rank: 0, wanted: RecordVersion.Kind.allCases)
             return nil
         } catch {
             return error
         }
     }
 
-    private static func place(of local: LocalServer, isFederated: Bool) throws(HealingProblem) -> Place {
-        guard !isFederated else { throw .federation }
-        guard let server = local.server, let release = server.release else { throw .unknownRelease }
-        let kinds = [ClusterRecord.Kind.contact, .dialog].filter { server.cluster(sharing: $0) != nil }
-        let clusters = Set(kinds.compactMap(server.cluster(sharing:)))
-        let cluster = clusters.first ?? local.console.doctor.id
-        guard clusters.count < 2 else { throw .separateClusters }
-        guard let row = local.logs.members.rows[cluster] else { throw .noRow }
-        return Place(cluster: cluster, node: local.node, row: row.node, release: release, kinds: kinds)
+    private static func place(of local: LocalServer, rank: Int, wanted: [RecordVersion.Kind]) throws(HealingProblem)
+        -> Place
+    {
+        guard let server = local.server, let release = server.release else {
+            throw rank == 0 ? .unknownRelease : .unneeded
+        }
+        guard RecordPackets.canHeal(release) else { throw rank == 0 ? .unsupported(release) : .unneeded }
+        let rows = local.logs.members.rows
+        let main = server.cluster(sharing: .contact) ?? server.cluster(sharing: .dialog) ?? local.console.doctor.id
+        /// A cluster without a row counts only for contacts and calls. Its other data stay compared.
+        func cluster(with capabilities: [String]) -> Int32? {
+            let found = server.clusters.filter { id, listing in
+                rows[id] != nil && capabilities.contains { listing.capabilities[$0] != nil }
+            }
+            return found[main] == nil ? found.keys.min() : main
+        }
+        let clusters: [(kind: RecordVersion.Kind, id: Int32?)] = [
+            (.contact, server.cluster(sharing: .contact)), (.dialog, server.cluster(sharing: .dialog)),
+            (.gateway, cluster(with: Gateway.capabilities) ?? main), (.cache, cluster(with: [SharedData.cache])),
+        ]
+        let possible = wanted.filter { $0 != .cache || RowCollector.readsCache(of: release) }
+        var ranked = [main]
+        for case (let kind, let id?) in clusters where possible.contains(kind) && !ranked.contains(id) {
+            ranked.append(id)
+        }
+        guard rank < ranked.count, case let id = ranked[rank] else { throw .unneeded }
+        guard let row = rows[id] else { throw .noRow(cluster: id) }
+        let shared = clusters.filter { $0.id == id }.map(\.kind)
+        return Place(
+            cluster: id, node: local.node, row: row.node, release: release, healed: shared.filter(possible.contains),
+            unlogged: Set(shared).subtracting(possible))
     }
 }

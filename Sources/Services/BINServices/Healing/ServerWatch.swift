@@ -81,6 +81,31 @@ struct ServerWatch: Sendable {
         return (ServerTraits(examination), examination.sockets.compactMap(NodeSockets.address))
     }
 
+    /// Lets the server name its branch flags whenever a translation needs them.
+    func askForFlags() async throws {
+        guard run.place.release < Release(3, 6, 0) else { return try await Alarm().wait() }
+        let ticks = run.alarmAfterTicks()
+        while true {
+            try await ticks.wait()
+            guard let probe = try await run.thread.act({ healer, _ in healer.flagProbe }) ?? nil,
+                let client = run.local.server?.client, let start = service.serverStart.value.text
+            else { continue }
+            await run.pass([probe.insert])
+            var listed: Contact?
+            for _ in 0..<20 where listed == nil {
+                try await Task.wait(for: .milliseconds(25))
+                listed = (try? await client.contacts(of: probe.aor, within: .seconds(2)))?.first
+            }
+            await run.pass([probe.removal])
+            guard let listed, start == service.serverStart.value.text else {
+                try await Task.wait(for: .seconds(5))
+                continue
+            }
+            try await run.thread.act { healer, _ in healer.note(flags: probe.flags(in: listed)) }
+            run.thread.wake()
+        }
+    }
+
     func watchSyncs() async throws {
         let changes = alarmAtChanges()
         while true {

@@ -55,7 +55,7 @@ final class Chronicle: Sendable {
             }
             noteOwners(in: picture, model)
             if let healing = model.parts.act({ $0.healing }), let node = model.operations.planner.node {
-                let (sums, areWritten) = healing.journal.act { ($0.takeSums(), $0.writes) }
+                let (sums, areWritten) = healing.common.journal.act { ($0.takeSums(), $0.writes) }
                 history.act { $0.note(repairs: sums, on: node, areWritten: areWritten, at: Self.now) }
             }
         } while (try? await Task.wait(for: Polling.findings)) != nil

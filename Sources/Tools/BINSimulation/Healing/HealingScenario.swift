@@ -17,6 +17,12 @@ package struct HealingScenario: Sendable {
         package var story: [String] = []
     }
 
+    /// The things that a cluster has besides contacts, calls and gateways of one release.
+    package enum Shape: CaseIterable, Sendable {
+        case plain, mixedReleases, midRegistrar, cache
+    }
+
+    package var shape = Shape.plain
     package var ignoredRule: HealingRule?
     /// Whether users also make changes that leave no trace. No healer that copies records can be right in all such histories.
     package var hidesEnds = false
@@ -27,9 +33,10 @@ package struct HealingScenario: Sendable {
 
     package func run() -> Result {
         var random = SeededRandom(seed: seed)
-        var site = ModelSite(&random)
+        var site = ModelSite(shape, &random)
         var settings = Healer.Settings(node: 0)
         settings.ignoredRule = ignoredRule
+        if shape == .cache { settings.kinds.append(.cache) }
         settings.restore = random.happens(1, of: 4) ? .none : .contacts
         // These agents treat the few phones as they would a million.
         if random.happens(1, of: 10) { settings.slice = 4 }
@@ -53,6 +60,9 @@ package struct HealingScenario: Sendable {
             for host in site.hosts {
                 for repair in agents.advance(host, &clusters[0], site) {
                     miswritten.formUnion(apply(repair, to: &clusters[0].servers[host], at: host, users))
+                    if shape == .midRegistrar, repair.packets.contains(where: ModelServer.unregisters) {
+                        result.violations.append("a repair reaches the main registrar")
+                    }
                     repairedAt = site.now
                     story?.note(repair, at: host, site)
                 }

@@ -27,7 +27,6 @@ struct ModelAgents {
     private var random: SeededRandom
     private let settings: Healer.Settings
     private let knowsMatching: Bool
-    private let packets = RecordPackets(ModelServer.release, routing: Routing(cluster: 1, source: 99, destination: 1))
 
     /// The time at which the agents start. Earlier records are in no log.
     static let start: Int64 = 3000
@@ -98,13 +97,16 @@ struct ModelAgents {
         healer.tick(links: hosts[host].links, serverStart: start, at: now)
         guard start != nil else { return }
         healer.note(tags: hosts[host].tags)
+        if site.shape == .mixedReleases, healer.flagProbe != nil { healer.note(flags: ModelServer.flags) }
+        if site.shape == .cache { healer.note(cluster.isSynced[host] ? .complete : .waiting, of: .cache) }
         healer.note(cluster.isSynced[host] || site.hasSQL ? .complete : .waiting, of: .contact)
         healer.note(cluster.isSynced[host] ? .complete : .waiting, of: .dialog)
         if cluster.justSynced.remove(host) != nil { healer.noteDifference() }
     }
 
     private mutating func start(_ host: Int, _ site: ModelSite) -> Healer? {
-        guard let packets else { return nil }
+        let routing = Routing(cluster: 1, source: 99, destination: 1)
+        guard let packets = RecordPackets(site.release(of: host), routing: routing) else { return nil }
         var settings = settings
         settings.node = Int32(host + 1)
         var healer = Healer(settings, packets, run: Int32(1 + random.below(1 << 30)), at: instant(of: host, site))

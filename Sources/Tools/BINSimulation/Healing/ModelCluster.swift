@@ -51,7 +51,7 @@ struct ModelCluster {
     }
 
     private static func emptyServer(_ host: Int, _ site: ModelSite) -> ModelServer {
-        var server = ModelServer(Int32(host + 1))
+        var server = ModelServer(Int32(host + 1), release: site.release(of: host))
         server.gateways = gateways
         server.tags = site.isPair ? [] : [ModelSite.tag(host)]
         return server
@@ -130,6 +130,7 @@ struct ModelCluster {
         if !site.hasSQL { servers[host].syncContacts(from: donor) }
         servers[host].syncDialogs(from: donor)
         servers[host].gateways = donor.gateways
+        servers[host].cache = donor.cache
     }
 
     private mutating func runTimers(of host: Int, _ site: ModelSite, _ isLive: (String) -> Bool) {
@@ -147,7 +148,7 @@ struct ModelCluster {
             perform(at: host) { $0.end(call) }
         }
         guard isDeaf, !site.isPlugged(host), !servers[host].tags.isEmpty else { return }
-        for contact in servers[host].contacts where contact.branchFlags.names.contains(Self.pingFlag) {
+        for contact in servers[host].contacts where contact.flagNames.contains(Self.pingFlag) {
             perform(at: host) { $0.remove(contact, withAoR: false) }
         }
     }

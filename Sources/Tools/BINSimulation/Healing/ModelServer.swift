@@ -10,18 +10,26 @@ package struct ModelServer: Sendable {
     /// The flags of each gateway of `drouting`: 0 if it works, 4 after failed probes, and 12 if it is switched off.
     package var gateways: [String: Int32] = [:]
     package var tags: Set<String> = []
+    /// The values of `cachedb_local`.
+    package var cache: [String: String] = [:]
+    package let release: Release
     private let routing: Routing
     /// The highest number of a dialog in each bucket. A partition can give two dialogs of a bucket the same number (DL-40).
     private var lastNumbers: [Int32: Int32] = [:]
 
     package static let release = Release(3, 6, 8)
+    /// A release that drops the contacts of ``release``.
+    package static let oldRelease = Release(3, 4, 18)
+    /// The branch flags in the order of their bits.
+    package static let flags = ["NAT", ModelCluster.pingFlag]
     private static let messages = ReleaseMessages(release)
     private static let clusterer = ReplicationLayouts(release).sync ?? .a
     private static let bucketSize: Int32 = 1 << 16
 
     /// - Parameter keepsTwins: whether the server has `matching_mode` 1.
-    package init(_ node: Int32, keepsTwins: Bool = false) {
-        var rules = ReplicaConfiguration(release: Self.release, seed: 1)
+    package init(_ node: Int32, keepsTwins: Bool = false, release: Release = Self.release) {
+        self.release = release
+        var rules = ReplicaConfiguration(release: release, seed: 1)
         rules.matchingMode = keepsTwins ? .uriAndCallID : .uri
         replica = Replica(rules)
         routing = Routing(cluster: 1, source: node, destination: 99)
@@ -30,12 +38,12 @@ package struct ModelServer: Sendable {
     package var contacts: [Contact] {
         var all: [Contact] = []
         replica.contacts.forEachAoR { all += replica.contacts.values(of: $0) }
-        return all
+        return all.filter { !$0.isDeleted }
     }
 
     /// Returns the stored contacts with the URI of one.
     func contacts(like contact: Contact) -> [Contact] {
-        replica.contacts.siblings(of: contact).filter { $0.uri == contact.uri }
+        replica.contacts.siblings(of: contact).filter { $0.uri == contact.uri && !$0.isDeleted }
     }
 
     // MARK: Packets of other nodes
@@ -73,12 +81,17 @@ package struct ModelServer: Sendable {
             dialogs[index].variables[text(value.variable)] = text(value.text)
         case .sharingTagActive:
             if let message = read(SharingTagActive.self, Self.clusterer) { tags.remove(text(message.tag)) }
+        case .other where packet[header.capability.range].elementsEqual(RecordPackets.cacheCapability.utf8):
+            if let insert = read(CacheInsert.self, .b) { cache[text(insert.key)] = text(insert.value) }
+            if header.type == 2, let removal = read(CacheRemove.self, .b) { cache[text(removal.key)] = nil }
         case .other:
             if let update = read(GatewayStatusUpdate.self, .b) { gateways[text(update.gateway)]? = update.statusFlags }
         default:
             var changes = ReplicaChanges()
+            let sender = header.version == 3 ? Self.oldRelease : Self.release
+            guard sender <= release else { return }
             replica.apply(
-                packet.span.bytes, header, from: 1, release: Self.release, at: ReplicaTime(seconds: 0), into: &changes)
+                packet.span.bytes, header, from: 1, release: sender, at: ReplicaTime(seconds: 0), into: &changes)
         }
     }
 
@@ -98,7 +111,7 @@ package struct ModelServer: Sendable {
 
     /// Adds the records in one packet of a sync.
     package mutating func apply(sync packet: [UInt8]) {
-        for version in RecordPackets(Self.release, routing: routing)?.versions(inSync: packet) ?? [] {
+        for version in RecordPackets(release, routing: routing)?.versions(inSync: packet) ?? [] {
             apply(version.packet)
         }
     }
@@ -106,10 +119,13 @@ package struct ModelServer: Sendable {
     /// Returns the chunks in which a sync has the contacts or the dialogs.
     package func chunks(of capability: String) -> (version: Int16, chunks: [[UInt8]]) {
         do throws(ProductionFailure) {
-            var contents = try ChunkContents(for: Self.release)
+            var contents = try ChunkContents(for: release)
             guard capability == CapabilityName.dialogs else {
                 var chunks: [[UInt8]] = []
-                for contact in contacts { chunks.append(try contents.content(of: contact)) }
+                for var contact in contacts {
+                    contact.branchFlags = Self.flags(named: contact.flagNames)
+                    chunks.append(try contents.content(of: contact))
+                }
                 return (contents.contactVersion ?? 0, chunks)
             }
             let chunks = dialogs.map { $0.packet(routing: routing) }.compactMap { packet in
@@ -124,7 +140,8 @@ package struct ModelServer: Sendable {
 
     /// Adds the contacts of a donor (UL-46).
     package mutating func syncContacts(from donor: ModelServer) {
-        for var contact in donor.contacts {
+        for var contact in donor.contacts where donor.release <= release {
+            contact.branchFlags = Self.flags(named: contact.flagNames)
             contact.matching = .uriAndCallID
             _ = perform { [try $0.insert(contact)] }
         }
@@ -143,6 +160,7 @@ package struct ModelServer: Sendable {
         var records = ServerRecords(kinds.contains(.contact) ? contactSync : [], agent.packets, agent.ids)
         var others = kinds.contains(.dialog) ? dialogs.map { $0.packet(routing: routing) } : []
         if kinds.contains(.gateway) { others += gateways.keys.sorted().flatMap(packets(ofGateway:)) }
+        if kinds.contains(.cache) { others += cache.keys.sorted().flatMap(packets(ofKey:)) }
         for version in others.compactMap(agent.packets.version) { records?.add(version) }
         return records
     }
@@ -159,7 +177,7 @@ package struct ModelServer: Sendable {
         let (version, chunks) = chunks(of: CapabilityName.contacts)
         do throws(ProductionFailure) {
             var packer = try SyncPacker(
-                CapabilityName.contacts, dataVersion: version, for: Self.release, routing: routing)
+                CapabilityName.contacts, dataVersion: version, for: release, routing: routing)
             for chunk in chunks { try packer.add(chunk) { packets.append($0.array) } }
             try packer.end { packets.append($0.array) }
         } catch {
@@ -171,7 +189,7 @@ package struct ModelServer: Sendable {
     // MARK: Own changes. Each returns the packets for the other nodes.
 
     private mutating func perform(_ change: (inout ReplicationProducer) throws -> [[UInt8]]) -> [[UInt8]] {
-        guard var producer = try? ReplicationProducer(for: Self.release, routing: routing),
+        guard var producer = try? ReplicationProducer(for: release, routing: routing),
             let packets = try? change(&producer)
         else { return [] }
         for packet in packets { apply(packet) }
@@ -192,7 +210,7 @@ package struct ModelServer: Sendable {
         key.matching = .uriAndCallID
         _ = perform { [try $0.delete(key)] }
         key.matching = .receiverDefault
-        var empty = ModelServer(routing.source)
+        var empty = ModelServer(routing.source, release: release)
         return empty.perform { [try $0.delete(key)] + (isLast ? [try $0.delete(stored.aor)] : []) }
     }
 
@@ -226,10 +244,51 @@ package struct ModelServer: Sendable {
         return update.packet(in: .b, texts: Array(name.utf8), routing: routing).map { [$0] } ?? []
     }
 
+    /// - Parameter value: nil to remove the key.
+    package mutating func set(key: String, to value: String?) -> [[UInt8]] {
+        cache[key] = value
+        return packets(ofKey: key)
+    }
+
+    private func packets(ofKey key: String) -> [[UInt8]] {
+        var texts = TextArena()
+        var (insert, removal) = (CacheInsert(), CacheRemove())
+        (insert.collection, insert.key) = (texts.add("default"), texts.add(key))
+        (removal.collection, removal.key) = (insert.collection, insert.key)
+        insert.value = texts.add(cache[key] ?? "")
+        let packet =
+            cache[key] == nil
+            ? removal.packet(in: .b, texts: texts.bytes, routing: routing)
+            : insert.packet(in: .b, texts: texts.bytes, routing: routing)
+        return packet.map { [$0] } ?? []
+    }
+
+    /// Returns flags in the forms of both releases.
+    package static func flags(named names: [String]) -> BranchFlags {
+        BranchFlags(bits: names.compactMap(flags.firstIndex(of:)).reduce(0) { $0 | 1 << Int32($1) }, names: names)
+    }
+
+    /// Returns whether a packet deletes a contact, which makes `mid_registrar` send a request.
+    package static func unregisters(_ packet: [UInt8]) -> Bool {
+        let header = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3)
+        return header.flatMap { message(packet, $0) }.map { $0.0 == .contactDelete || $0.0 == .aorDelete } == true
+    }
+
     package mutating func activate(_ tag: String) -> [[UInt8]] {
         tags.insert(tag)
         var message = SharingTagActive()
         message.tag = Text(0..<tag.utf8.count)
         return message.packet(in: Self.clusterer, texts: Array(tag.utf8), routing: routing).map { [$0] } ?? []
+    }
+}
+
+extension Contact {
+    /// Whether a server no longer uses the contact, and only its timer has yet to free it.
+    fileprivate var isDeleted: Bool { expires == 10 }
+
+    /// The names of its branch flags, whichever form they came in.
+    package var flagNames: [String] {
+        ModelServer.flags.enumerated().filter { branchFlags.bits >> $0 & 1 == 1 || branchFlags.names.contains($1) }.map(
+            \.1)
     }
 }

@@ -38,6 +38,7 @@ struct ModelSite {
         case open, stalled, lost
     }
 
+    let shape: HealingScenario.Shape
     let hosts: Range<Int>
     /// Whether two servers share one floating address. Otherwise each has an address and a sharing tag of its own.
     let isPair: Bool
@@ -57,7 +58,8 @@ struct ModelSite {
     static let step: Int64 = 250
     static let faultyPeriod: Range<Int64> = 8000..<48_000
 
-    init(_ random: inout SeededRandom) {
+    init(_ shape: HealingScenario.Shape, _ random: inout SeededRandom) {
+        self.shape = shape
         isPair = random.happens(1, of: 2)
         let count = isPair ? 2 : random.happens(1, of: 50) ? 8 : 2 + random.below(3)
         hosts = 0..<count
@@ -80,6 +82,10 @@ struct ModelSite {
     }
 
     static func tag(_ index: Int) -> String { "tag\(index)" }
+
+    func release(of host: Int) -> Release {
+        shape == .mixedReleases && host % 2 == 1 ? ModelServer.oldRelease : ModelServer.release
+    }
 
     func unixSeconds(at host: Int) -> Int64 { 1_800_000_000 + skews[host] + now / 1000 }
 

@@ -9,6 +9,7 @@ struct ModelUsers {
         case phone(Int)
         case call(Int)
         case gateway(String)
+        case key(String)
 
         init?(_ repaired: Repair.Subject) {
             if let index = repaired.contact.flatMap({ Int($0.dropFirst(4).prefix(while: \.isNumber)) }) {
@@ -17,6 +18,8 @@ struct ModelUsers {
                 self = .call(index)
             } else if repaired.kind == .gateway, let name = repaired.name?.split(separator: " ").last {
                 self = .gateway(String(name))
+            } else if repaired.kind == .cache, let name = repaired.name?.split(separator: "/").last {
+                self = .key(String(name))
             } else {
                 return nil
             }
@@ -45,6 +48,7 @@ struct ModelUsers {
     /// The same without the changes for single servers, which a restart ends.
     private var sharedGateways = ModelCluster.gateways
     private var operatedAt: Int64 = ModelAgents.start
+    private var cache: ModelCache
     private var random: SeededRandom
     private let hidesEnds: Bool
     /// The deeds of the latest step, as sentences.
@@ -56,12 +60,17 @@ struct ModelUsers {
         self.hidesEnds = hidesEnds
         random = SeededRandom(seed: seed)
         gateways = site.hosts.map { _ in ModelCluster.gateways }
+        cache = ModelCache(site, seed: seed)
         phones = (0..<12).map { index in
             // The first six share three addresses of record. Servers ping two phones, and two use TCP.
             let uri = "sip:\(index)@192.0.2.1" + (index >= 10 ? ";transport=tcp" : "")
             var contact = Contact(
                 AddressOfRecord("user\(index < 6 ? index / 2 : index)"), uri: uri, expires: Contact.permanent)
-            if index == 8 || index == 9 { contact.branchFlags = BranchFlags(names: [ModelCluster.pingFlag]) }
+            if index == 8 || index == 9 { contact.branchFlags = ModelServer.flags(named: [ModelCluster.pingFlag]) }
+            if site.shape == .mixedReleases, [0, 1, 6, 7].contains(index) {
+                contact.branchFlags = ModelServer.flags(named: ["NAT"])
+            }
+            if site.shape == .midRegistrar { contact.keyValues["expO"] = 3600 }
             return Phone(contact: contact)
         }
     }
@@ -70,7 +79,7 @@ struct ModelUsers {
 
     var subjects: [Subject] {
         phones.indices.map(Subject.phone) + calls.indices.map(Subject.call)
-            + ModelCluster.gateways.keys.sorted().map(Subject.gateway)
+            + ModelCluster.gateways.keys.sorted().map(Subject.gateway) + cache.keys.map(Subject.key)
     }
 
     /// Returns the records that a packet about one record can hit, including that one.
@@ -78,7 +87,7 @@ struct ModelUsers {
         switch subject {
         case .phone(let index): [subject, .phone(index ^ 1)]
         case .call(let index): calls.indices.filter { calls[$0].bucket == calls[index].bucket }.map(Subject.call)
-        case .gateway: [subject]
+        case .gateway, .key: [subject]
         }
     }
 
@@ -92,6 +101,7 @@ struct ModelUsers {
         case .phone(let index): phones[index].isLive ? [Self.form(phones[index].contact)] : []
         case .call(let index): calls[index].isLive ? calls[index].dialogs.map { Self.form($0.dialog) } : []
         case .gateway(let name): ["\(gateways[host][name] ?? 0)"]
+        case .key(let name): cache.truth[host][name].map { [$0] } ?? []
         }
     }
 
@@ -101,10 +111,13 @@ struct ModelUsers {
         case .phone(let index): server.contacts(like: phones[index].contact).map(Self.form).sorted()
         case .call(let index): server.dialogs.filter { $0.callID == Self.callID(index) }.map(Self.form).sorted()
         case .gateway(let name): ["\(server.gateways[name] ?? 0)"]
+        case .key(let name): server.cache[name].map { [$0] } ?? []
         }
     }
 
-    private static func form(_ contact: Contact) -> String { "\(contact.callID)/\(contact.cseq)" }
+    private static func form(_ contact: Contact) -> String {
+        ([contact.callID, "\(contact.cseq)"] + contact.flagNames).joined(separator: "/")
+    }
 
     private static func form(_ call: ModelCall) -> String {
         "\(call.passage)/\(call.variables["hop"] ?? "")/\(call.cseq)"
@@ -113,9 +126,11 @@ struct ModelUsers {
     /// Returns whether complete logs suffice to heal a record. They do not if timers or reloads can change it.
     func mustHeal(_ subject: Subject) -> Bool {
         switch subject {
-        case .phone(let index): phones[index].contact.branchFlags.names.isEmpty
+        // A new server cannot name the flags of an old one, so only the removal of the AoR shows that no ping has failed.
+        case .phone(let index): phones[index].contact.flagNames.isEmpty || index == 6 || index == 7
         case .call(let index): Set(calls[index].dialogs.map(\.tag)).count == 1
         case .gateway: false
+        case .key(let name): name != ModelCache.counter
         }
     }
 
@@ -136,6 +151,7 @@ struct ModelUsers {
         }
         if site.beginsFullStop { sharedGateways = ModelCluster.gateways }
         for host in site.hosts where !site.isRunning(host) { gateways[host] = sharedGateways }
+        deeds += cache.act(on: &clusters, site, isBusy: isBusy)
         let anyHost = random.below(site.hosts.count)
         let host = site.isPair ? site.serving[0] : anyHost
         guard isBusy, site.isUsable(host) else { return }

@@ -18,7 +18,7 @@ struct StatusCommand: AsyncParsableCommand {
             owners and voters of the tags that the agents move, planned work, whether each backup could take over, and what was not checked. 'opensips-bin doctor' adds evidence and remedies.
 
             With --json it prints one object with state (healthy, unproved or faulty), view, nodes, links, tags, counts, \
-            findings, silenced, takeovers, notChecked and ledger. /openapi.json of the agent describes them.
+            findings, silenced, takeovers, leases, upgrade, notChecked and ledger. /openapi.json of the agent describes them.
 
             Exit status: 0 healthy, 1 the agent does not answer, 2 wrong usage, 3 there is a warning or a critical finding, \
             4 there is none, but a part of the cluster was not checked.
@@ -36,6 +36,7 @@ struct StatusCommand: AsyncParsableCommand {
             ? ("faulty", 3) : state.blindSpots.isEmpty ? ("healthy", 0) : ("unproved", 4)
         // A witness, and an earlier agent, have no list of leases.
         let leases = (try? await agent.client(isQuiet: true).object(.GET, "/v1/leases"))?["leases"]?.array ?? []
+        let upgrade = await upgrade(in: state, isHealthy: status == 0)
         let output = OutputBuffer()
         if json {
             output.append(
@@ -45,13 +46,29 @@ struct StatusCommand: AsyncParsableCommand {
                     "counts": .array(state.counts), "findings": .array(state.findings.map(\.json)),
                     "notChecked": .array(state.blindSpots.map { .string($0) }), "ledger": state.verdict.json,
                     "takeovers": .array(state.takeovers), "silenced": .array(state.silenced.map(\.json)),
-                    "leases": .array(leases),
+                    "leases": .array(leases), "upgrade": upgrade.map(object(of:)) ?? .null,
                 ])
         } else {
             write(state, verdict, leases, to: output)
+            if let upgrade { output.append("\nupgrade: \(upgrade.sentence)\n") }
         }
         output.flush()
         if status != 0 { throw ExitCode(status) }
+    }
+
+    private func upgrade(in state: AgentState, isHealthy: Bool) async -> UpgradeProgress? {
+        var releases: [Int32: String] = [:]
+        for node in state.list("nodes") { if let id = node["id"]?.int32 { releases[id] = node.plain("releases") } }
+        guard Set(releases.values).count > 1 else { return nil }
+        let repairs = try? await agent.client(isQuiet: true).object(.GET, "/v1/repairs", [("limit", "1")])
+        return UpgradeProgress(releases: releases, isHealed: repairs?["mode"] == "on", isHealthy: isHealthy)
+    }
+
+    private func object(of upgrade: UpgradeProgress) -> JSONValue {
+        [
+            "release": .string(upgrade.target), "remaining": .array(upgrade.remaining.map { .of($0) }),
+            "mayStop": .bool(upgrade.obstacle == nil), "reason": upgrade.obstacle.map { .string($0) } ?? .null,
+        ]
     }
 
     private func write(_ state: AgentState, _ verdict: String, _ leases: [JSONValue], to output: OutputBuffer) {

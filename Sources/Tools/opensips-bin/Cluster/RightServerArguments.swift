@@ -7,10 +7,10 @@ import ManagementProtocol
 import NIOHTTP1
 
 extension RecordVersion.Kind: ExpressibleByArgument {
-    package static var allValueStrings: [String] { allCases.map { "\($0)" } }
+    package static var allValueStrings: [String] { repairable.map { "\($0)" } }
 
     package init?(argument: String) {
-        guard let kind = Self.allCases.first(where: { ["\($0)", "\($0)s"].contains(argument.lowercased()) }) else {
+        guard let kind = Self.repairable.first(where: { ["\($0)", "\($0)s"].contains(argument.lowercased()) }) else {
             return nil
         }
         self = kind

@@ -12,10 +12,15 @@ extension DiagnosticRule {
 
             The receiver lacks these data. `opensips-bin compat` lists what each pair of releases understands.
 
-            Run releases that understand each other. During an upgrade, `opensips-bin relay` translates between them.
+            Run releases that understand each other. During an upgrade, agents that heal translate contacts and calls. Without \
+            agents, `opensips-bin relay` does.
             """
     ) { cluster in
-        let modules = cluster.misreadings.filter { !$0.message.capability.hasPrefix("clusterer") }
+        // Agents that heal translate these, and report it if they cannot.
+        let translated = cluster.isHealed ? [CapabilityName.contacts, CapabilityName.dialogs] : []
+        let modules = cluster.misreadings.filter {
+            !$0.message.capability.hasPrefix("clusterer") && !translated.contains($0.message.capability)
+        }
         let misread = Dictionary(grouping: modules, by: \.message.capability)
         return CapabilityRank.sorted(misread.keys).compactMap { finding(misread[$0] ?? [], of: $0, in: cluster) }
     }
@@ -59,7 +64,8 @@ extension DiagnosticRule {
                     $0.time, NodePair(message.sender, message.receiver),
                     "\(message.message) is \(message.verdict == .dropped ? "refused" : "misread"): \(detail)")
             },
-            remedy: "Run releases that understand each other. Until then, translate between them with a relay:",
+            remedy:
+                "Run releases that understand each other. Until then, let the agents heal, or translate with a relay:",
             commands: ["opensips-bin compat \(newest(peer)) \(newest(node))", "opensips-bin relay --help"])
     }
 }

@@ -179,7 +179,7 @@ struct DutyReview {
     }
 
     private var healing: [DutyFailure] {
-        guard let state = parts.healing?.state.act({ $0 }) else { return [] }
+        guard let state = parts.healing?.state else { return [] }
         var found: [DutyFailure] = []
         if let problem = state.problem, problem.isFailure {
             var link: NodePair?

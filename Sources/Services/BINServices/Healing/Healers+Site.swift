@@ -14,7 +14,7 @@ import Scheduling
 
 // The state of healing in the API and the metrics, and the orders of operators.
 
-extension HealingService {
+extension Healers {
     enum Route: String {
         case list = "/v1/repairs"
         case resume = "/v1/repairs/resume"
@@ -49,7 +49,7 @@ extension HealingService {
 
     private var idle: ServerFailure {
         ServerFailure(
-            "the agent does not heal at present, because \(state.act { $0.obstacle?.description } ?? "it has just started")"
+            "the agent does not heal at present, because \(state.obstacle?.description ?? "it has just started")"
         )
     }
 
@@ -58,11 +58,17 @@ extension HealingService {
             return .text(.badRequest, "'limit' is a number from 1 to \(RepairJournal.limit)")
         }
         let repairs = try await repairs(of: subject, limit: limit)
-        let state = state.act { $0 }
+        let state = state
         func left(where isWanted: @escaping @Sendable (Repair.Subject, Restraint) -> Bool) async throws -> [JSONValue] {
             guard state.size.left > 0 else { return [] }
-            let found = try await thread.act { healer, _ in healer.leftAlone(limit: limit, where: isWanted) } ?? []
-            return found.map { .object($0.members(on: state.place?.node ?? 0, isWritten: false, restraint: $1)) }
+            var found: [(Repair, Restraint)] = []
+            for service in all {
+                found +=
+                    try await service.thread.act { healer, _ in healer.leftAlone(limit: limit, where: isWanted) } ?? []
+            }
+            return found.prefix(limit).map {
+                .object($0.members(on: state.place?.node ?? 0, isWritten: false, restraint: $1))
+            }
         }
         let isWanted = RepairJournal.filter(for: subject)
         let differences = try await left { record, _ in isWanted(record.aor, record.callID) }
@@ -79,34 +85,43 @@ extension HealingService {
     }
 
     private func resume() async throws -> HTTPResponse {
-        let wasStopped = try await thread.act { healer, now in
-            defer { healer.resume(at: now) }
-            return healer.status.isStopped
+        var wasStopped = false
+        for thread in all.map(\.thread) {
+            let isStopped = try await thread.act { healer, now in
+                defer { healer.resume(at: now) }
+                return healer.status.isStopped
+            }
+            wasStopped = wasStopped || isStopped == true
+            thread.wake()
         }
-        thread.wake()
-        return wasStopped == true ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
+        return wasStopped ? .text(.ok, "ok") : .text(.conflict, "the repairs have not stopped")
     }
 
     private func forget() async throws -> HTTPResponse {
         // An agent needs some seconds to notice that its server has ended.
         let deadline = TimePoint.now + .seconds(5)
-        while try await thread.act({ healer, _ in healer.runningNode != nil }) == true, .now < deadline {
-            try await Task.wait(for: .milliseconds(200))
+        var unreached: Set<Int32>?
+        for thread in all.map(\.thread) {
+            while try await thread.act({ healer, _ in healer.runningNode != nil }) == true, .now < deadline {
+                try await Task.wait(for: .milliseconds(200))
+            }
+            guard let (running, unread) = try await thread.act({ ($0.forget(at: $1), $0.unreadSources) }) else {
+                continue
+            }
+            if let running {
+                throw ServerFailure("node \(running) still runs, and would pass its records on; stop all servers first")
+            }
+            unreached = (unreached ?? []).union(unread)
+            thread.wake()
         }
-        guard let (running, unread) = try await thread.act({ ($0.forget(at: $1), $0.unreadSources) }) else {
-            throw idle
-        }
-        if let running {
-            throw ServerFailure("node \(running) still runs, and would pass its records on; stop all servers first")
-        }
-        thread.wake()
+        guard let unreached else { throw idle }
         // The other agents and the file have it by then.
         try await Task.wait(for: .seconds(1))
-        return Self.response(["unreached": .array(unread.map { .of($0) })])
+        return Self.response(["unreached": .array(unreached.sorted().map { .of($0) })])
     }
 
     private func plan(_ subject: Timeline.Subject?, _ request: HTTPRequest) async throws -> HTTPResponse {
-        let kinds = RecordVersion.Kind.allCases.filter { request.value("kind") ?? "\($0)" == "\($0)" }
+        let kinds = RecordVersion.Kind.repairable.filter { request.value("kind") ?? "\($0)" == "\($0)" }
         guard let node = request.value("node").flatMap({ Int32($0) }), !kinds.isEmpty else {
             return .text(.badRequest, "'node' is the id of a server, and 'kind' is contact, dialog or gateway")
         }
@@ -114,31 +129,36 @@ extension HealingService {
         guard !applies || settings.mode == .on else {
             throw ServerFailure("the agent only reports; it writes with 'heal: on'")
         }
-        guard let repair = operatorRepair.act({ $0 }) else { throw idle }
+        let repairs = all.compactMap { $0.operatorRepair.act { $0 } }
+        guard !repairs.isEmpty else { throw idle }
         let isWanted = RepairJournal.filter(for: subject)
-        let (plan, omissions) = try await repair.plan(following: node, kinds: kinds, applies: applies) {
-            isWanted($0.aor, $0.callID)
+        var results: [(plan: OperatorPlan, omissions: [String])] = []
+        for repair in repairs {
+            guard case let own = kinds.filter(repair.heals), !own.isEmpty else { continue }
+            results.append(
+                try await repair.plan(following: node, kinds: own, applies: applies) { isWanted($0.aor, $0.callID) })
         }
-        return try await NIOThreadPool.searches.offload {
-            let repairs = plan.repairs
+        return try await NIOThreadPool.searches.offload { [results] in
+            let repairs = results.flatMap(\.plan.repairs)
             let listed = repairs.prefix(RepairJournal.limit).map {
                 JSONValue.object($1.members(on: $0, isWritten: false))
             }
             return Self.response([
-                "repairs": .array(listed), "count": .of(repairs.count), "skipped": .of(plan.skipped),
-                "notChecked": .array(omissions.map { .string($0) }),
+                "repairs": .array(listed), "count": .of(repairs.count),
+                "skipped": .of(results.reduce(0) { $0 + $1.plan.skipped }),
+                "notChecked": .array(results.flatMap(\.omissions).map { .string($0) }),
             ])
         }
     }
 
     func repairs(of subject: Timeline.Subject?, limit: Int) async throws -> [JSONValue] {
-        try await NIOThreadPool.searches.offload { [journal] in
+        try await NIOThreadPool.searches.offload { [journal = common.journal] in
             journal.act { $0 }.repairs(of: subject, limit: limit)
         }
     }
 
     func measure() {
-        let state = state.act { $0 }
+        let state = state
         Gauge(label: "bin_agent_heal_ready").record(state.problem == nil && state.fileFailure == nil ? 1 : 0)
         Gauge(label: "bin_agent_heal_stopped").record(state.isStopped ? 1 : 0)
         Gauge(label: "bin_agent_heal_log_entries").record(state.size.entries)

@@ -1,0 +1,78 @@
+import BINMessages
+import BINSimulation
+import BINWire
+import Testing
+
+@testable import BINHealing
+
+@Suite struct MixedReleaseTests {
+    private func flagged(_ user: String) -> Contact {
+        var contact = Pair.contact(user)
+        // The new server has another order of the bits.
+        contact.branchFlags = BranchFlags(bits: 4, names: ["NAT"])
+        return contact
+    }
+
+    @Test func `an old server gets each change of a new one within a second`() {
+        var pair = Pair(second: ModelServer.oldRelease)
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.register(Pair.contact("bob"), at: 1)
+        #expect(pair.phones[1] == ["bob c 1"])
+        pair.run(1)
+        #expect(pair.phones == Array(repeating: ["alice c 1", "bob c 1"], count: 2))
+        pair.remove("alice", at: 0)
+        pair.run(1)
+        #expect(pair.phones == [["bob c 1"], ["bob c 1"]])
+        #expect(pair.repairs.map(\.reason) == [.translated, .translated])
+    }
+
+    @Test func `a contact with flags waits until the old server has named their order`() throws {
+        var pair = Pair(second: ModelServer.oldRelease)
+        pair.register(flagged("alice"), at: 0)
+        pair.run(2)
+        #expect(pair.phones[1] == [] && pair.agents[1]?.status.doubt == .unknownFlags)
+        let probe = try #require(pair.agents[1]?.flagProbe)
+        var server = ModelServer(2, release: ModelServer.oldRelease)
+        server.apply(probe.insert)
+        #expect(server.contacts.map(\.branchFlags.bits) == [-1])
+        server.apply(probe.removal)
+        #expect(server.contacts.isEmpty)
+        pair.agents[1]?.note(flags: ["PING", "NAT"])
+        pair.run(2)
+        #expect(pair.servers[1].contacts.map(\.branchFlags.bits) == [2] && pair.agents[1]?.flagProbe == nil)
+    }
+
+    @Test func `an agent that only reports does not ask its server for flags`() {
+        var pair = Pair(writes: false, second: ModelServer.oldRelease)
+        pair.register(flagged("alice"), at: 0)
+        pair.run(2)
+        #expect(pair.agents[1]?.flagProbe == nil)
+    }
+
+    @Test func `an old server that restarts gets the contacts that its sync cannot bring`() {
+        var pair = Pair(restore: .none, second: ModelServer.oldRelease)
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.run(4)
+        pair.restartServer(1, after: 5)
+        #expect(pair.phones[1] == [])
+        pair.run(10)
+        #expect(pair.phones[1] == ["alice c 1"])
+    }
+
+    @Test func `an agent of an earlier version gets only the entries that it can read`() throws {
+        var pair = Pair(second: ModelServer.oldRelease) { $0.kinds.append(.cache) }
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.register(Pair.contact("bob"), at: 1)
+        pair.change(at: 0) { $0.set(key: "k", to: "v") }
+        pair.run(2)
+        var request = pair.agent(1).request(to: 1)
+        var counts: [Int?] = []
+        for cluster in [1, nil] as [Int32?] {
+            request.cluster = cluster
+            let (now, packets) = (pair.now, Pair.packets)
+            let page = pair.agents[0]?.page(for: request, at: now)
+            counts.append(page.flatMap { LedgerEntry.list(in: $0.entries, packets) }?.count)
+        }
+        #expect(counts == [3, 1])
+    }
+}
