@@ -63,7 +63,9 @@ class Truth(Phones):
 
 
 def records(server):
-    return {*server.calls(), *((aor.split("@")[0], call_id, cseq) for aor, _, call_id, cseq in server.contacts())}
+    # A server lists a contact that it has marked as deleted until its timer frees it.
+    return {*server.calls(), *((aor.split("@")[0], one["Callid"], one["Cseq"])
+                               for aor, contacts in server.dump().items() for one in contacts if one["Expires"] != "deleted")}
 
 
 def obstacle(node):

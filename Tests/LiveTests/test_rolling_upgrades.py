@@ -88,7 +88,7 @@ def test_three_active_servers(cluster, oldest):
         time.sleep(3)
         server.checkout = checkout
         replaced.add(server.node)
-        server.start(seed=False)
+        server.start()
         time.sleep(10)
         check(f"after server {server.node} has got {checkout.name}")
         serving.append(server.node)

@@ -49,6 +49,28 @@ import Testing
         #expect(pair.agents[1]?.flagProbe == nil)
     }
 
+    /// A seed whose link comes up late gives up its sync. In a rollback, it could not read a later one either.
+    @Test(arguments: [ServerSync.skipped, .complete])
+    func `a seed without a donor gets back the contacts from before its agent`(sync: ServerSync) {
+        var pair = Pair(restore: .none)
+        pair.agents = [nil, nil]
+        pair.register(Pair.contact("alice"), at: 1)
+        pair.agents = [pair.agent(0), pair.agent(1)]
+        pair.run(10)
+        pair.agents[0]?.noteRunning(start: "a", age: 100)
+        pair.agents[1]?.note(mayBeFederated: false)
+        pair.agents[1]?.note(sync, of: .contact)
+        pair.restartServer(1, after: 5)
+        pair.servers[1] = ModelServer(2)
+        pair.run(15)
+        #expect(pair.phones == [["alice c 1"], sync == .skipped ? ["alice c 1"] : []])
+    }
+
+    @Test func `only a fallback counts as a skipped sync`() {
+        let reports = ["No donor => fallback to synced state", "Sync completed", nil]
+        #expect(reports.map { ServerSync(syncedWith: $0) } == [.skipped, .complete, .complete])
+    }
+
     @Test func `an old server that restarts gets the contacts that its sync cannot bring`() {
         var pair = Pair(restore: .none, second: ModelServer.oldRelease)
         pair.register(Pair.contact("alice"), at: 0)

@@ -10,6 +10,14 @@ package enum ServerSync: Hashable, Sendable {
     /// The server has given up, and does not try again.
     case timedOut(chunks: Int32)
 
+    /// The server is a seed that has found no donor in time, and so counts as synced without any data.
+    case skipped
+
+    /// - Parameter report: the latest line of `sr_list_reports` for a capability that is synced.
+    package init(syncedWith report: String?) {
+        self = report?.hasSuffix("fallback to synced state") == true ? .skipped : .complete
+    }
+
     /// - Parameter report: the latest line of `sr_list_reports` for a capability that is not synced.
     package init(report: String?) {
         let words = report?.split { !$0.isLetter && !$0.isNumber } ?? []
@@ -31,6 +39,8 @@ struct ServerSyncs: Sendable {
     private var states: [Kind: (sync: ServerSync, since: Uptime, repairs: Int)] = [:]
     /// The numbers of chunks of the failed syncs that the agent completes.
     var unfinished: [Kind: Int32] = [:]
+    /// The kinds whose sync the server has skipped. Their state is complete.
+    private(set) var skipped: Set<Kind> = []
     /// The number of chunks in each sync that the server has lately got, and when the last one ended.
     private var donations: [Kind: (chunks: [Int32], endedAt: Uptime)] = [:]
 
@@ -41,6 +51,8 @@ struct ServerSyncs: Sendable {
 
     /// Returns whether the state has changed.
     mutating func note(_ sync: ServerSync, of kind: Kind, at uptime: Uptime) -> Bool {
+        if sync == .skipped { skipped.insert(kind) } else { skipped.remove(kind) }
+        let sync = sync == .skipped ? .complete : sync
         guard self[kind] != sync else { return false }
         states[kind] = (sync, uptime, 0)
         unfinished[kind] = nil

@@ -99,6 +99,8 @@ struct RepairTriggers: Sendable {
     private static func isUnread(_ entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> Bool {
         let packets = evidence.packets
         guard let theirs = evidence.peers[entry.origin]?.page?.release, theirs != packets.release else { return false }
+        // A removal that was withheld has the packet of the stored contact, which another release can have sent.
+        if entry.version.kind == .contact, !packets.readsContacts(of: theirs) { return true }
         return !packets.isRead(entry.version)
             || packets.isUnreadValue(entry.version, of: entry.origin, running: theirs)
                 && ledger[entry.key]?.version.variables != entry.version.variables

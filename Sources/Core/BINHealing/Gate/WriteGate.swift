@@ -87,8 +87,9 @@ struct WriteGate {
     private var justification: Justification? {
         // No gap can undo the end of a version, and the packet removes no version that the logs lack.
         guard entry.state == .live else { return entry.isFound ? .held(by: entry.origin) : .loggedEnd }
-        // The peers know nothing of a found record. It stands in for their copy only if their sync has failed.
-        if !entry.isFound || evidence.syncs.unfinished[kind] != nil,
+        // The peers know nothing of a found record. It stands in for their copy only if their sync has failed, or was skipped.
+        let lacksSync = evidence.syncs.unfinished[kind] != nil || evidence.syncs.skipped.contains(kind) && hasSurvivor
+        if !entry.isFound || lacksSync,
             let holder = evidence.firstPage(where: { evidence.isHeld(entry, by: $0, $1) })
         {
             return .held(by: holder)
@@ -99,8 +100,12 @@ struct WriteGate {
         guard isRestorable, evidence.gaps.latest > confirmedAt || !hearsOrigin else { return nil }
         if restoresAll { return .restore }
         // A server that has kept running would have supplied a found record by its sync.
-        let survivor = evidence.firstPage { $1.testimony?.serverAge ?? $1.listenedFor > evidence.now - confirmedAt }
-        return evidence.unreadUntil > confirmedAt || entry.isFound && survivor != nil ? nil : .restore
+        return evidence.unreadUntil > confirmedAt || entry.isFound && hasSurvivor ? nil : .restore
+    }
+
+    /// Whether the server of a peer has run since the entry was confirmed.
+    private var hasSurvivor: Bool {
+        evidence.firstPage { $1.testimony?.serverAge ?? $1.listenedFor > evidence.now - confirmedAt } != nil
     }
 
     /// Whether the answer of a peer, or a setting of the own server, is still unknown.

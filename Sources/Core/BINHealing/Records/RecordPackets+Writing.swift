@@ -36,6 +36,10 @@ extension RecordPackets {
         }
     }
 
+    func readsContacts(of other: Release) -> Bool {
+        contacts.hasFlagNames || ReplicationLayouts(other).contact?.hasFlagNames != true
+    }
+
     /// Returns whether an agent has made the packet of a version from a change of a variable, which 3.4 does not read.
     func isUnreadValue(_ version: RecordVersion, of origin: Int32, running theirs: Release) -> Bool {
         guard version.kind == .dialog, release < Release(3, 5, 0), theirs >= Release(3, 5, 0),

@@ -114,7 +114,7 @@ struct ServerWatch: Sendable {
         }
     }
 
-    /// Passes the state of the server's own syncs, and returns whether none needs watching. Only an incomplete one is asked for.
+    /// Passes the state of the server's own syncs, and returns whether none needs watching.
     @discardableResult
     func noteSyncs() async throws -> Bool {
         var isComplete = true
@@ -123,6 +123,8 @@ struct ServerWatch: Sendable {
             if !members.canSync(kind), let client = run.local.server?.client {
                 isComplete = false
                 sync = ServerSync(report: try? await client.syncReport(of: kind.capability, within: .seconds(2)))
+            } else if kind == .contact, run.place.release >= Release(3, 3, 0), let client = run.local.server?.client {
+                sync = ServerSync(syncedWith: try? await client.syncReport(of: kind.capability, within: .seconds(2)))
             }
             service.state.act { [sync] in
                 if sync == .waiting { $0.awaited.insert(kind.capability) } else { $0.awaited.remove(kind.capability) }

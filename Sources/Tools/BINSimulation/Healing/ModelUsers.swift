@@ -51,6 +51,8 @@ struct ModelUsers {
     private var cache: ModelCache
     private var random: SeededRandom
     private let hidesEnds: Bool
+    /// Whether a server removes an AoR with its last contact. With SQL, it does not.
+    private let removesAoRs: Bool
     /// The deeds of the latest step, as sentences.
     private(set) var deeds: [String] = []
 
@@ -58,6 +60,7 @@ struct ModelUsers {
 
     init(_ site: ModelSite, hidesEnds: Bool, seed: UInt64) {
         self.hidesEnds = hidesEnds
+        removesAoRs = !site.hasSQL
         random = SeededRandom(seed: seed)
         gateways = site.hosts.map { _ in ModelCluster.gateways }
         cache = ModelCache(site, seed: seed)
@@ -127,7 +130,7 @@ struct ModelUsers {
     func mustHeal(_ subject: Subject) -> Bool {
         switch subject {
         // A new server cannot name the flags of an old one, so only the removal of the AoR shows that no ping has failed.
-        case .phone(let index): phones[index].contact.flagNames.isEmpty || index == 6 || index == 7
+        case .phone(let index): phones[index].contact.flagNames.isEmpty || removesAoRs && (index == 6 || index == 7)
         case .call(let index): Set(calls[index].dialogs.map(\.tag)).count == 1
         case .gateway: false
         case .key(let name): name != ModelCache.counter
@@ -199,7 +202,7 @@ struct ModelUsers {
         for world in clusters.indices {
             clusters[world].perform(at: host) { server in
                 guard leaves else { return server.register(phone.contact) }
-                return server.contacts(like: phone.contact).first.map { server.remove($0, withAoR: !site.hasSQL) } ?? []
+                return server.contacts(like: phone.contact).first.map { server.remove($0, withAoR: removesAoRs) } ?? []
             }
         }
     }
