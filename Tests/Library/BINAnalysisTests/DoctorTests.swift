@@ -448,6 +448,20 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         #expect(places(cluster)["wrong-url"] == nil)
     }
 
+    @Test func `a link is stuck at both ends if both have got their PONG`() {
+        var cluster = cluster(1, 2)
+        var link = ObservedLink(at: time(10))
+        link.idleSincePong = time(10)
+        let pairs = [NodePair(1, 2), NodePair(2, 1)]
+        cluster.links = [1: [pairs[0]: link, pairs[1]: link]]
+        for pair in pairs {
+            cluster.live.missingLinks[pair] = LiveObservations.MissingLink(since: time(10), state: "Probe")
+        }
+        let findings = cluster.findings()
+        #expect(findings.map(\.rule) == ["stuck-link", "stuck-link"])
+        #expect(Set(findings.map(\.place.link)) == Set(pairs))
+    }
+
     @Test func `a link that only one node uses is stuck`() {
         var cluster = cluster(1, 2, 3)
         cluster.live.missingLinks[NodePair(2, 1)] = LiveObservations.MissingLink(since: time(10), state: "Probe")

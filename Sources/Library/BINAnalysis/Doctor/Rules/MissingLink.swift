@@ -22,7 +22,11 @@ extension DiagnosticRule {
             """
     ) { cluster in
         if let node = cluster.isolatedNode { return [isolation(of: node, in: cluster)] }
-        return brokenLinks(in: cluster) + nodesWithoutLinks(in: cluster) + avoidedLinks(in: cluster)
+        // The rule stuck-link names the cause of these.
+        let unexplained = brokenLinks(in: cluster).filter { finding in
+            finding.place.link.map { [$0, $0.reversed].allSatisfy(cluster.probesInSilence) } != true
+        }
+        return unexplained + nodesWithoutLinks(in: cluster) + avoidedLinks(in: cluster)
             + unroutedNodes(in: cluster)
     }
 

@@ -52,6 +52,14 @@ extension DiagnosticRule {
                     Finding.Evidence(pong, pair.reversed, "PONG that should bring the link up"),
                     Finding.Evidence(link.lastPacket, pair, "only PONGs since then"),
                 ]
+            } else if let pong = link.idleSincePong, cluster.probesInSilence(pair),
+                let missing = cluster.live.missingLinks[pair]
+            {
+                since = pong
+                evidence = [
+                    Finding.Evidence(pong, pair.reversed, "PONG that should bring the link up"),
+                    Self.evidence(pair, missing),
+                ]
             } else if let answers = link.onlyAnswers, answers.count > 4, answers.duration > 10,
                 !isOldDialect(pair.from, in: cluster)
             {
@@ -96,5 +104,15 @@ extension DiagnosticRule {
     /// Returns whether a node runs 2.3, in which links work differently.
     private static func isOldDialect(_ node: Int32, in cluster: ObservedCluster) -> Bool {
         cluster.nodes[node]?.releases.isSubset(of: ReleaseSet(.series(2, 3))) ?? false
+    }
+}
+
+extension ObservedCluster {
+    /// Returns whether a node has sent nothing since its PONG came, and still calls the link "Probe".
+    ///
+    /// If both ends are stuck, that is the only sign, because neither sends a PING that the other one could answer.
+    func probesInSilence(_ pair: NodePair) -> Bool {
+        live.missingLinks[pair]?.state.map(ListedLink.init) == .probe
+            && links.values.contains { $0[pair]?.idleSincePong.map { end.seconds(since: $0) > 10 } == true }
     }
 }
