@@ -135,7 +135,8 @@ let services = [
 
 let tools = [
     executable("Sources/Tools/opensips-bin", ["BINServices", "BINConformance", "CMalloc", .arguments]),
-    executable("Sources/Tools/bin-dev", ["BINSimulation", "BINConformance", "BINWeb", .arguments, .signals]),
+    executable(
+        "Sources/Tools/bin-dev", ["BINSimulation", "BINConformance", "BINWeb", "BINProvisioning", .arguments, .signals]),
     // Optimising would only slow the build, because the cases mostly wait for the network.
     // No library product imports this module, so the flag does not affect other packages.
     module(
@@ -183,7 +184,7 @@ let checks = [
     tests("Library/BINAnalysisTests", ["BINAnalysis"]),
     tests("Library/BINQuestionsTests", ["BINQuestions", "BINWeb"]),
     tests("Services/BINServicesTests", ["BINServices", "opensips-bin"]),
-    tests("Services/WholeAgentTests", ["BINServices", "BINSimulation", "SimulatedHosts"], data: ["Scripts"]),
+    tests("Services/WholeAgentTests", ["SimulatedAgents"], data: ["Scripts"]),
     tests("Services/BINWebTests", ["BINWeb", "opensips-bin"]),
     tests("Services/CopyTests", ["BINServices"]),
     tests("Services/DeprecatedTests", ["BINHTTP"]),
@@ -196,6 +197,10 @@ let checks = [
     .target(
         name: "SimulatedHosts", dependencies: ["BINManagement"], path: "Tests/Support/SimulatedHosts",
         swiftSettings: commonSettings),
+    .target(
+        name: "SimulatedAgents", dependencies: ["BINServices", "BINSimulation", "SimulatedHosts"],
+        path: "Tests/Support/SimulatedAgents", swiftSettings: commonSettings),
+    executable("Examples/DemoCluster", as: "demo-cluster", ["SimulatedAgents", .signals]),
     .target(
         name: "FuzzProperties",
         dependencies: [

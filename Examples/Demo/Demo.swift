@@ -5,7 +5,7 @@ import BINMessages
 import BINWire
 import LibC
 
-/// Prints the first packets of a capture that are not PINGs or PONGs, and the findings of the doctor. It builds much faster than the command line.
+/// Shows an ``Exchange``. Then prints the first packets of a capture that are not PINGs or PONGs, and the findings of the doctor. It builds much faster than the command line.
 @main struct Demo: PacketSink {
     private let output = OutputBuffer()
     private let text: PacketText
@@ -23,11 +23,14 @@ import LibC
         do {
             let capture = CaptureSet(Array(CommandLine.arguments.dropFirst()))
             let recording = try Recording(observing: capture, release: nil, progress: nil)
+            try Exchange.show(on: demo.output)
+            demo.output.append("\nThe capture begins with these packets:\n\n")
             try recording.read(into: &demo)
             demo.text.flush()
             demo.output.append("\n\(demo.packets.counted("packet")), of which \(demo.shown) are shown.\n\n")
             demo.diagnose(try recording.observedCluster())
             demo.output.append("\n'make build' builds the command line, whose 'inspect' and 'doctor' tell more.\n")
+            demo.output.append("'make demo-cluster' shows the agent in a simulated cluster.\n")
             demo.output.flush()
         } catch {
             let errors = OutputBuffer(descriptor: 2)

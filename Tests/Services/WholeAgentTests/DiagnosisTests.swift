@@ -1,9 +1,12 @@
 import BINFormats
 import BINMember
+import BINMessages
 import BINWire
 import Scheduling
 import SimulatedHosts
 import Testing
+
+@testable import SimulatedAgents
 
 /// Each fault gives all agents one finding, which ends with the fault.
 @Suite(.timeLimit(.minutes(10))) struct DiagnosisTests {
@@ -31,11 +34,10 @@ import Testing
     @Test func `workers, tag and address decide whether a pair is healthy`() async throws {
         var options = SiteOptions()
         options.nodes = 1...2
+        options.tagOwner = 1
+        options.hasFloatingAddress = true
         try await AgentSite.run(options) { site in
             let servers = await site.servers.mapValues(\.model)
-            func moveTag(to owner: Int32) {
-                for (id, server) in servers { server.state.act { $0.hasTag = id == owner } }
-            }
             func moveAddress(to holder: Int32) {
                 for id in servers.keys {
                     site.network.host(id).furtherAddresses = id == holder ? [SimulatedServer.floatingAddress] : []
@@ -45,14 +47,13 @@ import Testing
                 let list = try await site.agents[1]?.get("/v1/findings")?.first?["takeovers"]?.array ?? []
                 return list.map { "\($0["node"]?.text ?? "") \($0["state"]?.string ?? "")" }
             }
-            moveTag(to: 1)
             moveAddress(to: 1)
             try await Player.play(["agents"], at: site)
             #expect(try await takeovers() == ["2 ready"])
 
             moveAddress(to: 2)
             try await site.expectFindings(["missing-address"], at: [1, 2], within: .seconds(15))
-            moveTag(to: 2)
+            try await servers[2]?.node.activate(tag: "vip")
             try await site.expectAgreement(within: .seconds(8))
 
             servers[1]?.state.act { $0.areWorkersBlocked = true }

@@ -8,6 +8,8 @@ import Scheduling
 import SimulatedHosts
 import Testing
 
+@testable import SimulatedAgents
+
 /// Maintenance, silences, reloads and the history, with complete agents.
 @Suite(.timeLimit(.minutes(10))) struct OperatorTests {
     private let pair = SiteOptions(nodes: 1...2)

@@ -8,7 +8,9 @@ import SimulatedHosts
 import TestSupport
 import Testing
 
-/// The guarantees of Guides/api-for-programs.md, while host 3 is cut off. Programs reach all agents.
+@testable import SimulatedAgents
+
+/// The guarantees of Guides/limits.md, while host 3 is cut off. Programs reach all agents.
 @Suite(.timeLimit(.minutes(10))) struct PartitionTests {
     private final class Stream: Sendable {
         let changes = SharedValue<[DetailedChange]>([])

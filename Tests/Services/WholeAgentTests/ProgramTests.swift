@@ -8,6 +8,8 @@ import SimulatedHosts
 import TestSupport
 import Testing
 
+@testable import SimulatedAgents
+
 /// Programs that use the library beside complete agents.
 @Suite(.timeLimit(.minutes(10))) struct ProgramTests {
     private actor Log {

@@ -5,6 +5,8 @@ import SimulatedHosts
 import TestSupport
 import Testing
 
+@testable import SimulatedAgents
+
 /// Plays each script in `Scripts` with complete agents. `Tests/LiveTests/test_scripts.py` plays them with real servers.
 ///
 /// | line | meaning |

@@ -2,6 +2,8 @@ import BINWire
 import TestSupport
 import Testing
 
+@testable import SimulatedAgents
+
 /// Plays scripts that a seed writes: two to five agents, several faults in a row, and phones and calls on both sides of each.
 @Suite(.timeLimit(.minutes(30))) struct SeededTests {
     @Test(arguments: 1...UInt64(TestEffort.isLong ? 100 : 2))

@@ -6,30 +6,41 @@ import Scheduling
 package final class SimulatedSite: @unchecked Sendable {
     let time = VirtualTime()
     private let start: TimePoint
+    /// The wall clock at the start, in seconds.
+    private let firstUnixTime: Int64
     private var hosts: [IPAddress: SimulatedHost] = [:]
     /// The pairs of hosts between which all packets vanish.
     private var cuts: Set<Set<IPAddress>> = []
 
     /// The time that a packet takes.
     static let latency = Duration.milliseconds(1)
-    /// The wall clock at the start, in seconds.
-    private static let firstUnixTime: Int64 = 1_800_000_000
+    package static let usualStart: Int64 = 1_800_000_000
 
-    private init() { start = time.now }
+    private init(from unixSeconds: Int64) {
+        start = time.now
+        firstUnixTime = unixSeconds
+    }
 
     /// Runs `body` in virtual time. It must stop each process that it starts.
-    package static func run<Value: Sendable>(_ body: @Sendable (SimulatedSite) async throws -> Value) async throws
+    package static func run<Value: Sendable>(
+        from unixSeconds: Int64 = usualStart, _ body: @Sendable (SimulatedSite) async throws -> Value
+    ) async throws
         -> Value
     {
-        let site = SimulatedSite()
+        let site = SimulatedSite(from: unixSeconds)
         site.time.start()
         defer { site.time.stop() }
         return try await site.host(254).run { try await body(site) }
     }
 
+    /// Slows the clock down to real time while `body` runs.
+    package nonisolated(nonsending) func inRealTime(_ body: () async throws -> Void) async rethrows {
+        try await time.inRealTime(body)
+    }
+
     package var elapsed: Duration { time.now - start }
 
-    var unixNanoseconds: Int64 { Self.firstUnixTime * 1_000_000_000 + elapsed.wholeNanoseconds }
+    var unixNanoseconds: Int64 { firstUnixTime * 1_000_000_000 + elapsed.wholeNanoseconds }
 
     package static func address(of number: Int32) -> IPAddress { IPAddress(192, 0, 2, UInt8(number)) }
 

@@ -48,10 +48,10 @@ final class VirtualTime: @unchecked Sendable {
     func after(_ delay: Duration, _ fire: @escaping @Sendable () -> Void) { schedule(at: now + delay, fire) }
 
     /// Slows the clock down to real time while `body` runs. Libraries use other threads to cancel their waits.
-    nonisolated(nonsending) func inRealTime(_ body: () async -> Void) async {
+    nonisolated(nonsending) func inRealTime(_ body: () async throws -> Void) async rethrows {
         change { holds += 1 }
-        await body()
-        change { holds -= 1 }
+        defer { change { holds -= 1 } }
+        try await body()
     }
 
     private func change(_ body: () -> Void) {

@@ -11,11 +11,11 @@ package struct ServicePart: Sendable {
     /// The services, in the order in which they start. They stop in the opposite order.
     var services: [any Service]
     /// Answers HTTP requests. Returns status 404 or 405 for the paths of other parts.
-    var site: Site?
+    package var site: Site?
     /// The number of HTTP connections that the part needs, also from one address; nil for the usual limits.
     var connections: Int?
     /// The actions for SIGHUP.
-    var reloads: [Action] = []
+    package var reloads: [Action] = []
     /// Returns if the part works, and hangs if it hangs.
     var check: Action = {}
     /// The time after which systemd must end a process that hangs; nil for that of the unit.

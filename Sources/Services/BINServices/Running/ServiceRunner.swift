@@ -48,6 +48,9 @@ package struct ServiceRunner: Sendable {
         try await Self.run(services + parts.flatMap(\.services), logger: logger, until: [.sigint, .sigterm])
     }
 
+    /// Runs a part without signals and without an HTTP port, until it ends or the task is cancelled.
+    package func runAlone(_ part: ServicePart) async throws { try await Self.run(part.services, logger: logger) }
+
     /// Runs services until one of them ends. A part can call this for services that it creates late.
     static func run(_ services: [any Service], logger: Logger, until signals: [UnixSignal] = []) async throws {
         let (ends, ended) = AsyncStream<Void>.makeStream()

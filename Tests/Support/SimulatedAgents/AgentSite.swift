@@ -8,7 +8,6 @@ import Foundation
 import OpenSIPSBIN
 import Scheduling
 import SimulatedHosts
-import Testing
 
 /// The ways in which sites differ.
 struct SiteOptions: Sendable {
@@ -21,20 +20,25 @@ struct SiteOptions: Sendable {
     var allowsCapture = true
     /// The seconds after which servers try a failed link again.
     var nodeTimeout = 60
+    /// The server that has the sharing tag `vip` at first; nil for servers without a tag.
+    var tagOwner: Int32?
+    /// Whether the servers take SIP at ``SimulatedServer/floatingAddress``.
+    var hasFloatingAddress = false
     /// The settings of the agents.
     var settings = "heal: on"
 }
 
 /// Simulated servers with a complete agent beside each, and the phones and calls that they must have.
 actor AgentSite {
-    let options: SiteOptions
-    let network: SimulatedSite
+    nonisolated let options: SiteOptions
+    nonisolated let network: SimulatedSite
     private let folder = FileManager.default.temporaryDirectory.appendingPathComponent("agents-\(UUID())")
     private(set) var servers: [Int32: (model: SimulatedServer, process: SimulatedProcess)] = [:]
     private(set) var agents: [Int32: SimulatedAgent] = [:]
     /// The latest CSeq of each Call-ID.
     private var sequences: [String: Int32] = [:]
     private let journal = SharedValue<[String]>([])
+    private let failures = SharedValue<[String]>([])
 
     private init(_ options: SiteOptions, _ network: SimulatedSite) {
         self.options = options
@@ -42,16 +46,24 @@ actor AgentSite {
     }
 
     /// Runs `body` in virtual time, beside linked servers without agents.
-    static func run(_ options: SiteOptions, _ body: @Sendable (AgentSite) async throws -> Void) async throws {
-        try await SimulatedSite.run { network in
+    static func run(
+        _ options: SiteOptions, from unixSeconds: Int64 = SimulatedSite.usualStart,
+        _ body: @Sendable (AgentSite) async throws -> Void
+    ) async throws {
+        try await SimulatedSite.run(from: unixSeconds) { network in
             let site = AgentSite(options, network)
             do {
                 try await site.begin()
                 try await body(site)
             } catch {
-                Issue.record(error, "\(await site.story)")
+                site.failures.act { $0.append("\(error)") }
             }
+            let story = await site.story
             await site.end()
+            try Task.checkCancellation()
+            if case let failures = site.failures.act({ $0 }), !failures.isEmpty {
+                throw Failure(description: (failures + [story]).joined(separator: "\n"))
+            }
         }
     }
 
@@ -100,6 +112,8 @@ actor AgentSite {
             on: network.host(id), folder: folder.appendingPathComponent("\(id)"), key: key, settings: options.settings
         ) {
             self.note("agent \(id): \($0)")
+        } fail: { [failures] reason in
+            failures.act { $0.append(reason) }
         }
     }
 
@@ -110,6 +124,11 @@ actor AgentSite {
 
     // MARK: Phones and calls
 
+    private func server(_ id: Int32) throws -> SimulatedServer {
+        guard let server = servers[id]?.model else { throw Failure(description: "server \(id) does not run") }
+        return server
+    }
+
     /// Registers a phone. Its name is its Call-ID, and the part before a hyphen is its user.
     func register(_ phone: String, at id: Int32) async throws {
         let user = String(phone.prefix { $0 != "-" })
@@ -118,13 +137,13 @@ actor AgentSite {
         contact.callID = phone
         contact.cseq = sequences[phone] ?? 1
         contact.lastModified = NodeClock.unixMilliseconds / 1000
-        let server = try #require(servers[id]?.model)
+        let server = try server(id)
         server.state.act { $0.registrations += 1 }
         await server.perform { [contact] in $0.register(contact) }
     }
 
     func unregister(_ phone: String, at id: Int32) async throws {
-        try await #require(servers[id]).model.perform { records in
+        try await server(id).perform { records in
             records.contacts.first { $0.callID == phone }.map { records.remove($0) } ?? []
         }
     }
@@ -135,11 +154,11 @@ actor AgentSite {
         call.timeout = call.start + 3600
         let bucket = Int32(sequences.count % 4096)
         sequences[callID] = 1
-        try await #require(servers[id]).model.perform { [call] in $0.invite(call, bucket: bucket) }
+        try await server(id).perform { [call] in $0.invite(call, bucket: bucket) }
     }
 
     func hangUp(_ callID: String, at id: Int32) async throws {
-        try await #require(servers[id]).model.perform { records in
+        try await server(id).perform { records in
             records.dialogs.first { $0.callID == callID }.map { records.end($0) } ?? []
         }
     }
@@ -158,7 +177,7 @@ actor AgentSite {
     }
 
     /// Waits until `faults` returns none, and fails with them after a time.
-    private func settle(within limit: Duration, _ faults: () async throws -> [String]) async throws {
+    func settle(within limit: Duration, _ faults: () async throws -> [String]) async throws {
         let end = TimePoint.now + limit
         while case let found = try await faults(), !found.isEmpty {
             guard .now < end else { throw Failure(description: found.joined(separator: "\n")) }

@@ -6,6 +6,7 @@ import BINMember
 import BINNode
 import BINProvisioning
 import BINReports
+import BINServices
 import BINStore
 import BINWeb
 import BINWire
@@ -14,9 +15,6 @@ import Logging
 import NIOHTTP1
 import Scheduling
 import SimulatedHosts
-import Testing
-
-@testable import BINServices
 
 /// One run of a complete agent, as `opensips-bin agent` starts it. It heals, keeps a mirror, and serves programs.
 final class SimulatedAgent: Sendable {
@@ -33,14 +31,17 @@ final class SimulatedAgent: Sendable {
     /// The content that the configuration file has at the next reload.
     private let file = SharedValue("heal: on")
     private let reloads = SharedValue<[ServicePart.Action]>([])
+    private let site = SharedValue<ServicePart.Site?>(nil)
     private let store: StoreLocation
 
     /// - Parameters:
     ///   - key: each byte of the key, in hexadecimal digits.
     ///   - note: gets what the agent prints.
-    init(on host: SimulatedHost, folder: URL, key: String, settings: String, note: @escaping @Sendable (String) -> Void)
-        throws
-    {
+    ///   - fail: gets the reason if the agent ends by itself.
+    init(
+        on host: SimulatedHost, folder: URL, key: String, settings: String, note: @escaping @Sendable (String) -> Void,
+        fail: @escaping @Sendable (String) -> Void
+    ) throws {
         var service = AgentService(try Provisioning(yaml: Array(settings.utf8)))
         // Clients with the same address wait for each other's lists, also those of other simulations.
         service.interfaces = [(nil, try ManagementClient(address: "fifo:\(folder.path)/fifo"))]
@@ -49,6 +50,7 @@ final class SimulatedAgent: Sendable {
         service.store = store
         service.prepareMember = { $0.logger = .silent }
         service.gossipLogger = .silent
+        service.logger = .silent
         service.keys = try GossipKeys(parsing: String(repeating: key, count: 32))
         self.folder = folder
         service.reread = { [file, service] _ in
@@ -56,9 +58,8 @@ final class SimulatedAgent: Sendable {
             changed.settings = try Provisioning(yaml: Array(file.act { $0 }.utf8))
             return changed
         }
-        let site = SharedValue<ServicePart.Site?>(nil)
         call = HTTPCall(HostAndPort("\(host.address)", 5580), timeout: .seconds(60))
-        process = host.launch { [service, reloads] in
+        process = host.launch { [service, reloads, site] in
             let runner = ServiceRunner(http: nil, logger: .silent, complain: note)
             do {
                 let part = try await service.part(in: runner, Journal(note: note)) {
@@ -66,12 +67,23 @@ final class SimulatedAgent: Sendable {
                 }
                 site.act { $0 = part.site }
                 reloads.act { $0 = part.reloads }
-                try await ServiceRunner.run(part.services, logger: .silent)
+                try await runner.runAlone(part)
             } catch {
-                if !Task.isCancelled { Issue.record(error, "an agent has ended") }
+                if !Task.isCancelled { fail("an agent has ended: \(error)") }
             }
         }
-        process.serve { request in await site.act { $0 }?(request) ?? .text(.serviceUnavailable, "it starts") }
+        process.serve { [site] request in await site.act { $0 }?(request) ?? Self.starting }
+    }
+
+    static let starting = HTTPResponse.text(.serviceUnavailable, "the agent is starting")
+
+    /// Answers a request from outside the simulation.
+    func respond(to request: HTTPRequest) async -> HTTPResponse {
+        var response = await process.run { await site.act { $0 }?(request) ?? Self.starting }
+        if case .stream(let body) = response.body {
+            response.body = .stream { [process] write in try await process.run { try await body(write) } }
+        }
+        return response
     }
 
     func reload(with settings: String) async {

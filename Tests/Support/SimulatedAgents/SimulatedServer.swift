@@ -18,13 +18,11 @@ final class SimulatedServer: Sendable {
         var registrations = 0
         /// The number of syncs of contacts that the agent has got.
         var syncsForAgent = 0
-        /// The state of the sharing tag `vip`; nil for a server without one.
-        var hasTag: Bool?
         var areWorkersBlocked = false
     }
 
     static let loopbackNode = NodeConfiguration(node: 9, url: BINEndpoint(host: "127.0.0.1", port: 5566))
-    /// The address at which a server with a sharing tag takes SIP.
+    /// The address at which the servers of a pair take SIP.
     static let floatingAddress = IPAddress(192, 0, 2, 50)
     static let port: UInt16 = 5555
     private static let capabilities = [CapabilityName.contacts, CapabilityName.dialogs]
@@ -33,6 +31,7 @@ final class SimulatedServer: Sendable {
     let state: SharedValue<State>
     let node: ClusterNode
     private let configurationFile: String
+    private let sipAddress: IPAddress
     private let start = TimePoint.now
     private let startTime = NodeClock.unixMilliseconds
 
@@ -44,6 +43,7 @@ final class SimulatedServer: Sendable {
         self.id = id
         let state = SharedValue(State(records: ModelServer(id, keepsTwins: options.keepsTwins)))
         self.state = state
+        sipAddress = options.hasFloatingAddress ? Self.floatingAddress : SimulatedSite.address(of: id)
         configurationFile = folder.appendingPathComponent("opensips-\(id).cfg").path
         if options.showsConfiguration {
             let lines = [
@@ -59,6 +59,8 @@ final class SimulatedServer: Sendable {
         member.nodes = options.nodes.filter { $0 != id }.map { NodeConfiguration(node: $0, url: Self.url(of: $0)) }
         member.nodes.append(Self.loopbackNode)
         member.isSeed = id == 1
+        member.tags = options.tagOwner.map { [TagConfiguration("vip", isActive: $0 == id)] } ?? []
+        member.permissions.yieldsTags = true
         member.timing.nodeTimeout = .seconds(options.nodeTimeout)
         member.capabilities = Self.capabilities.map { name in
             var capability = CapabilityConfiguration(WireName(name))
@@ -105,7 +107,8 @@ final class SimulatedServer: Sendable {
 
     private static let commands: [JSONValue] = [
         "version", "which", "uptime", "arg", "ps", "get_statistics", "sr_list_reports", "list_tcp_conns",
-        "clusterer_list", "clusterer_list_topology", "clusterer_list_cap", "clusterer_list_shtags", "ul_dump",
+        "clusterer_list", "clusterer_list_topology", "clusterer_list_cap", "clusterer_list_shtags",
+        "clusterer_shtag_set_active", "ul_dump",
         "ul_show_contact", "dlg_list",
     ]
 
@@ -124,8 +127,7 @@ final class SimulatedServer: Sendable {
             ]
         case "arg": return ["opensips", "-f", .string(configurationFile)]
         case "ps":
-            let address = state.act { $0.hasTag } == nil ? SimulatedSite.address(of: id) : Self.floatingAddress
-            return ["Processes": [["ID": 5, "Type": .string("SIP receiver udp:\(address):5060")]]]
+            return ["Processes": [["ID": 5, "Type": .string("SIP receiver udp:\(sipAddress):5060")]]]
         case "get_statistics": return statistics
         case "sr_list_reports": return syncReports(snapshot, of: parameters?["identifier"]?.string)
         case "list_tcp_conns":
@@ -148,8 +150,11 @@ final class SimulatedServer: Sendable {
                     ["name": .string("\($0.name)"), "state": $0.isSynced ? "Ok" : "not synced"]
                 })
         case "clusterer_list_shtags":
-            return state.act { $0.hasTag }.map { [["Tag": "vip", "Cluster": 1, "State": $0 ? "active" : "backup"]] }
-                ?? []
+            return .array(
+                snapshot.tags.map {
+                    ["Tag": .string("\($0.name)"), "Cluster": 1, "State": $0.isActive ? "active" : "backup"]
+                })
+        case "clusterer_shtag_set_active": return (try? await node.activate(tag: "vip")).map { "OK" }
         case "ul_show_contact": return .null
         default: return nil
         }
