@@ -8,7 +8,7 @@ cluster: 1
 # It uses /etc/opensips-bin/gossip.keys and /etc/opensips-bin/token if they exist.
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
-#heal: on                           # needs the key, and a row for the agents
+#heal: on                           # needs the key, and the loopback node
 #notify: /usr/local/bin/page-me     # runs when a finding begins or ends
 #mirror: /var/lib/opensips-bin/mirror.db
 #state: on                          # shared values for the routing script

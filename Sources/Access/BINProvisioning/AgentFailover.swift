@@ -41,8 +41,7 @@ package struct AgentFailover: Sendable {
     ///   - tags: the entries of the key `tags` that have a preference.
     ///   - settings: the value of the key `failover`.
     init(tags: [YAMLValue], settings: YAMLValue?, in stated: Int32?) throws(ProvisioningError) {
-        enum Key: String, CaseIterable { case witnesses, sites, lease, check, lastResort = "last-resort", sip }
-        try settings?.forEach(Key.self, of: "failover") { (key, value) throws(ProvisioningError) in
+        try settings?.forEach(FailoverKey.self, of: "failover") { (key, value) throws(ProvisioningError) in
             switch key {
             case .witnesses: _ = try value.list { (item) throws(ProvisioningError) in try addWitness(item) }
             case .sites: common.sites = try value.sites()

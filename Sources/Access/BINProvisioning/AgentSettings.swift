@@ -27,15 +27,8 @@ package struct AgentSettings: Hashable, Sendable {
 
     package init() {}
 
-    enum Key: String, CaseIterable {
-        case http, listen, neighbours, row, site, groups, sip
-        case keyFile = "key-file"
-        case tokenFile = "token-file"
-        case tokenFor = "token-for"
-    }
-
     init(_ item: YAMLValue) throws(ProvisioningError) {
-        try item.forEach(Key.self, of: "agent") { (key, value) throws(ProvisioningError) in
+        try item.forEach(AgentKey.self, of: "agent") { (key, value) throws(ProvisioningError) in
             switch key {
             case .http:
                 guard let address = HostAndPort(httpAddress: try value.text()) else {

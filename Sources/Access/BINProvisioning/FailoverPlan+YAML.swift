@@ -93,17 +93,13 @@ extension FailoverPlan {
 }
 
 extension FailoverPlan.Tag {
-    enum Key: String, CaseIterable {
-        case name, preference, backAfter = "back-after", started, ended, policy, address, interface
-    }
-
     init(_ item: YAMLValue, in cluster: Int32) throws(ProvisioningError) {
         var name: WireName?
         var preference: [Int32] = []
         var handBack: Duration?
         var policy = FlagConfiguration.Policy.quorum
         var commands: (started: String?, ended: String?)
-        try item.forEach(Key.self, of: "a tag") { (key, value) throws(ProvisioningError) in
+        try item.forEach(TagKey.self, of: "a tag") { (key, value) throws(ProvisioningError) in
             switch key {
             case .name: name = try value.tag(in: cluster)
             case .preference: preference = try value.list { (item) throws(ProvisioningError) in try item.id() }

@@ -27,17 +27,12 @@ package struct HealSettings: Hashable, Sendable {
     package init() {}
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
-        enum Key: String, CaseIterable {
-            case mode, kinds, readers, restore
-            case removalLimit = "removal-limit"
-            case matchingMode = "matching-mode"
-        }
         guard item.word == nil, !item.isNull else {
             mode = try Self.mode(item)
             return
         }
         mode = .on
-        try item.forEach(Key.self, of: "heal") { (key, value) throws(ProvisioningError) in
+        try item.forEach(HealKey.self, of: "heal") { (key, value) throws(ProvisioningError) in
             switch key {
             case .mode: mode = value.isNull ? .on : try Self.mode(value)
             case .kinds where value.isNull: break

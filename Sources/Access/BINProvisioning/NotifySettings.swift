@@ -16,8 +16,7 @@ package struct NotifySettings: Hashable, Sendable {
         }
         command = text
         guard item.isMapping else { return }
-        enum Key: String, CaseIterable { case command, timeout, severity, perMinute = "per-minute" }
-        try item.forEach(Key.self, of: "notify") { (key, value) throws(ProvisioningError) in
+        try item.forEach(NotifyKey.self, of: "notify") { (key, value) throws(ProvisioningError) in
             switch key {
             case .command: break
             case .timeout: timeout = try value.seconds(0.1...300)

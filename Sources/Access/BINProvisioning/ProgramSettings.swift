@@ -13,8 +13,7 @@ package struct ProgramSettings: Hashable, Sendable {
     package init() {}
 
     init(_ item: YAMLValue) throws(ProvisioningError) {
-        enum Key: String, CaseIterable { case publish, history, leases }
-        try item.forEach(Key.self, of: "programs") { (key, value) throws(ProvisioningError) in
+        try item.forEach(ProgramKey.self, of: "programs") { (key, value) throws(ProvisioningError) in
             switch key {
             case .publish: publishes = try value.flag()
             case .history: history = Int(try value.number(1...65_536)) << 20

@@ -20,27 +20,14 @@ extension Provisioning {
     /// - Throws: ``ProvisioningError`` with the line number. Unknown keys are errors, because most are misspelt.
     package init(yaml bytes: [UInt8]) throws(ProvisioningError) {
         self.init()
-        enum Key: String, CaseIterable {
-            case version, cluster, id, listen, release, priority, enabled, closed, seed, nodes, capabilities
-            case tags, permissions, certificate, key, trust, mi, flags, sockets, relays, agent, mirror, failover, heal
-            case state, programs, notify
-            case sipAddress = "sip-address"
-            case pingRetries = "ping-retries"
-            case bridgesIn = "bridges-in"
-            case bridgesOut = "bridges-out"
-            case joinWarning = "join-warning"
-            case own = "self"
-            case dialogFlags = "dialog-flags"
-            case dialogHashSize = "dialog-hash-size"
-        }
         var moved: (tags: [YAMLValue], settings: YAMLValue?, planFile: String?) = ([], nil, nil)
         let document = try YAMLReader.document(bytes)
-        for name in document.keys where Key(rawValue: name) == nil && AgentSettings.Key(rawValue: name) != nil {
+        for name in document.keys where FileKey(rawValue: name) == nil && AgentKey(rawValue: name) != nil {
             throw ProvisioningError(
                 "line \(document[name]?.keyLine ?? 1): the key '\(name)' belongs below 'agent:', and is indented there")
         }
         for name in document["agent"]?.keys ?? [] { lines["agent.\(name)"] = document["agent"]?[name]?.keyLine }
-        try document.forEach(Key.self, of: "a file") { (key, value) throws(ProvisioningError) in
+        try document.forEach(FileKey.self, of: "a file") { (key, value) throws(ProvisioningError) in
             lines[key.rawValue] = value.keyLine
             switch key {
             case .version: try value.checkVersion()
@@ -60,7 +47,7 @@ extension Provisioning {
             case .tags:
                 for item in try value.list({ (item) throws(ProvisioningError) in item }) {
                     let isMoved = item.keys.contains {
-                        $0.nearest(in: FailoverPlan.Tag.Key.allCases.filter { $0 != .name }.map(\.rawValue)) != nil
+                        $0.nearest(in: TagKey.allCases.filter { $0 != .name }.map(\.rawValue)) != nil
                     }
                     if isMoved { moved.tags.append(item) } else { tags.append(try TagConfiguration(item)) }
                 }

@@ -11,8 +11,7 @@ package struct StateSettings: Hashable, Sendable {
             guard !item.isNull, try item.flag() else { return nil }
             return
         }
-        enum Key: String, CaseIterable { case cache, prefix }
-        try item.forEach(Key.self, of: "state") { (key, value) throws(ProvisioningError) in
+        try item.forEach(StateKey.self, of: "state") { (key, value) throws(ProvisioningError) in
             let text = try value.text()
             guard (1...64).contains(text.utf8.count), text.utf8.allSatisfy({ (0x21..<0x7F).contains($0) }) else {
                 throw value.error("\(key) needs 1 to 64 characters of ASCII, without spaces")

@@ -84,7 +84,7 @@ enum MetricHelp {
         "bin_state_keys_left_out": "Shared keys that do not fit into the cache of the server.",
         "bin_state_writes_total": "Writes of the routing script that were accepted.",
         "bin_state_writes_refused_total": "Writes of the routing script that were refused, by reason.",
-        "bin_doctor_checks": "Entries of the doctor's ledger, by kind and state.",
+        "bin_doctor_checks": "The doctor's checks, by kind and state.",
         "bin_doctor_findings": "Present findings, by rule and severity.",
         "bin_doctor_nodes": "Running nodes that the doctor sees.",
     ]

@@ -7,22 +7,18 @@ import LibC
 struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "opensips-bin",
-        abstract: "Speak, inspect and test BIN, the replication protocol of OpenSIPS servers.",
+        abstract: "Watch and heal clusters of OpenSIPS servers, and work with BIN, their replication protocol.",
         discussion: """
-            Is the cluster healthy?       opensips-bin status (needs an agent)
-            What happened last night?     opensips-bin history (needs an agent)
-            How do I plan maintenance?    opensips-bin help failover drain
-            What is wrong, and why?       sudo opensips-bin doctor
-            Which releases run?           sudo opensips-bin topology
-            Which node has the duty?      sudo opensips-bin tag
-            Why is a contact missing?     opensips-bin timeline x.pcap --aor alice
-            How did a call go?            opensips-bin timeline x.pcap --call-id ID
-            Who was registered then?      opensips-bin contacts x.pcap --at 12:01:56
-            How large are the syncs?      opensips-bin inspect x.pcap --stats
-            How do I record x.pcap?       opensips-bin record x.pcap
+            Set up the agent of a host    sudo opensips-bin agent setup
+            Is the cluster healthy?       opensips-bin status
+            What is wrong, and why?       opensips-bin doctor
+            Where is a phone registered?  opensips-bin contacts --aor alice
+            What happened last night?     opensips-bin history
+            Prepare a host for a reboot   sudo opensips-bin failover drain --for 30m
+            What is in a capture?         opensips-bin inspect x.pcap
 
-            Without a capture such as x.pcap, commands ask the server of this machine. If ~/.config/opensips-bin.yaml lists \
-            nodes, they join that cluster instead: see help join.
+            Without a capture, commands ask the agent of this machine. If none runs, they ask the server of this machine. If the \
+            configuration file lists nodes, they join that cluster instead: see help join.
 
             Times are in local time, on the command line and in the output. With --utc, every command uses UTC. In JSON, \
             times are seconds since 1970.
@@ -36,32 +32,24 @@ struct RootCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "Everyday",
                 subcommands: [
-                    StatusCommand.self, DoctorCommand.self, HistoryCommand.self, ContactsCommand.self,
-                    DialogsCommand.self, SilenceCommand.self, AgentCommand.self,
+                    StatusCommand.self, DoctorCommand.self, ContactsCommand.self, DialogsCommand.self,
+                    HistoryCommand.self, AgentCommand.self, FailoverCommand.self,
                 ]),
             CommandGroup(
-                name: "Captures",
+                name: "Further cluster",
                 subcommands: [
-                    ConsoleCommand.self, InspectCommand.self, TimelineCommand.self,
-                    RecordCommand.self, ConvertCommand.self,
+                    SilenceCommand.self, DiffCommand.self, RepairCommand.self, TopologyCommand.self, TagCommand.self,
+                    ProfilesCommand.self, PipesCommand.self, CompatCommand.self,
                 ]),
             CommandGroup(
-                name: "Live cluster",
+                name: "Capture",
+                subcommands: [InspectCommand.self, TimelineCommand.self, RecordCommand.self, ConvertCommand.self]),
+            CommandGroup(
+                name: "Standalone",
                 subcommands: [
-                    JoinCommand.self, TopologyCommand.self, DiffCommand.self, RepairCommand.self, TagCommand.self,
-                    PingCommand.self,
-                    MessageCommand.self,
+                    ConsoleCommand.self, WatchCommand.self, MirrorCommand.self, RelayCommand.self, GossipCommand.self,
+                    JoinCommand.self, PingCommand.self, MessageCommand.self,
                 ]),
-            CommandGroup(
-                name: "State and mirrors",
-                subcommands: [
-                    ProfilesCommand.self, PipesCommand.self,
-                    WatchCommand.self, MirrorCommand.self,
-                ]),
-            CommandGroup(
-                name: "Upgrades and failover",
-                subcommands: [CompatCommand.self, RelayCommand.self, FailoverCommand.self]),
-            CommandGroup(name: "Gossip", subcommands: [GossipCommand.self]),
             CommandGroup(
                 name: "Implementers",
                 subcommands: [

@@ -85,7 +85,7 @@ extension ObservedCluster {
             Self.syncObstacles.contains(cause.rule) && cause.place.capability ?? place.capability == place.capability
                 && (cause.place.nodes.isEmpty || !cause.place.nodes.isDisjoint(with: place.nodes))
         }
-        if let obstacle { finding.dropSyncs(because: "it cannot work until \(obstacle.rule) is mended.") }
+        if let obstacle { finding.dropSyncs(because: "it cannot work until \(obstacle.rule) is fixed.") }
         finding.spellCalls(for: releases(at: finding.place))
     }
 

@@ -22,7 +22,7 @@ extension FailoverNode {
         switch cause {
         case .leaseExpired:
             reason = await explained(gossip.read { member, _ in member.setback(of: tag) }?.reason ?? "it expired")
-        case .outranked(let node): reason = "node \(node) has taken it during a split"
+        case .outranked(let node): reason = "node \(node) has taken it during a partition"
         case .clockCorrected: reason = "its clock was set back"
         case .handedBack, .handedOver, .leaving: break
         }

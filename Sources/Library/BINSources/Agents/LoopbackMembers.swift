@@ -254,10 +254,10 @@ package final class LoopbackMembers: SourceObserver {
             if let listed = server.clusters[cluster]?.peers[row.node]?.url,
                 listed.port != row.url.port || !listed.isLoopback
             {
-                throw ServerFailure("node \(row.node) is at \(listed), so the row needs another id")
+                throw ServerFailure("node \(row.node) is at \(listed), so the loopback node needs another id")
             }
             guard end.transport == row.url.transport else {
-                throw ServerFailure("the row \(row) needs the scheme of the server, which listens at \(end)")
+                throw ServerFailure("the loopback node \(row) needs the scheme of the server, which listens at \(end)")
             }
             var configuration = ClusterNode.Configuration(member: member)
             configuration.gathersPackets = true

@@ -27,10 +27,10 @@ package struct LoopbackObstacle: Equatable, Sendable, CustomStringConvertible {
     package var description: String {
         switch cause {
         case .noAnswerYet: "the server has not answered yet"
-        case .noRow(let cluster): "\(server) has no row for the agents in cluster \(cluster)"
+        case .noRow(let cluster): "\(server) lists no loopback node in cluster \(cluster)"
         case .failed(let reason), .gap(let reason): reason
         case .rowRemoved(let row): "\(server) no longer lists \(row)"
-        case .rowChanged(let row): "the row \(row) has changed; restart the agent"
+        case .rowChanged(let row): "the loopback node \(row) has changed; restart the agent"
         case .addressNotFound: "the agent has not found the BIN address of \(server) yet"
         case .addressHidden: "the BIN address of \(server) is unknown until it has a link"
         case .unlisted(let row): "\(server) does not list \(row)"

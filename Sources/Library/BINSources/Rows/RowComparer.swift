@@ -130,7 +130,7 @@ package final class RowComparer: SourceObserver {
         guard let cluster = Self.cluster(of: capability, on: server), let listing = server.clusters[cluster],
             capability != SharedData.presence || !examination.sharesPresenceOnDemand
         else { return suspend("the server does not share them", isFinal: true) }
-        guard let row = members.rows[cluster] else { return suspend("its agent has no row", isFinal: true) }
+        guard let row = members.rows[cluster] else { return suspend("its agent has no loopback node", isFinal: true) }
         guard let member = members.source(in: cluster), members.isLinked(in: cluster) else {
             return suspend("its agent has no link to the server")
         }

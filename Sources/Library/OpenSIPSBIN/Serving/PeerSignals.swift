@@ -55,6 +55,6 @@ struct PeerSignals: Sendable {
     }
 
     private static func silence(of node: Int32) -> String {
-        "the signals of node \(node) do not arrive; it needs an agent with the row"
+        "the signals of node \(node) do not arrive; it needs an agent with the loopback node"
     }
 }

@@ -63,7 +63,7 @@ final class AgentHost: ProgramHost {
         guard members.member(in: cluster) != nil, let source = members.source(in: cluster) else {
             let obstacle = members.obstacle(in: cluster)?.description ?? "it has no member"
             throw members.rows[cluster] == nil
-                ? ClusterError(.refused, "this needs the row of the agents, but \(obstacle)")
+                ? ClusterError(.refused, "this needs the loopback node, but \(obstacle)")
                 : ClusterError(.unavailable, obstacle)
         }
         return source

@@ -175,7 +175,7 @@ extension AgentService {
         guard let row = settings.rowChoice.row(in: listing), let url else {
             await PlanCommands(plan: plan, node: id, printer: output).endAll()
             return plan.tags.first { listing.tags["\($0.name)"] == true }.map {
-                "the server keeps the tag \($0.name), because it lists no row for the agents, or its address is unknown"
+                "the server keeps the tag \($0.name), because it lists no loopback node, or its address is unknown"
             }
         }
         return try await failoverService(of: id).fence(
@@ -195,7 +195,7 @@ extension LocalServer {
         let isListed =
             members.rows[plan.cluster].map { clusters[plan.cluster]?.peers[$0.node]?.isEnabled == true } == true
         if isListed, members.member(in: plan.cluster) != nil { return nil }
-        return members.obstacle(in: plan.cluster)?.description ?? "the server does not list the row of the agents"
+        return members.obstacle(in: plan.cluster)?.description ?? "the server does not list the loopback node"
     }
 }
 

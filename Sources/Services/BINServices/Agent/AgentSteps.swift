@@ -33,7 +33,7 @@ struct AgentSteps: Sendable {
 
     private static let restart = "sudo systemctl restart opensips-bin"
 
-    private static let mend = "Mend the cause of the first inactive step. If its state still lasts, restart the agent."
+    private static let fix = "Fix the cause of the first inactive step. If its state still lasts, restart the agent."
 
     static func server(_ node: Int32?, problem: String?) -> Step {
         guard let problem else { return Step(name: "server", isActive: true, state: "node \(node ?? 0) answers") }
@@ -61,7 +61,7 @@ struct AgentSteps: Sendable {
             next: [
                 "Run an agent with the same key beside node \(unknown.map { "\($0.node)" }.listed).",
                 "If it runs already, check the network between the hosts.",
-                "If that node is only a row for commands such as 'repair', name it as 'id' in the configuration file.",
+                "If that node exists only for commands such as 'repair', name it as 'id' in the configuration file.",
             ], cost: cost)
     }
 
@@ -85,19 +85,19 @@ struct AgentSteps: Sendable {
                 used[id]?.corrected(for: listing, at: binAddress).map { Self.correction($0, in: id, listing, reason) }
             }
             return corrections.first
-                ?? Step(name: "row", isActive: false, state: reason, next: [Self.mend], cost: "none")
+                ?? Step(name: "row", isActive: false, state: reason, next: [Self.fix], cost: "none")
         }
         if let taken = listing.loopbackRow {
             return Step(
                 name: "row", isActive: false, state: "'id' in the configuration file gives \(taken) to other commands",
                 next: ["Unless they need it, add this below 'agent:', and restart the agent:", "  row: \(taken)"],
-                cost: "commands that join as node \(taken.node) then need another row")
+                cost: "commands that join as node \(taken.node) then need another id")
         }
         let lack = "the server has none in cluster \(cluster)"
         if findings.contains(where: { $0.isOf(.differentData) && $0.place.capability == CapabilityName.dialogs }) {
             return Step(
                 name: "row", isActive: false, state: lack, next: ["Wait until the servers have the same calls."],
-                cost: "none. At present, the sync that a new row causes would delete the calls that one server lacks")
+                cost: "none. At present, the sync that a new node causes would delete the calls that one server lacks")
         }
         let free = LoopbackRow(
             freeIn: listing, among: clusters, id: used.values.first?.node, taken: [node], beside: binAddress)
@@ -110,7 +110,7 @@ struct AgentSteps: Sendable {
             + "Local processes can speak as this node"
         if !listing.isDynamic {
             next += [
-                "Add one row for all agents, and reload the table on each server at a quiet time:",
+                "Add the loopback node, which all agents share, and reload the table on each server at a quiet time:",
                 free.insertion(in: cluster),
                 "opensips-cli -x mi clusterer_reload",
             ]
@@ -137,11 +137,11 @@ struct AgentSteps: Sendable {
         let next =
             listing.isDynamic
             ? [
-                "The server needs another address for the row. Write this below 'agent:' on each host, and restart each agent:",
+                "The server needs another address for the loopback node. Write this below 'agent:' on each host, and restart each agent:",
                 "  row: \(row)",
             ]
             : [
-                "The server needs another address for the row. Change it, reload the table on each server, and restart each agent:",
+                "The server needs another address for the loopback node. Change it, reload the table on each server, and restart each agent:",
                 "UPDATE clusterer SET url = '\(row.url)' WHERE cluster_id = \(cluster) AND node_id = \(row.node);",
                 "opensips-cli -x mi clusterer_reload",
             ]
@@ -158,7 +158,7 @@ struct AgentSteps: Sendable {
     ///   - obstacle: why configured tags are not moved.
     func tags(_ tags: [String], servers: [Int32], hasRow: Bool, obstacle: String?) -> Step {
         if hasTags, let obstacle {
-            return Step(name: "tags", isActive: false, state: obstacle, next: [Self.mend], cost: "none")
+            return Step(name: "tags", isActive: false, state: obstacle, next: [Self.fix], cost: "none")
         }
         if hasTags { return Step(name: "tags", isActive: true, state: "the agents move them") }
         // A number in a name usually means that the tag belongs to one server.
@@ -166,7 +166,9 @@ struct AgentSteps: Sendable {
         guard let tag = tags.min(by: { rank($0) < rank($1) }) else {
             return Step(name: "tags", isActive: false, state: "the server has no sharing tags")
         }
-        guard hasRow else { return Step(name: "tags", isActive: false, state: "the agents need the row to move them") }
+        guard hasRow else {
+            return Step(name: "tags", isActive: false, state: "the agents need the loopback node to move them")
+        }
         var next = [
             "If the agents shall move a tag, configure it as backup on all servers.",
             "Add the same lines to the configuration file of each host, the best server first, and restart each agent:",
@@ -214,7 +216,7 @@ struct AgentSteps: Sendable {
         }
         guard state.isStopped else {
             let next = [
-                "If this lasts, mend the cause. Each server needs an agent that heals, with the key and the row.",
+                "If this lasts, fix the cause. Each server needs an agent that heals, with the key and the loopback node.",
                 "Name a member that changes no records, such as a mirror, as 'heal: {readers: [ID]}'.",
             ]
             return Step(name: "heal", isActive: false, state: obstacle, next: next, cost: "none")
@@ -231,7 +233,7 @@ struct AgentSteps: Sendable {
     /// - Parameter problem: why the routing script cannot use the shared state.
     static func state(problem: String?) -> Step {
         guard let problem else { return Step(name: "state", isActive: true, state: "the script can use it") }
-        return Step(name: "state", isActive: false, state: problem, next: [mend], cost: "none")
+        return Step(name: "state", isActive: false, state: problem, next: [fix], cost: "none")
     }
 
     static func token(of service: AgentService) -> Step {

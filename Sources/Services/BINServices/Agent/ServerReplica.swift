@@ -243,7 +243,7 @@ final class ServerReplica: SourceObserver, LiveRecords {
         let isDue = follower.act { $0.canRead(kind) }
         guard isDue || needsProvisionalRecords(of: kind, from: donor) else { return nil }
         if (try? await source.longList(of: kind, on: [donor], settles: true)) != nil {
-            let remedy = "; an agent with a working row needs no list, see 'agent check'"
+            let remedy = "; an agent with a working loopback node needs no list, see 'agent check'"
             let refusal = ClusterGap(ManagementClient.longListReason + remedy)
             follower.act { $0.note(refusal, in: [kind]) }
             noteEnd(of: kind, begunAt: nil, failure: refusal)

@@ -33,7 +33,7 @@ enum HealingProblem: Error, Equatable, Sendable, CustomStringConvertible {
         case .justStarted: "the agent has just started"
         case .unknownRelease: "the server has not named its release"
         case .unsupported(let release): "only the releases 3.2.4 to 4.0 can be healed, and the server runs \(release)"
-        case .noRow(let cluster): "the agent uses no row of its server in cluster \(cluster)"
+        case .noRow(let cluster): "the agent is not the loopback node of its server in cluster \(cluster)"
         case .unneeded: "the server shares nothing to heal"
         case .loopback(let obstacle): "\(obstacle)"
         case .smallBuffer(let phrase): phrase

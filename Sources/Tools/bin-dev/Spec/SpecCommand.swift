@@ -11,9 +11,9 @@ struct SpecExportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export",
         abstract:
-            "Write layouts, conformance cases, and the tables of the dissector, the Kaitai Struct file and the guide of findings.",
+            "Write layouts, conformance cases, and the tables of the dissector, the Kaitai Struct file and the manual.",
         discussion: """
-            The dissector, the Kaitai Struct file and ../Guides/diagnosis.md are edited by hand. Only the lines between their \
+            The dissector, the Kaitai Struct file and the pages in ../Guides are edited by hand. Only the lines between their \
             comments BEGIN and END are replaced.
 
             Exit status: 0 written, or with --check all files are up to date; 1 a file cannot be read or written; 3 a file is \
@@ -36,9 +36,10 @@ struct SpecExportCommand: ParsableCommand {
             files.append((path, try String(contentsOf: file, encoding: .utf8).replacing(tables)))
         }
         // A copy of the specification alone has no guides.
-        let guide = URL(fileURLWithPath: directory).appendingPathComponent(DiagnosisExport.path)
-        if let text = try? String(contentsOf: guide, encoding: .utf8) {
-            files.append((DiagnosisExport.path, try text.replacing([DiagnosisExport.table])))
+        for (path, table) in ManualExport.pages {
+            let page = URL(fileURLWithPath: directory).appendingPathComponent(path)
+            guard let text = try? String(contentsOf: page, encoding: .utf8) else { continue }
+            files.append((path, try text.replacing([table])))
         }
         try export(files, to: directory, check: check)
     }

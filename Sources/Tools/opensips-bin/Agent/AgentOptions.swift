@@ -35,7 +35,7 @@ struct AgentOptions: ParsableArguments {
     )
     var id: Int32?
 
-    @Flag(help: "Repair the server after a partition or a restart. This needs the key and the row.")
+    @Flag(help: "Repair the server after a partition or a restart. This needs the key and the loopback node.")
     var heal = false
 
     @Option(

@@ -50,7 +50,7 @@ struct RepairCommand: Joining {
 
     @Option(
         help: """
-            The start of the split, such as 12:01:56, '2026-11-22 12:01' or seconds since 1970. A time that is too late removes \
+            The start of the partition, such as 12:01:56, '2026-11-22 12:01' or seconds since 1970. A time that is too late removes \
             live phones, and one that is too early brings back some that have left.
             """)
     var since: Moment?
@@ -101,7 +101,7 @@ struct RepairCommand: Joining {
         }
         if let split {
             let minutes = Int((CaptureTime.now.seconds(since: split) / 60).rounded())
-            Terminal.complain("by --since, the split began \(minutes / 60) h \(minutes % 60) min ago")
+            Terminal.complain("by --since, the partition began \(minutes / 60) h \(minutes % 60) min ago")
         }
         let (choice, group) = try await SourceChoice.joining(
             servers, membership, for: .repair, timeout: waiting.timeout)

@@ -93,7 +93,7 @@ struct DoctorCommand: Joining {
 
     @Flag(
         help:
-            "Print the ledger instead of the findings: each node, link, capability and configuration, with its state and evidence."
+            "Print all checks instead of the findings: each node, link, capability and configuration, with its state and evidence."
     )
     var ledger = false
 
@@ -107,7 +107,7 @@ struct DoctorCommand: Joining {
         }
         if files.count(where: { $0 == "-" }) > 1 { throw ValidationError("'-' can be given only once") }
         if http != nil, !watch { throw ValidationError("--http needs --watch") }
-        if ledger, watch { throw ValidationError("--ledger cannot be combined with --watch; /findings has the ledger") }
+        if ledger, watch { throw ValidationError("--ledger cannot be combined with --watch; /findings has the checks") }
     }
 
     private var namesServers: Bool { membership.isRequested || servers.isRequested }

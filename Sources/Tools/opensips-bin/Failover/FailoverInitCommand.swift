@@ -100,7 +100,7 @@ struct FailoverInitCommand: AsyncParsableCommand {
         }
         if siteNodes.isEmpty, draft.servers.count > 3 {
             Terminal.complain(
-                "a side of a split without most nodes has no tags; --site-nodes lets each site keep its own")
+                "a side of a partition without most nodes has no tags; --site-nodes lets each site keep its own")
         }
         let remedy = siteNodes.isEmpty ? "--witness-ip adds one" : "add its address to --site-nodes"
         for weakness in plan.weaknesses { Terminal.complain("\(weakness); \(remedy)") }

@@ -38,7 +38,7 @@ struct FailoverRunCommand: AsyncParsableCommand {
             port 5060. The command 'last-resort' runs when the server keeps a tag against orders.
 
             The new owner of a tag registers its trunks at once. 'sites: {east: [1, 2, 5]}' lets the nodes of a site decide \
-            about the tags of its servers. With 'policy: available', a tag has an owner on each side of a split. With \
+            about the tags of its servers. With 'policy: available', a tag has an owner on each side of a partition. With \
             'state: on', routing scripts share values.
 
             On SIGINT and SIGTERM the server gives up its tags before other servers take them. Nodes that talk over other than \

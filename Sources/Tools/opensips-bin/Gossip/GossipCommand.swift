@@ -6,7 +6,7 @@ import BINWire
 struct GossipCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "gossip",
-        abstract: "Share state and duties among nodes without a database.",
+        abstract: "Share state and tasks among nodes without a database.",
         subcommands: [GossipRunCommand.self, MembersCommand.self, OwnersCommand.self, StateCommand.self],
         defaultSubcommand: GossipRunCommand.self)
 }

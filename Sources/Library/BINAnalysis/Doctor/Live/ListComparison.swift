@@ -147,7 +147,8 @@ struct ListComparison: Sendable {
         }
         guard differences.isEmpty, !repeated.isEmpty else { return nil }
         if list.form == .hash {
-            return "values differ, which is right only for counters of cache_add; agents with a row tell these apart"
+            return
+                "values differ, which is right only for counters of cache_add; agents with the loopback node tell these apart"
         }
         return lasting.isEmpty
             ? "they change all the time" : "some are not on all servers, which is right unless they are shared"

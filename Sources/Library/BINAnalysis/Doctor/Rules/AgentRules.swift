@@ -27,13 +27,13 @@ extension DiagnosticRule {
     package static let missingLoopbackNode = DiagnosticRule(
         "missing-loopback-node", consequences: ["healing-stopped", "failover-stopped"],
         explanation: """
-            An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The row \
+            An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The node \
             has the wrong address family or scheme, another program has its port, or the server has disabled it.
 
             The agent cannot heal its server, or take a sharing tag from it.
 
-            A server connects from its BIN socket. So the row needs [::1] if that socket has an IPv6 address, and bins: \
-            if it uses TLS. `opensips-bin agent check` prints the row that fits.
+            A server connects from its BIN socket. So the loopback node needs [::1] if that socket has an IPv6 address, and bins: \
+            if it uses TLS. `opensips-bin agent check` prints the URL that fits.
             """
     ) { _ in [] }
 
@@ -79,7 +79,7 @@ extension DiagnosticRule {
             An agent is configured to heal, but does not. It has reached its limit of removals, cannot save its log, lacks \
             the log of another server, or cannot heal this kind of cluster.
 
-            The servers stay different after the next split or restart.
+            The servers stay different after the next partition or restart.
 
             The finding names the cause. `opensips-bin agent check` prints the next step.
             """
@@ -92,7 +92,7 @@ extension DiagnosticRule {
 
             Programs that read the mirror get outdated records.
 
-            Mend the store. The agent then writes the missing changes by itself.
+            Fix the store. The agent then writes the missing changes by itself.
             """
     ) { _ in [] }
 

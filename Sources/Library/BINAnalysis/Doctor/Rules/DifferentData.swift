@@ -13,7 +13,7 @@ extension DiagnosticRule {
             Every link may be up and every capability synced: nodes send each change once, and do not repeat those that were \
             lost.
 
-            `opensips-bin repair` shows what is safe to mend, and agents with `heal` prevent the difference. A sync only adds \
+            `opensips-bin repair` shows what is safe to fix, and agents with `heal` prevent the difference. A sync only adds \
             phones, and brings back those that have left. Do not delete what only one node has: it may be the only copy of a live \
             phone or call. In a federation, sites normally have different phones.
             """
@@ -95,7 +95,7 @@ extension DiagnosticRule {
             cluster.isHealed
             ? "The agents heal what they can justify; 'opensips-bin agent repairs' on each host says what they leave. "
                 + "'opensips-bin repair --right NODE' prints a plan for the rest. "
-            : "'opensips-bin repair' prints what is safe to mend; see its help. Agents with 'heal: on' prevent such differences. "
+            : "'opensips-bin repair' prints what is safe to fix; see its help. Agents with 'heal: on' prevent such differences. "
         return Finding(
             "different-data", hasMissing && !isAboutCalls ? .critical : .warning,
             Finding.Place(node: node, capability: capability), since: nil,

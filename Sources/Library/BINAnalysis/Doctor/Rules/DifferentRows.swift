@@ -7,9 +7,9 @@ extension DiagnosticRule {
         "different-rows",
         explanation: """
             The servers list different gateways, call counts, pipes, cache keys, presence states, B2BUA calls or trunks. A row \
-            counts if it has stayed different in three readings.
+            counts if it has stayed different in three snapshots.
 
-            Nodes send each change once, so a state that changed during a split stays different. Rows from a table differ if \
+            Nodes send each change once, so a state that changed during a partition stays different. Rows from a table differ if \
             each node has a table of its own.
 
             Set the state again on one node, which tells the others. Otherwise compare the tables and the settings of the module.

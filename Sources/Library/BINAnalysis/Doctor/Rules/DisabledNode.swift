@@ -15,7 +15,7 @@ extension DiagnosticRule {
 
             The nodes do not exchange phones and calls, although the network works.
 
-            Enable the node where it was disabled. Then mend the data that have come to differ.
+            Enable the node where it was disabled. Then fix the data that have come to differ.
             """
     ) { cluster in
         let servers = cluster.live.servers.sorted { $0.key < $1.key }

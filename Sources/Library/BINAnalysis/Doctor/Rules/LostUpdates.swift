@@ -11,7 +11,7 @@ extension DiagnosticRule {
 
             All links and capabilities look healthy, but phones or calls are missing on the node, and ended ones remain.
 
-            `opensips-bin repair` shows what is safe to mend, and agents with `heal` mend it by themselves. A sync only adds \
+            `opensips-bin repair` shows what is safe to fix, and agents with `heal` fix it by themselves. A sync only adds \
             phones, and brings back those that have left.
             """
     ) { cluster in

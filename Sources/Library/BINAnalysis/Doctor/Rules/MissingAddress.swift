@@ -13,7 +13,7 @@ extension DiagnosticRule {
             connect the two: whatever moves the address, such as keepalived, must also activate the tag.
 
             The owner of the tag sends pings and probes from an address that its host lacks. They fail, so it ends live calls, \
-            and marks working gateways as failed. The node with the address does none of these duties.
+            and marks working gateways as failed. The node with the address does none of this work.
 
             Activate the tag on the node that has the address. Let keepalived do that in its notify_master script.
             """

@@ -9,7 +9,7 @@ extension DiagnosticRule {
             A sharing tag is active on no node. Either no node ever activated it, or two nodes took it at once: each told the \
             other, and each then gave it up.
 
-            No node performs the duties of the tag: pinging phones, expiring calls, answering for a shared address.
+            No node does the work of the tag: pinging phones, expiring calls, answering for a shared address.
 
             Activate the tag on the node that shall own it, and never on two nodes at a time.
             """
@@ -75,7 +75,7 @@ extension DiagnosticRule {
                 return Finding(
                     "tag-active-nowhere", isDormant ? .warning : .critical, Finding.Place(tag: tag), since: nil,
                     summary: "The sharing tag \(name) is active on no node, and probably means \(twin).",
-                    effect: isDormant ? "After a failover, no node performs some duties of the tag." : idleDuties,
+                    effect: isDormant ? "After a failover, no node does some of the work of the tag." : idleDuties,
                     evidence: evidence(states, of: name, in: cluster),
                     remedy:
                         "Correct the cluster id of the module that uses the tag on \(cluster.names(Set(states.keys))).")
@@ -94,7 +94,7 @@ extension DiagnosticRule {
     }
 
     package static let idleDuties =
-        "No node performs the duties of the tag, such as pinging phones and ending expired calls."
+        "No node does the work of the tag, such as pinging phones and ending expired calls."
     static let activation = "Activate the tag on the one node that shall own it, never on two at a time:"
 
     private static func crossedAnnouncements(in cluster: ObservedCluster) -> [Finding] {

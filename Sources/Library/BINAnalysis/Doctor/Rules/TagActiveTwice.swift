@@ -8,7 +8,7 @@ extension DiagnosticRule {
             A sharing tag is active on two nodes. The message by which one node took it did not reach the other. The \
             management interfaces of both call the tag active.
 
-            Both nodes perform the duties of the tag: phones get two pings, and both may claim a shared address.
+            Both nodes do the work of the tag: phones get two pings, and both may claim a shared address.
 
             Activate the tag on the node that shall own it. The others then give it up.
             """
@@ -57,7 +57,7 @@ extension DiagnosticRule {
         var finding = Finding(
             "tag-active-twice", .critical, Finding.Place(tag: tag(in: name)), since: since,
             summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
-            effect: "These nodes perform the duties of the tag twice, such as pinging phones.", evidence: evidence,
+            effect: "These nodes do the work of the tag twice, such as pinging phones.", evidence: evidence,
             remedy: remedy.calls.isEmpty ? remedy.text : remedy.text.dropLast() + "." + fallback,
             commands: remedy.commands, calls: remedy.calls)
         finding.owners = owners

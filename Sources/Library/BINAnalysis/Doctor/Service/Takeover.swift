@@ -32,7 +32,7 @@ extension ObservedCluster {
             let isUnread = !missing.isEmpty && !configurations.contains { $0.node == id }
             let doubt =
                 picture.blindSpots.first
-                ?? (isUnread ? "the duties of node \(id) as a backup, which only its configuration can show" : nil)
+                ?? (isUnread ? "the work of node \(id) as a backup, which only its configuration can show" : nil)
                 ?? unknown.map { "whether node \(id) has the socket \($0.name), which only its configuration can show" }
             return Takeover(node: id, subjects: subjects, state: doubt == nil ? .ready : .unproved, reason: doubt)
         }

@@ -150,7 +150,7 @@ struct DutyReview {
                 : "The sharing tag \(tag) has no known owner, because the agent of \(node) sees no majority of the voters.",
             effect: DiagnosticRule.idleDuties,
             evidence: causes.isEmpty ? "no agent has a lease" : causes.joined(separator: "; "),
-            remedy: (hasMajority ? "" : "Start the missing agents, or mend the network between them. ")
+            remedy: (hasMajority ? "" : "Start the missing agents, or fix the network between them. ")
                 + "The agents would undo an activation by hand. This shows the voters and their reasons:",
             commands: [ObservedCluster.failoverStatus])
     }
@@ -189,7 +189,7 @@ struct DutyReview {
                     .healing, .healingStopped, at: Finding.Place(node: own.node, link: link),
                     after: state.isStopped ? 0 : Self.restartTime,
                     "The agent of \(node) does not heal, because \(problem).",
-                    effect: "Its server stays different from the others after a split or a restart.",
+                    effect: "Its server stays different from the others after a partition or a restart.",
                     evidence: "\(problem)",
                     remedy: "This prints the next step on that host, with its cost:", commands: [Self.check]))
         }
@@ -210,7 +210,7 @@ struct DutyReview {
             failure(
                 .mirror, .mirrorStopped, after: Self.shortTime, "The mirror of \(node) is not written: \(reason).",
                 effect: "Programs that read the mirror get outdated records.", evidence: reason,
-                remedy: "Mend that cause. The agent then writes the missing changes by itself.")
+                remedy: "Fix that cause. The agent then writes the missing changes by itself.")
         ]
     }
 
