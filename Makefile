@@ -12,7 +12,7 @@ export SWIFT_DETERMINISTIC_HASHING := 1
 export BIN_OPTIMISE_CORE := $(if $(filter none,$(DEBUG_INFO)),1)
 demo examples coverage sanitize: BIN_OPTIMISE_CORE :=
 CAPTURE := Tests/Corpus/faults/one-way-link/cluster.pcap
-SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo \
+SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sources Benchmarks/AgentWork Examples/Package.swift Examples/Sources Examples/Demo Examples/DemoCluster \
     Bindings/Sources \
     Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time.
@@ -25,16 +25,20 @@ CLUSTER_TESTS := BINClusterTests\.(Address|Conversation|Hardening|Link|SequenceR
 SECONDS := 10
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build release dist deb library wheel docs demo examples test test-released test-bindings test-long test-live sanitize spec screenshots format format-check coverage \
+.PHONY: help setup build release dist deb library wheel docs demo demo-cluster examples test test-released test-bindings test-long test-live sanitize spec screenshots format format-check coverage \
     fuzz fuzz-corpus benchmark clean
 
 help: ## this list
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/  make \1\t\2/' | expand -t 26
 
-demo: ## diagnose CAPTURE=FILE, or a fault in the traffic of real servers; builds only what that needs
+demo: ## run a producer and a consumer, and diagnose a recorded fault or CAPTURE=FILE; builds only what that needs
 	@./.ci/setup zlib1g-dev
 	@$(SWIFT) build $(DEBUGGING) --product demo
 	@echo; $$($(SWIFT) build --show-bin-path)/demo $(CAPTURE)
+
+demo-cluster: setup ## watch real agents heal a simulated cluster, with their page at PORT=5580
+	@$(SWIFT) build $(FLAGS) --product demo-cluster
+	@echo; $$($(SWIFT) build --show-bin-path)/demo-cluster $(PORT)
 
 build: setup ## build the command line without optimising it: .build/debug/opensips-bin
 	$(SWIFT) build $(FLAGS) --product opensips-bin
@@ -95,7 +99,8 @@ test-live: $(if $(OPENSIPS),$(if $(QUICK),,examples)) ## test the built command 
 sanitize: setup ## run the tests of the sockets under the thread sanitizer
 	$(SWIFT) test --sanitize=thread -Xswiftc -DTHREAD_SANITIZER --scratch-path .build-tsan --filter BINTransportTests
 
-spec: setup ## write the generated files of Spec/ from the declarations
+spec: build ## write the generated files of Spec/, and the manual's lists of commands, settings and findings
+	./.ci/manual --write .build/debug
 	$(SWIFT) run $(FLAGS) bin-dev spec export Spec
 	$(SWIFT) run $(FLAGS) bin-dev vectors generate Spec/vectors
 

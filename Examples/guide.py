@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds and runs the programs of Guides/packets.md, and compiles the examples in the doc comments of their modules.
+"""Builds and runs the programs of Guides/packets.md and README.md, and compiles the examples in the doc comments of their modules.
 
     Examples/guide.py OPENSIPS-BIN [OPTION OF SWIFT BUILD...]
 """
@@ -44,6 +44,7 @@ def build(options: list[str]) -> Path:
     for path, code in files.items():
         expect(f"{path} has at most 20 lines", len(code.splitlines()) <= 20, True)
     files["Sources/comments/main.swift"] = comments()
+    files["Sources/readme/main.swift"] = blocks((ROOT / "README.md").read_text())[0]
     programs = [Path(path).parent.name for path in files if path.endswith("main.swift")]
     manifest = re.sub(r"\.package\(.*?\)", '.package(name: "opensips-bin", path: "..")', manifest)
     files["Package.swift"] = re.sub(r'\["producer".*?\]', json.dumps(programs), manifest)
@@ -90,6 +91,7 @@ def main() -> None:
             found = exchange([f"./{kind}consumer"], f"./{kind}producer", transport, len(lines))
             expect(f"{kind}consumer over {transport}", found, lines)
     expect("raw-producer", exchange(["./consumer"], "./raw-producer", "udp", 1), ["44 5 EUR"])
+    expect("README.md", subprocess.check_output("./readme", text=True).splitlines(), printed["contact-"])
     schema = PACKAGE / "tariffs.json"
     schema.write_bytes(subprocess.check_output("./schema"))
     listen = [tool, "listen", "--schema", str(schema), "--json", "--filter", "cents=50", "--udp"]

@@ -264,5 +264,15 @@ def test_the_examples_work_without_swift_and_end_with_ctrl_c(servers):
 def test_the_guide_has_the_examples_as_they_run():
     guide = (ROOT / "Guides/python-and-c.md").read_text()
     for example in EXAMPLES.glob("*.*"):
-        is_program = example.name in ("billing.py", "gateway.py")
-        assert (f"examples/{example.name})" if is_program else example.read_text()) in guide, example
+        assert (example.read_text() if example.name == "consumer.c" else f"examples/{example.name})") in guide, example
+
+
+def test_the_first_program_of_the_guide_publishes_and_prints(servers):
+    program = (ROOT / "Guides/python-and-c.md").read_text().split("```python\n")[1].split("```")[0]
+    with servers.agent() as agent:
+        command = [sys.executable, "-c", program.replace("connect()", f"connect({agent.address!r})")]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                assert any(line.startswith("added") and "sip:erin@192.0.2.1" in line for line in process.stdout)
+            finally:
+                process.kill()

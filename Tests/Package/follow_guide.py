@@ -1,4 +1,4 @@
-"""Installs the package, and does what Guides/agent.md says. `boot` runs this as root in a throwaway machine."""
+"""Installs the package, and does what Guides/install.md says. `boot` runs this as root in a throwaway machine."""
 
 import json
 import subprocess

@@ -105,7 +105,7 @@ func observed(_ file: String) throws -> ObservedCluster {
 
     @Test func `the guide lists each rule under an invariant`() throws {
         let root = (0..<3).reduce(FaultRecording.folder) { folder, _ in folder.deletingLastPathComponent() }
-        let guide = try String(contentsOf: root.appendingPathComponent("Guides/diagnosis.md"), encoding: .utf8)
+        let guide = try String(contentsOf: root.appendingPathComponent("Guides/findings.md"), encoding: .utf8)
         let table = guide.split(separator: "\n").filter { $0.hasPrefix("|") }.joined()
         #expect(DiagnosticRule.all.map(\.name).filter { !table.contains("`\($0)`") } == [])
     }
