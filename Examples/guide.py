@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds and runs the programs of Guides/packets.md and README.md, and compiles the examples in the doc comments of their modules.
+"""Builds and runs the programs of Guides/packets.md and README.md, and compiles the examples in doc comments.
 
     Examples/guide.py OPENSIPS-BIN [OPTION OF SWIFT BUILD...]
 """

@@ -64,8 +64,8 @@ class Truth(Phones):
 
 def records(server):
     # A server lists a contact that it has marked as deleted until its timer frees it.
-    return {*server.calls(), *((aor.split("@")[0], one["Callid"], one["Cseq"])
-                               for aor, contacts in server.dump().items() for one in contacts if one["Expires"] != "deleted")}
+    contacts = ((aor, one) for aor, listed in server.dump().items() for one in listed if one["Expires"] != "deleted")
+    return {*server.calls(), *((aor.split("@")[0], one["Callid"], one["Cseq"]) for aor, one in contacts)}
 
 
 def obstacle(node):

@@ -26,7 +26,8 @@ def wait_until_safe(read_status, node):
     def is_safe():
         latest.update(read_status(node))
         # The test restarts its servers much more often than an operator would.
-        loops_only = {one["rule"] for one in latest.get("findings", [])} == {"restart-loop"} and not latest["notChecked"]
+        rules = {one["rule"] for one in latest.get("findings", [])}
+        loops_only = rules == {"restart-loop"} and not latest["notChecked"]
         return loops_only or latest["state"] == "healthy" and (latest["upgrade"] or {"mayStop": True})["mayStop"]
 
     wait("the next server may be stopped", is_safe, 150,

@@ -8,6 +8,7 @@ import json
 import re
 
 from .network import MEMBER, ROW, address, url
+from .server import release_of
 
 MODULES = "proto_udp proto_bin httpd mi_http signaling sl tm rr sipmsgops clusterer usrloc registrar".split()
 REGISTRAR = """route { if (is_method("REGISTER")) { setbflag("NAT"); save("location"); } }
@@ -41,7 +42,9 @@ def neighbor(node, place):
 
 
 def preamble(server, sockets, log_level=2):
-    lines = [f"log_level={log_level}", "stderror_enabled=yes", "syslog_enabled=no", "udp_workers=1", "tcp_workers=2"]
+    is_recent = release_of(server.checkout) >= (3, 4)
+    logging = ["stderror_enabled=yes", "syslog_enabled=no"] if is_recent else ["log_stderror=yes"]
+    lines = [f"log_level={log_level}", *logging, "udp_workers=1", "tcp_workers=2"]
     return "\n".join([*lines, *(f"socket={one}" for one in sockets), f'mpath="{server.checkout}/modules/"', ""])
 
 
