@@ -23,6 +23,7 @@ from harness.faults import APART, CUT, filtered
 from harness.mi import interface
 from harness.network import NODES, ROW, address
 from harness.phones import Phones
+from harness.server import release_of
 from harness.stores import start_redis
 from harness.waiting import wait
 
@@ -234,6 +235,8 @@ def test_a_mid_registrar_heals(cluster, mode):
 
 
 def test_the_cache_heals(cluster):
+    if release_of(cluster.checkout) < (3, 4):
+        pytest.skip("a sync of the cache needs 3.4")
     def store(node, key, value, *lifetime):
         cluster.servers[node - 1].ask("cache_store", system="local", attr=key, value=value, **dict(lifetime))
 

@@ -10,10 +10,11 @@ import time
 import pytest
 from harness.agents import status
 from harness.cluster import MEMBERS
-from harness.configuration import WITHOUT_MEMBER
+from harness.configuration import WITHOUT_MEMBER, combined, replacing, without
 from harness.faults import APART, filtered
 from harness.floating import FLOATING, TAG, Pair
 from harness.hosts import OUTSIDE
+from harness.server import release_of
 from harness.waiting import wait
 
 pytestmark = pytest.mark.long
@@ -58,7 +59,10 @@ def test_three_active_servers(cluster, oldest):
     def tag_at_first_start(text, server):
         return text.replace("host1/1=active", "host1/1=backup") if server.node in replaced else text
 
-    phones = cluster.start(WITHOUT_MEMBER, further_flag, tag_at_first_start)
+    # Later releases misread the rate limits of 3.2.
+    local_pipes = combined(without("pipe_replication_cluster"), replacing("requests/b", "requests"))
+    edits = [local_pipes] * (release_of(oldest) < (3, 3))
+    phones = cluster.start(WITHOUT_MEMBER, further_flag, tag_at_first_start, *edits)
     for number in range(120):
         phones.register(1 + number % 3, f"nat{number}")
     lasting = [phones.call(1 + number % 3) for number in range(30)]
@@ -133,6 +137,8 @@ def repeating(step):
 
 
 def test_a_pair_with_a_floating_address(cluster, oldest):
+    if release_of(oldest) < (3, 4):
+        pytest.skip("the configuration of the pair needs 3.4")
     pair = Pair(cluster)
 
     def install(host, checkout):

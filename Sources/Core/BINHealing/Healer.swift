@@ -225,6 +225,10 @@ package struct Healer: Sendable {
 
     /// Takes the state of the server's own sync of a kind (HE-23, HE-24).
     package mutating func note(_ sync: ServerSync, of kind: Kind) {
+        let readable = evidence.peers.all.values.filter(\.link.delivers).compactMap(\.page).map {
+            packets.readsSyncs(of: $0.release)
+        }
+        let sync = kind == .cache ? sync : evidence.syncs.actual(sync, of: kind, readable: readable, at: uptime)
         guard evidence.syncs.note(sync, of: kind, at: uptime) else { return }
         agenda.snapshots.request([kind], for: .serverSync, at: evidence.now)
         if sync == .waiting, kind == .dialog {

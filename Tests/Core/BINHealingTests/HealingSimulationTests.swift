@@ -17,6 +17,13 @@ import Testing
         #expect(result.violations + result.mishaps == [])
     }
 
+    /// In these histories, an agent abandons the removal of a key after a gap.
+    @Test(arguments: [316, 598] as [UInt64]) func `an abandoned removal leaves the log readable`(seed: UInt64) {
+        var scenario = HealingScenario(seed: seed)
+        scenario.shape = .cache
+        #expect(scenario.run().violations == [])
+    }
+
     /// These histories have rare orders of events, which the first seeds do not reach.
     @Test(
         arguments: [

@@ -66,6 +66,17 @@ import Testing
         #expect(pair.phones == [["alice c 1"], sync == .skipped ? ["alice c 1"] : []])
     }
 
+    @Test func `a sync that the server discards counts as timed out`() {
+        func states(_ sync: ServerSync, readable: [Bool]) -> [ServerSync] {
+            var syncs = ServerSyncs()
+            return [0, 9000, 10_000].map { syncs.actual(sync, of: .contact, readable: readable, at: .distantPast + $0) }
+        }
+        #expect(states(.waiting, readable: [true, false]) == [.waiting, .waiting, .timedOut(chunks: 0)])
+        #expect(states(.receiving, readable: [false]).last == .timedOut(chunks: 0))
+        #expect(states(.receiving, readable: [true, false]).last == .receiving)
+        #expect(states(.waiting, readable: []).last == .waiting)
+    }
+
     @Test func `only a fallback counts as a skipped sync`() {
         let reports = ["No donor => fallback to synced state", "Sync completed", nil]
         #expect(reports.map { ServerSync(syncedWith: $0) } == [.skipped, .complete, .complete])

@@ -41,6 +41,8 @@ struct ServerSyncs: Sendable {
     var unfinished: [Kind: Int32] = [:]
     /// The kinds whose sync the server has skipped. Their state is complete.
     private(set) var skipped: Set<Kind> = []
+    /// For each kind, the time since which the server may be waiting for a sync that it discards.
+    private var strandedSince: [Kind: Uptime] = [:]
     /// The number of chunks in each sync that the server has lately got, and when the last one ended.
     private var donations: [Kind: (chunks: [Int32], endedAt: Uptime)] = [:]
 
@@ -48,6 +50,15 @@ struct ServerSyncs: Sendable {
 
     /// Returns the time at which the present state began.
     func since(_ kind: Kind) -> Uptime { states[kind]?.since ?? .distantPast }
+
+    /// Returns the state that counts. A server never times out if it discards the whole sync, as 3.3 does with that of 3.2.
+    /// - Parameter readable: for each linked peer, whether the server reads its syncs.
+    mutating func actual(_ sync: ServerSync, of kind: Kind, readable: [Bool], at uptime: Uptime) -> ServerSync {
+        let isStranded =
+            readable.contains(false) && (sync == .waiting || sync == .receiving && !readable.contains(true))
+        strandedSince[kind] = isStranded ? strandedSince[kind] ?? uptime : nil
+        return strandedSince[kind].map { uptime - $0 >= 10_000 } == true ? .timedOut(chunks: 0) : sync
+    }
 
     /// Returns whether the state has changed.
     mutating func note(_ sync: ServerSync, of kind: Kind, at uptime: Uptime) -> Bool {

@@ -155,6 +155,11 @@ struct Ledger: Sendable {
     /// - Parameter time: the time up to which the record can have changed.
     mutating func abandon(_ entry: LedgerEntry, at time: ClusterTime = 0, isTimeout: Bool = false) {
         var entry = entry
+        // Readers refuse a log in which another state has the packet of a removal.
+        if entry.version.isRemoval {
+            guard let placeholder = entries.packets.placeholder(for: entry.version) else { return }
+            entry.version = placeholder
+        }
         entry.state = .abandoned
         entry.time = max(entry.isFound ? 0 : entry.time + 1, time)
         entry.slack = 0

@@ -33,6 +33,7 @@ extension RecordPackets {
 
     /// Returns a live version with only the names of a removed record. An entry that is not a removal needs such a packet.
     func placeholder(for removal: RecordVersion) -> RecordVersion? {
+        if removal.kind == .cache { return packet(settingKey: removal, lifetime: 0).flatMap(version) }
         guard let state = dialog(in: removal.packet) else {
             return packet(storingContact: removal, by: .asSent).flatMap(version)
         }

@@ -36,6 +36,9 @@ extension RecordPackets {
         }
     }
 
+    /// The packets of a sync have another version from 3.3 on.
+    func readsSyncs(of other: Release) -> Bool { (other < Release(3, 3, 0)) == (release < Release(3, 3, 0)) }
+
     func readsContacts(of other: Release) -> Bool {
         contacts.hasFlagNames || ReplicationLayouts(other).contact?.hasFlagNames != true
     }
