@@ -156,6 +156,9 @@ def survive_full_disk_and_typo():
     """The agent of a tag dies while its file has a mistake. Before that, its disk is full."""
     state = "/var/lib/private/opensips-bin"
     run(f"systemctl stop opensips-bin; mount -t tmpfs -o size=1m none {state}; ip link add d0 up type veth")
+    # The stand-in has no link, from which the agent would learn the address of its host.
+    run("ip address replace 10.9.0.1/32 dev lo")
+    CONFIG.write_text(CONFIG.read_text().replace("token-for: writes", "token-for: writes\n  listen: bin:10.9.0.1:5581"))
     configure("tags: [{name: vip, preference: [1], address: 192.0.2.50, interface: d0}]")
     wait("the agent votes", lambda: "vip" in run("opensips-bin failover status", None))
     run(f"cat /dev/zero >{state}/filler; opensips-bin silence clocks-differ --reason test --for 1m")

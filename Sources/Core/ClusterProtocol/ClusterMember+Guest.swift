@@ -32,6 +32,11 @@ extension ClusterMember {
         settle()
     }
 
+    /// Takes the release that a server runs after an upgrade. Releases before 3.3 discard the syncs and requests of later ones.
+    package mutating func note(release: Release, of node: Int32) {
+        if let index = table.index(of: node), let dialect = try? Dialect(release) { table[index].dialect = dialect }
+    }
+
     /// Sends a neighbour a packet of another node as it is (HE-19, HE-20).
     package mutating func pass(_ packet: [UInt8], to id: Int32) {
         if nextHop(to: id) == id { actions.append(.send(packet, to: id)) }

@@ -188,6 +188,8 @@ extension ClusterNode {
 
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
 
+    package func note(release: Release, of node: Int32) { act { member, _ in member.note(release: release, of: node) } }
+
     package func noteListing(of node: Int32, linksBack: Bool) {
         act { $0.noteListing(of: node, linksBack: linksBack, at: $1) }
     }

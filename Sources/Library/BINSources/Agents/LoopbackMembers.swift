@@ -210,6 +210,7 @@ package final class LoopbackMembers: SourceObserver {
                         await source.node.setComesUp(true)
                     }
                     if let id = server.id {
+                        if let release = server.release { await source.node.note(release: release, of: id) }
                         await source.node.noteListing(of: id, linksBack: listing.peers[seat.row.node]?.link == .up)
                     }
                 }
