@@ -121,6 +121,20 @@ extension ClusterMember {
         floodWithoutMark(packet, path: update.path.nodes)
     }
 
+    /// Takes the capabilities that a server lists as synced. The update at the end of its sync can get lost for good (CL-23).
+    ///
+    /// Request each list after the former one has arrived: the first one may be older than a restart, but not the second.
+    package mutating func noteListing(of id: Int32, synced: [WireName], at now: Instant) {
+        self.now = now
+        guard let index = table.index(of: id) else { return }
+        let missed = table[index].capabilities.filter { !$0.isSynced && synced.contains($0.name) }.map(\.name)
+        let confirmed = exchange(&table[index].listedAsSynced, with: missed).filter(missed.contains)
+        for name in confirmed where table[index].announce(name, isSynced: true) == true {
+            actions.append(.event(.capabilityChanged(node: id, name, isSynced: true)))
+        }
+        if !confirmed.isEmpty { requestPendingSyncs() }
+    }
+
     /// Takes the capabilities of a neighbour that only an outdated update names. A later update can overtake the full list (CL-23).
     mutating func takeUnknownCapabilities(_ update: CapabilityUpdate, _ index: Int, _ opened: OpenedPacket) {
         let id = table[index].id

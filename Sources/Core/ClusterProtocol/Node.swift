@@ -58,6 +58,8 @@ struct Node: Hashable, Sendable {
     var donorDueAt = Int64.max
     /// Whether the latest list of the node has denied its link to the local member, and no packet has shown it since.
     var deniesLinkBack = false
+    /// The capabilities that the latest list of the node has called synced, although no packet had said so.
+    var listedAsSynced: [WireName] = []
     /// Whether the node was sent an LS_UPDATE since the local member started.
     var hasLinkNumber = false
     /// Whether a connection has closed, or the link was lost, since the node last showed that it has not restarted.

@@ -190,8 +190,11 @@ extension ClusterNode {
 
     package func note(release: Release, of node: Int32) { act { member, _ in member.note(release: release, of: node) } }
 
-    package func noteListing(of node: Int32, linksBack: Bool) {
-        act { $0.noteListing(of: node, linksBack: linksBack, at: $1) }
+    package func noteListing(of node: Int32, linksBack: Bool, synced: [WireName]) {
+        act { member, now in
+            member.noteListing(of: node, linksBack: linksBack, at: now)
+            member.noteListing(of: node, synced: synced, at: now)
+        }
     }
 
     /// Sends a neighbour a packet of another node as it is.

@@ -181,6 +181,18 @@ import Testing
         #expect([1, 2].allSatisfy { simulation.members[$0]?.snapshot.nodes.first { $0.node == 9 }?.link != .up })
     }
 
+    @Test(arguments: [[true], [true, false, true], [true, true]])
+    mutating func `two lists in a row make up for a lost end of a sync`(lists: [Bool]) throws {
+        try add(holder(1, isSynced: false))
+        try add(Simulation.configuration(9, knows: [1])) { $0.becomeHarmless() }
+        simulation.run(for: .seconds(3))
+        for isSynced in lists {
+            simulation.act(9) { [contacts] in $0.noteListing(of: 1, synced: isSynced ? [contacts] : [], at: $1) }
+        }
+        let isKnown = simulation.events[9]?.contains(.capabilityChanged(node: 1, contacts, isSynced: true))
+        #expect(isKnown == (lists == [true, true]))
+    }
+
     @Test mutating func `a member with a shared id comes up on request, reports no link, and not after a break`() throws
     {
         for id: Int32 in [1, 2] { try add(holder(id)) }

@@ -211,7 +211,9 @@ package final class LoopbackMembers: SourceObserver {
                     }
                     if let id = server.id {
                         if let release = server.release { await source.node.note(release: release, of: id) }
-                        await source.node.noteListing(of: id, linksBack: listing.peers[seat.row.node]?.link == .up)
+                        await source.node.noteListing(
+                            of: id, linksBack: listing.peers[seat.row.node]?.link == .up,
+                            synced: listing.capabilities.filter(\.value).map { WireName($0.key) })
                     }
                 }
             }
