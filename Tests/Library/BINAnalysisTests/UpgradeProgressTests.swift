@@ -18,4 +18,8 @@ import Testing
         #expect(progress.remaining == [1, 3] && (progress.obstacle == nil) == mayStop)
         #expect(progress.sentence.hasPrefix("1 of 3 servers on 4.0.1; "))
     }
+
+    @Test func `the series that packets suggest for a stopped server is no upgrade`() {
+        #expect(UpgradeProgress(releases: [1: "3.5", 2: "3.6.8"], isHealed: true, isHealthy: false) == nil)
+    }
 }

@@ -30,6 +30,36 @@ import Testing
         }
     }
 
+    @Test func `a drain does not end while a restarted server lacks its data`() async throws {
+        try await AgentSite.run(SiteOptions()) { site in
+            try await Player.play(["agents", "register ann at 1", "wait 60"], at: site)
+            #expect(try await site.ask(2, .PUT, "/v1/planned/drain/2?reason=upgrade") == .ok)
+            try await Player.play(["cut 2", "kill server 2", "start server 2"], at: site)
+            #expect(try await site.ask(2, .DELETE, "/v1/planned/drain/2") == .conflict)
+            try await Player.play(["mend", "expect ann within 90", "wait 30"], at: site)
+            #expect(try await site.ask(2, .DELETE, "/v1/planned/drain/2") == .ok)
+        }
+    }
+
+    @Test func `a silent witness is a finding`() async throws {
+        var options = SiteOptions()
+        options.nodes = 1...2
+        options.tagOwner = 1
+        options.settings = """
+            tags: [{name: vip, preference: [1, 2]}]
+            failover: {sip: none, witnesses: [{id: 3, ip: \(SimulatedSite.address(of: 3))}]}
+            """
+        try await AgentSite.run(options) { site in
+            for id: Int32 in 1...3 { try await site.startAgent(id) }
+            try await Task.wait(for: .seconds(60))
+            try await site.expectFindings([], at: [1, 2], within: .zero)
+            await site.endAgent(3, isKilled: true)
+            try await site.expectFindings(["silent-agent"], at: [1, 2], within: .seconds(60))
+            try await site.startAgent(3)
+            try await site.expectFindings([], at: [1, 2], within: .seconds(30))
+        }
+    }
+
     @Test func `a drain does not hide the failure of another host`() async throws {
         try await AgentSite.run(SiteOptions()) { site in
             try await Player.play(["agents"], at: site)

@@ -109,7 +109,8 @@ actor AgentSite {
 
     func startAgent(_ id: Int32, key: String = "07") throws {
         agents[id] = try SimulatedAgent(
-            on: network.host(id), folder: folder.appendingPathComponent("\(id)"), key: key, settings: options.settings
+            on: network.host(id), folder: folder.appendingPathComponent("\(id)"), key: key, settings: options.settings,
+            witness: options.nodes.contains(id) ? nil : id
         ) {
             self.note("agent \(id): \($0)")
         } fail: { [failures] reason in

@@ -36,16 +36,19 @@ final class SimulatedAgent: Sendable {
 
     /// - Parameters:
     ///   - key: each byte of the key, in hexadecimal digits.
+    ///   - witness: the id of an agent without a server.
     ///   - note: gets what the agent prints.
     ///   - fail: gets the reason if the agent ends by itself.
     init(
-        on host: SimulatedHost, folder: URL, key: String, settings: String, note: @escaping @Sendable (String) -> Void,
+        on host: SimulatedHost, folder: URL, key: String, settings: String, witness: Int32?,
+        note: @escaping @Sendable (String) -> Void,
         fail: @escaping @Sendable (String) -> Void
     ) throws {
         var service = AgentService(try Provisioning(yaml: Array(settings.utf8)))
         // Clients with the same address wait for each other's lists, also those of other simulations.
         service.interfaces = [(nil, try ManagementClient(address: "fifo:\(folder.path)/fifo"))]
         service.stateFolder = folder.path
+        service.node = witness
         store = try StoreLocation(url: "sqlite:\(folder.path)/mirror.db")
         service.store = store
         service.prepareMember = { $0.logger = .silent }

@@ -16,7 +16,8 @@ package struct UpgradeProgress: Equatable, Sendable {
     ///   - isHealed: whether the agents write repairs.
     ///   - isHealthy: whether all was checked, and nothing was found.
     package init?(releases: [Int32: String], isHealed: Bool, isHealthy: Bool) {
-        let known = releases.compactMapValues { Release($0) }
+        // Without an answer of a server, there is only the series that its packets suggest.
+        let known = releases.filter { $1.count { $0 == "." } == 2 }.compactMapValues { Release($0) }
         guard let newest = known.values.max(), known.values.contains(where: { $0 != newest }) else { return nil }
         target = "\(newest)"
         remaining = releases.keys.filter { known[$0] != newest }.sorted()

@@ -33,7 +33,8 @@ struct AgentSteps: Sendable {
 
     private static let restart = "sudo systemctl restart opensips-bin"
 
-    private static let fix = "Fix the cause of the first inactive step. If its state still lasts, restart the agent."
+    private static let fix =
+        "Fix the cause of the first inactive step; 'opensips-bin doctor' may name it. If its state still lasts, restart the agent."
 
     static func server(_ node: Int32?, problem: String?) -> Step {
         guard let problem else { return Step(name: "server", isActive: true, state: "node \(node ?? 0) answers") }

@@ -1,10 +1,16 @@
 import AgentOperations
+import AgentProtocol
 import BINAnalysis
 import BINFormats
 import BINGossip
+import BINManagement
+import BINMessages
 import BINNode
+import BINQuestions
+import BINSources
 import BINWeb
 import BINWire
+import ManagementProtocol
 import NIOHTTP1
 
 /// The routes with which operators drain a host, silence a rule, and pause failover.
@@ -55,7 +61,7 @@ struct PlannedWorkSite: Sendable {
             if subject == .pause, planner.isPaused, !isForced, let reason = view?.obstacleToResuming {
                 throw ConsoleProblem(.conflict, "failover stays paused, because \(reason)")
             }
-            if case .drain(let node) = subject, !isForced, let reason = obstacleToReturn(of: node) {
+            if case .drain(let node) = subject, !isForced, let reason = await obstacleToReturn(of: node) {
                 throw ConsoleProblem(.conflict, "node \(node) is not back yet: \(reason)")
             }
             if case .silence = subject, planner.order(for: subject) == nil {
@@ -123,7 +129,7 @@ struct PlannedWorkSite: Sendable {
     }
 
     /// Returns why the end of a planned drain could raise an alarm, as a sentence; nil if nothing speaks against it.
-    private func obstacleToReturn(of node: Int32) -> String? {
+    private func obstacleToReturn(of node: Int32) async -> String? {
         guard let order = planner.order(for: .drain(node)), order.until != nil || !order.reason.isEmpty else {
             return nil
         }
@@ -131,8 +137,17 @@ struct PlannedWorkSite: Sendable {
             $0.cause == order.phrase && $0.finding.severity > .notice
         }
         if let first = planned.first { return first.finding.summary }
-        guard case .running(_, let others) = model.state.act({ $0 }), others.hasJustStarted else { return nil }
-        return "This agent has just started."
+        guard case .running(let own, let others) = model.state.act({ $0 }) else { return nil }
+        if others.hasJustStarted { return "This agent has just started." }
+        // A finding needs some seconds, so its absence proves nothing just after a restart.
+        var unsynced = others.table.act { $0.hosts[node]?.report.listing }?.capabilities.filter { !$0.value }.map(\.key)
+        if node == own.node {
+            unsynced = try? await own.server?.client.unsyncedCapabilities(
+                of: own.console.doctor.id, within: .seconds(2))
+            if unsynced == nil { return "Its server does not answer." }
+        }
+        let lacksData = unsynced?.contains(where: [CapabilityName.contacts, CapabilityName.dialogs].contains) == true
+        return lacksData ? "Its server has not synced its phones and calls." : nil
     }
 
     /// Returns whether a tag would lose its owner for good without this agent.

@@ -206,14 +206,16 @@ struct SetupSurvey {
                     "When all agents run, and 'opensips-bin status' shows no difference of calls, add the loopback node once:"
                 ]
                 + rows.map { "    \($0.row.insertion(in: $0.cluster))" } + [
-                    "Then reload the table on each server, at a quiet time:",
+                    "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
                     "    \(ServerCommand.reloadNodes.line(for: release))",
                     "That restarts the links. Two seconds later, let each backup fetch the registrations of that moment:",
                     "    \(ServerCommand.syncPhones.line(for: release))",
                 ]
             steps.append(lines.joined(separator: "\n"))
         }
-        return steps + ["'opensips-bin agent check' shows what is still missing."]
+        return steps + [
+            "'opensips-bin agent check' shows what is still missing, and 'opensips-bin doctor' explains a faulty status."
+        ]
     }
 }
 

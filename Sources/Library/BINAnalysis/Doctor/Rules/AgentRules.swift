@@ -15,7 +15,7 @@ extension DiagnosticRule {
     package static let silentAgent = DiagnosticRule(
         "silent-agent", consequences: ["healing-stopped"],
         explanation: """
-            The agent of another server has answered before, but has been silent for half a minute. It was stopped, it \
+            A witness, or the agent of another server, has been silent for half a minute. It was stopped, it \
             fails at each start, or a firewall drops its port.
 
             That server is not checked or healed, and the agent does not vote on sharing tags.

@@ -35,7 +35,7 @@ struct DutyReview {
         self.time = time
     }
 
-    var failures: [DutyFailure] { peers + loopback + failover + healing + mirror + scriptState }
+    var failures: [DutyFailure] { peers + witnesses + loopback + failover + healing + mirror + scriptState }
 
     private var node: String { "node \(own.node)" }
 
@@ -68,6 +68,22 @@ struct DutyReview {
         let refusals = parts.refusals.filter { .now - $1 < Self.refusalMemory }.keys
         return silent
             + GossipMistake.allCases.filter(refusals.contains).compactMap { failure(for: $0, unheard: unheard) }
+    }
+
+    /// Without a majority, this host is the one that is cut off, and another finding says so.
+    private var witnesses: [DutyFailure] {
+        guard let view = parts.failoverView, let servers = own.listedPeers,
+            view.voters.count(where: view.isAlive) * 2 > view.voters.count
+        else { return [] }
+        return view.voters.filter { $0 != own.node && servers[$0] == nil && !view.isAlive($0) }.map { id in
+            failure(
+                .gossip, .silentAgent, at: Finding.Place(node: id), after: Self.restartTime,
+                "The witness \(id) does not answer.",
+                effect: "If a further voter fails, there may be no majority, and no server takes over.",
+                evidence: "the agent of \(node) does not hear it",
+                remedy: "Look at the agent on that host. If it runs, check the firewall between the agents:",
+                commands: ["systemctl status opensips-bin"])
+        }
     }
 
     /// Anybody can send a packet that is refused, so it counts only while an agent is not heard.
