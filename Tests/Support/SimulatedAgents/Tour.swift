@@ -36,15 +36,14 @@ package final class Tour: Sendable {
         options.tagOwner = 3
         options.nodeTimeout = 10
         options.settings = Self.settings
-        // The preparation takes about that long on the simulated clock.
-        try await AgentSite.run(options, from: Int64(NodeClock.unixMilliseconds / 1000) - 40) { site in
+        // The preparation takes less than that on the simulated clock.
+        try await AgentSite.run(options, from: Int64(NodeClock.unixMilliseconds / 1000) - 60) { site in
             try await prepare(site)
             guard isWatched else { return try await play(at: site) }
-            try await site.network.inRealTime {
-                try await play(at: site)
-                say("The cluster keeps running. Press Ctrl-C to end it.")
-                try await Alarm().wait()
-            }
+            try await site.network.followWallClock()
+            try await play(at: site)
+            say("The cluster keeps running. Press Ctrl-C to end it.")
+            try await Alarm().wait()
         }
     }
 
@@ -95,8 +94,9 @@ package final class Tour: Sendable {
 
     private func owner() async throws -> Int32? { try await list("tags", at: "/failover").first?["owner"]?.int32 }
 
+    /// Returns the findings that name the partition. In its first seconds, a rule can see only one direction fail.
     private func findings() async throws -> [JSONValue] {
-        try await list("findings", at: "/v1/findings").filter { $0["severity"] != "notice" }
+        try await list("findings", at: "/v1/findings").filter { ["node-down", "missing-link"].contains($0["rule"]) }
     }
 
     private func showRecords(of site: AgentSite) async {

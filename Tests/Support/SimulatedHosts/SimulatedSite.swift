@@ -1,5 +1,6 @@
 import BINMessages
 package import BINWire
+import Foundation
 import Scheduling
 
 /// Hosts on one network, whose programs run in virtual time.
@@ -33,9 +34,11 @@ package final class SimulatedSite: @unchecked Sendable {
         return try await site.host(254).run { try await body(site) }
     }
 
-    /// Slows the clock down to real time while `body` runs.
-    package nonisolated(nonsending) func inRealTime(_ body: () async throws -> Void) async rethrows {
-        try await time.inRealTime(body)
+    /// Waits until the simulated wall clock has caught up with the real one, and keeps the two in step from then on.
+    package func followWallClock() async throws {
+        let date = Date(timeIntervalSince1970: Double(unixNanoseconds) / 1e9)
+        time.followWallClock(from: date)
+        try await Task.wait(for: .seconds(max(-date.timeIntervalSinceNow, 0)))
     }
 
     package var elapsed: Duration { time.now - start }

@@ -19,6 +19,8 @@ final class VirtualTime: @unchecked Sendable {
     private var present = TimePoint.system
     private var isStopped = false
     private var holds = 0
+    /// A moment on both clocks, if this one follows the wall clock.
+    private var anchor: (date: Date, time: TimePoint)?
 
     var now: TimePoint { condition.withLock { present } }
 
@@ -48,11 +50,15 @@ final class VirtualTime: @unchecked Sendable {
     func after(_ delay: Duration, _ fire: @escaping @Sendable () -> Void) { schedule(at: now + delay, fire) }
 
     /// Slows the clock down to real time while `body` runs. Libraries use other threads to cancel their waits.
-    nonisolated(nonsending) func inRealTime(_ body: () async throws -> Void) async rethrows {
+    nonisolated(nonsending) func inRealTime(_ body: () async -> Void) async {
         change { holds += 1 }
-        defer { change { holds -= 1 } }
-        try await body()
+        await body()
+        change { holds -= 1 }
     }
+
+    /// Lets no timer fire before its time on the wall clock. After a delay, the clock catches up.
+    /// - Parameter date: the present of this clock.
+    func followWallClock(from date: Date) { change { anchor = (date, present) } }
 
     private func change(_ body: () -> Void) {
         condition.withLock(body)
@@ -81,6 +87,8 @@ final class VirtualTime: @unchecked Sendable {
                 awaitPool()
                 let end = Date(timeIntervalSinceNow: (deadline - present) / .seconds(1))
                 if !jobs.isEmpty || isStopped || condition.wait(until: end) { continue }
+            } else if let anchor, condition.wait(until: anchor.date + (deadline - anchor.time) / .seconds(1)) {
+                continue
             }
             guard jobs.isEmpty, let timer = timers.popLast() else { continue }
             present = max(present, timer.deadline)
