@@ -112,6 +112,8 @@ def test_a_difference_is_critical_until_the_data_are_equal(cluster):
 
     wait("each agent reports the phone", lambda: all(map(is_reported, NODES)), 90,
          explain=lambda: [get(node, "/v1/findings") for node in NODES])
+    # The agents read their servers again when the links return, and a search leaves a stale copy out.
+    wait("all copies are current", lambda: all(get(node, "/v1/contacts/missed")["stale"] is None for node in NODES))
     contact, = get(1, "/v1/contacts/missed")["contacts"]
     assert (contact["nodes"], contact["missing"]) == ([2], [1, 3]), contact
     assert [contact["on"] for contact in ask(cluster, 1, "contacts", "--aor", "missed")] == [[2]]
