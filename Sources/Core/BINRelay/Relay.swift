@@ -3,7 +3,7 @@ public import BINReplica
 import BINWire
 
 /// Translates registrations, calls and rate limits in a cluster whose servers run different releases
-/// (Guides/upgrade.md).
+/// (Guides/without-an-agent.md).
 ///
 /// Servers of 3.5 and earlier ignore the contacts of 3.6 and later. A relay is one more member of the cluster. It
 /// receives the packets of all servers. If a server cannot read a packet, the relay translates it into the layout of that

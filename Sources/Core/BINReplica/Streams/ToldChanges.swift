@@ -59,8 +59,15 @@ struct ToldChanges: Sendable {
         logged change: ClusterChange, _ details: ChangeDetails, at now: ReplicaTime, into list: inout ChangeList
     ) {
         guard let id = ChangeIdentity(change), let record = change.record else { return }
+        guard events[id.event] == nil else { return }
+        // The journal ends with an overtaken or a found removal, but this one ends another version of the contact.
+        if change.isEnd, record.kind != .dialog, let last = latest[id.record], last.isEnd, !last.isCertain {
+            list.append(.added(record), ChangeDetails(time: details.time, notBefore: details.time, wasFound: true))
+            latest.set(Latest(time: last.time, isEnd: false, isCertain: false), for: id.record)
+            leads[id.record] = nil
+        }
         let known = latest[id.record]
-        guard events[id.event] == nil, known?.isEnd != true || record.kind != .dialog && !change.isEnd else { return }
+        guard known?.isEnd != true || record.kind != .dialog && !change.isEnd else { return }
         let named = known.map { change.isEnd ? change : $0.isEnd ? .added(record) : .updated(record) } ?? change
         guard let known, known.time > details.time, record.kind != .dialog || !change.isEnd else {
             tell(named, details, id, into: &list)
@@ -116,7 +123,7 @@ struct ToldChanges: Sendable {
     ) {
         let isCertain = !details.wasFound && change.name != .expired
         // The end of a call that a read has wrongly found must not hide the real one.
-        if isCertain || !change.isEnd { events.set((), for: id.event) }
+        if isCertain || !change.isEnd || change.record?.kind != .dialog { events.set((), for: id.event) }
         latest.set(Latest(time: details.time, isEnd: change.isEnd, isCertain: isCertain), for: id.record)
         list.append(change, details)
     }
