@@ -174,7 +174,7 @@ def survive_full_disk_and_typo():
 def with_real_servers():
     run("systemctl enable --now opensips-bin-mirror")
     reloads("opensips-bin-mirror")
-    configure(step("row")["next"][-1])
+    # The servers have no table, so the set-up has already named the loopback node.
     wait("the agent is a member of its server", lambda: step("row")["active"])
     wait("other users cannot speak as the agent", lambda: may_speak_as_agent(0) and not may_speak_as_agent(65534), 0)
     wait("the agent reads the configuration of its server", lambda: "another node" in run("opensips-bin status", None))
