@@ -57,33 +57,35 @@ struct DutyReview {
         let servers = (own.listedPeers ?? [:]).filter { $1.isEnabled && $1.isReachable }.keys.sorted()
         let unheard = servers.filter { table.absence(of: $0) != nil }
         let silent = unheard.filter { table.hosts[$0]?.heard != nil }.map { id in
-            failure(
-                .gossip, .silentAgent, at: Finding.Place(node: id), after: Self.restartTime,
-                "The agent of node \(id) does not answer, although its server runs.",
+            silence(
+                of: id, "The agent of node \(id) does not answer, although its server runs.",
                 effect: "That server is neither checked nor healed, and its agent does not vote.",
-                evidence: "\(table.absence(of: id) ?? .notAskedYet)",
-                remedy: "Look at the agent on that host. If it runs, check the firewall between the agents:",
-                commands: ["systemctl status opensips-bin"])
+                evidence: "\(table.absence(of: id) ?? .notAskedYet)")
         }
         let refusals = parts.refusals.filter { .now - $1 < Self.refusalMemory }.keys
         return silent
             + GossipMistake.allCases.filter(refusals.contains).compactMap { failure(for: $0, unheard: unheard) }
     }
 
-    /// Without a majority, this host is the one that is cut off, and another finding says so.
+    /// The silent witnesses. A host without a majority reports none, because it may itself be cut off.
     private var witnesses: [DutyFailure] {
         guard let view = parts.failoverView, let servers = own.listedPeers,
             view.voters.count(where: view.isAlive) * 2 > view.voters.count
         else { return [] }
         return view.voters.filter { $0 != own.node && servers[$0] == nil && !view.isAlive($0) }.map { id in
-            failure(
-                .gossip, .silentAgent, at: Finding.Place(node: id), after: Self.restartTime,
-                "The witness \(id) does not answer.",
+            silence(
+                of: id, "The witness \(id) does not answer.",
                 effect: "If a further voter fails, there may be no majority, and no server takes over.",
-                evidence: "the agent of \(node) does not hear it",
-                remedy: "Look at the agent on that host. If it runs, check the firewall between the agents:",
-                commands: ["systemctl status opensips-bin"])
+                evidence: "the agent of \(node) does not hear it")
         }
+    }
+
+    private func silence(of id: Int32, _ summary: String, effect: String, evidence: String) -> DutyFailure {
+        failure(
+            .gossip, .silentAgent, at: Finding.Place(node: id), after: Self.restartTime, summary, effect: effect,
+            evidence: evidence,
+            remedy: "Look at the agent on that host. If it runs, check the firewall between the agents:",
+            commands: ["systemctl status opensips-bin"])
     }
 
     /// Anybody can send a packet that is refused, so it counts only while an agent is not heard.
