@@ -131,6 +131,11 @@ def operate():
     """Does what Guides/operate.md says, as far as one host can."""
     run("opensips-bin agent setup --yes")
     wait("the set-up adds a token", lambda: step("token")["active"])
+    # The stand-in has no link, from which the agent would learn the address of its host.
+    run("ip address replace 10.9.0.1/32 dev lo")
+    CONFIG.write_text(CONFIG.read_text().replace("token-for: writes", "token-for: writes\n  listen: bin:10.9.0.1:5581"))
+    configure("")
+    wait("the agent listens for other agents", lambda: run("opensips-bin agent keys --json", None))
     run("setpriv --reuid 65534 opensips-bin failover drain --for 1m", 1)
     process, good = unit("opensips-bin", "MainPID"), CONFIG.read_text()
     for line in ("miror: a.db", "state: on"):
@@ -140,8 +145,7 @@ def operate():
     run("openssl rand -hex 32 >>/etc/opensips-bin/gossip.keys")
     run("systemctl reload opensips-bin; opensips-bin agent notify")
     wait("a reload applies the file", lambda: '"event":"test"' in run("cat /var/lib/opensips-bin/notified"), 0)
-    # An agent lists its keys only once its server has had a link, which the stand-in never has.
-    wait("a reload applies the keys", lambda: "notify and the keys" in run("journalctl -q -u opensips-bin"), 5)
+    wait("a reload applies the keys", lambda: len(json.loads(run("opensips-bin agent keys --json"))["keys"]) == 2, 0)
     assert unit("opensips-bin", "MainPID") == process
     errors = run("journalctl -q -o cat -p err..err -u opensips-bin -t opensips-bin").splitlines()
     assert errors and all("nothing is changed" in line for line in errors), errors
@@ -156,9 +160,6 @@ def survive_full_disk_and_typo():
     """The agent of a tag dies while its file has a mistake. Before that, its disk is full."""
     state = "/var/lib/private/opensips-bin"
     run(f"systemctl stop opensips-bin; mount -t tmpfs -o size=1m none {state}; ip link add d0 up type veth")
-    # The stand-in has no link, from which the agent would learn the address of its host.
-    run("ip address replace 10.9.0.1/32 dev lo")
-    CONFIG.write_text(CONFIG.read_text().replace("token-for: writes", "token-for: writes\n  listen: bin:10.9.0.1:5581"))
     configure("tags: [{name: vip, preference: [1], address: 192.0.2.50, interface: d0}]")
     wait("the agent votes", lambda: "vip" in run("opensips-bin failover status", None))
     run(f"cat /dev/zero >{state}/filler; opensips-bin silence clocks-differ --reason test --for 1m")
@@ -174,7 +175,6 @@ def survive_full_disk_and_typo():
 def with_real_servers():
     run("systemctl enable --now opensips-bin-mirror")
     reloads("opensips-bin-mirror")
-    # The servers have no table, so the set-up has already named the loopback node.
     wait("the agent is a member of its server", lambda: step("row")["active"])
     wait("other users cannot speak as the agent", lambda: may_speak_as_agent(0) and not may_speak_as_agent(65534), 0)
     wait("the agent reads the configuration of its server", lambda: "another node" in run("opensips-bin status", None))
