@@ -51,7 +51,9 @@ struct ServerSyncs: Sendable {
     /// Returns the time at which the present state began.
     func since(_ kind: Kind) -> Uptime { states[kind]?.since ?? .distantPast }
 
-    /// Returns the state that counts. A server never times out if it discards the whole sync, as 3.3 does with that of 3.2.
+    /// Returns `sync`, or a timeout if the server has waited ten seconds for a sync that it may have discarded.
+    ///
+    /// A server reports no timeout for a sync that it discards whole, as 3.3 does with a sync from 3.2.
     /// - Parameter readable: for each linked peer, whether the server reads its syncs.
     mutating func actual(_ sync: ServerSync, of kind: Kind, readable: [Bool], at uptime: Uptime) -> ServerSync {
         let isStranded =

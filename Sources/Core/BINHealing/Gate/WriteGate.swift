@@ -87,7 +87,7 @@ struct WriteGate {
     private var justification: Justification? {
         // No gap can undo the end of a version, and the packet removes no version that the logs lack.
         guard entry.state == .live else { return entry.isFound ? .held(by: entry.origin) : .loggedEnd }
-        // The peers know nothing of a found record. It stands in for their copy only if their sync has failed, or was skipped.
+        // The peers know nothing of a found record. The record replaces their copy only if the own server got no sync.
         let lacksSync = evidence.syncs.unfinished[kind] != nil || evidence.syncs.skipped.contains(kind) && hasSurvivor
         if !entry.isFound || lacksSync,
             let holder = evidence.firstPage(where: { evidence.isHeld(entry, by: $0, $1) })

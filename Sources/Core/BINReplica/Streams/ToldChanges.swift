@@ -60,7 +60,7 @@ struct ToldChanges: Sendable {
     ) {
         guard let id = ChangeIdentity(change), let record = change.record else { return }
         guard events[id.event] == nil else { return }
-        // The journal ends with an overtaken or a found removal, but this one ends another version of the contact.
+        // The journal has told the removal of another version. The contact must return before this removal can be told.
         if change.isEnd, record.kind != .dialog, let last = latest[id.record], last.isEnd, !last.isCertain {
             list.append(.added(record), ChangeDetails(time: details.time, notBefore: details.time, wasFound: true))
             latest.set(Latest(time: last.time, isEnd: false, isCertain: false), for: id.record)

@@ -22,7 +22,7 @@ extension DiagnosticRule {
             """
     ) { cluster in
         if let node = cluster.isolatedNode { return [isolation(of: node, in: cluster)] }
-        // The rule stuck-link names the cause of these.
+        // The rule stuck-link reports the links that are stuck at both ends.
         let unexplained = brokenLinks(in: cluster).filter { finding in
             finding.place.link.map { [$0, $0.reversed].allSatisfy(cluster.probesInSilence) } != true
         }

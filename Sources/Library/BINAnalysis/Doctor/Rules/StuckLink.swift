@@ -110,7 +110,7 @@ extension DiagnosticRule {
 extension ObservedCluster {
     /// Returns whether a node has sent nothing since its PONG came, and still calls the link "Probe".
     ///
-    /// If both ends are stuck, that is the only sign, because neither sends a PING that the other one could answer.
+    /// If both ends are stuck, this silence is the only sign, because neither end sends a PING.
     func probesInSilence(_ pair: NodePair) -> Bool {
         live.missingLinks[pair]?.state.map(ListedLink.init) == .probe
             && links.values.contains { $0[pair]?.idleSincePong.map { end.seconds(since: $0) > 10 } == true }
