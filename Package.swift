@@ -171,7 +171,7 @@ let checks = [
     tests("Core/CorpusTests", ["FuzzProperties"]),
     tests("Core/FuzzReplayTests", ["FuzzProperties"]),
     tests("Access/BINCaptureTests", ["BINCapture"]),
-    tests("Access/BINTransportTests", ["BINTransport", "BINWeb", .nio("NIOEmbedded")]),
+    tests("Access/BINTransportTests", ["BINTransport", "BINWeb", "ConsumerVictim", .nio("NIOEmbedded")]),
     tests("Access/ManagementProtocolTests", ["ManagementProtocol"]),
     tests("Access/AgentProtocolTests", ["AgentProtocol"]),
     tests("Access/AgentOperationsTests", ["AgentOperations"]),
@@ -208,6 +208,7 @@ let checks = [
             "TestSupport", .nio("NIOEmbedded"),
         ],
         path: "Tests/Support/FuzzProperties", swiftSettings: commonSettings + [.enableExperimentalFeature("Lifetimes")]),
+    executable("Tests/Support/ConsumerVictim", ["BINTransport"]),
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
     // It needs declarations that the package in Benchmarks/ cannot reach.
     executable("Benchmarks/AgentWork", as: "agent-work", ["BINHealing"]),

@@ -14,9 +14,6 @@ final class AnswerWriter: Sendable {
     private let isClosing = Atomic(false)
     private let timer: NIOLoopBound<StallTimer>
 
-    /// The maximum time for sending the remaining answers after ``close()``.
-    private static let drainTimeout = TimeAmount.seconds(2)
-
     /// Must run on the event loop of the connection.
     init(
         channel: any Channel, peer: String, configuration: TCPServer.Configuration, counters: TransportCounters,
@@ -44,21 +41,19 @@ final class AnswerWriter: Sendable {
         channel.eventLoop.execute { self.write(bytes) }
     }
 
-    /// Refuses further answers, and closes the connection after the queued ones.
-    func close() {
-        guard !isClosing.exchange(true, ordering: .relaxed) else { return }
+    var hasUnsentAnswers: Bool { pending.load(ordering: .relaxed) > 0 }
+
+    /// Refuses further answers, and has the ``ConnectionCloser`` end the connection after the queued ones.
+    func close(_ request: CloseRequest) {
+        isClosing.store(true, ordering: .relaxed)
         closing.set(.shutdown)
-        channel.eventLoop.execute { [channel] in
-            guard self.pending.load(ordering: .relaxed) > 0 else { return channel.close(promise: nil) }
-            channel.writeAndFlush(ByteBuffer()).whenComplete { _ in channel.closeGently() }
-            channel.eventLoop.scheduleTask(in: Self.drainTimeout) { channel.close(promise: nil) }
-        }
+        channel.eventLoop.execute { [channel] in channel.pipeline.fireUserInboundEventTriggered(request) }
     }
 
     private func write(_ bytes: ByteBuffer) {
         timer.value.start(
             on: channel.eventLoop,
-            isPending: { self.channel.isActive && self.pending.load(ordering: .relaxed) > 0 },
+            isPending: { self.channel.isActive && self.hasUnsentAnswers },
             onTimeout: { self.timeOut() })
         let count = bytes.readableBytes
         channel.writeAndFlush(bytes).whenComplete { result in

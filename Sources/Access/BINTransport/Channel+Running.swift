@@ -15,6 +15,15 @@ extension Channel {
         close(mode: .output, promise: nil)
         eventLoop.scheduleTask(in: .milliseconds(500)) { self.close(promise: nil) }
     }
+
+    /// Closes a connection at once, and drops the bytes that the system still holds. They could otherwise arrive after newer
+    /// ones. Must run on the event loop.
+    func reset() {
+        setResetsAtClose(true)
+        // TLS would first tell the peer that the connection ends in order.
+        let secured = try? pipeline.syncOperations.context(name: StreamSecurity.handlerName)
+        if let secured { secured.close(promise: nil) } else { close(promise: nil) }
+    }
 }
 
 /// Runs `operation`, and calls `close` when the task is cancelled or a graceful shutdown begins.

@@ -19,7 +19,7 @@ public enum ClientEvent: Hashable, Sendable {
     /// An attempt to connect failed. The client tries again after `retryIn`.
     case connectFailed(reason: String, retryIn: Duration)
     /// The connection ended. The operating system had accepted all packets up to `writtenThrough`. The peer has
-    /// certainly read those up to `confirmedThrough`.
+    /// certainly read those up to `confirmedThrough`. With the reason `peer`, its host has got all that were written.
     case disconnected(CloseReason, writtenThrough: UInt64, confirmedThrough: UInt64)
     /// The packets with these numbers will not be sent.
     case lost(ClosedRange<UInt64>, PacketLossReason)

@@ -5,19 +5,26 @@ import Synchronization
 /// Stores why a connection was closed. Only the first reason is kept, because later ones are consequences.
 final class CloseReasonBox: Sendable {
     private let first = Mutex<(reason: CloseReason, error: (any Error)?)?>(nil)
+    /// Whether packets that the system had accepted may not have arrived.
+    let isLossy = Atomic(false)
+    /// Whether the peer has accepted an acknowledged stream.
+    let wasAcknowledged = Atomic(false)
 
     func set(_ value: CloseReason, because error: (any Error)? = nil) {
         first.withLock { if $0 == nil { $0 = (value, error) } }
     }
+
+    var isSet: Bool { first.withLock { $0 != nil } }
 
     /// The reason for closing; `.peer` if this side set none.
     var value: CloseReason { first.withLock { $0?.reason } ?? .peer }
 
     /// Returns a sentence if packets that the system had accepted may not have arrived; otherwise nil.
     func loss(to peer: BINEndpoint) -> String? {
-        guard let (reason, error) = first.withLock({ $0 }), [.tls, .broken, .framing, .writeTimeout].contains(reason)
+        guard let (reason, error) = first.withLock({ $0 }), isLossy.load(ordering: .relaxed) || reason == .tls
         else { return nil }
-        let cause = error.map(Self.cause) ?? reason.rawValue
+        if reason == .shutdown { return "\(peer) has not taken all packets in time: they may be lost" }
+        let cause = error.map(Self.cause) ?? (reason == .broken ? "closed by the peer" : reason.rawValue)
         return "the connection to \(peer) broke (\(reason == .tls ? "tls: " : "")\(cause)): packets may be lost"
     }
 
@@ -41,7 +48,10 @@ final class ErrorHandler: ChannelInboundHandler {
     /// Returns a handler that closes the connection after an error.
     static func closing(_ closing: CloseReasonBox, log: @escaping (any Error) -> Void) -> ErrorHandler {
         ErrorHandler { context, error in
-            closing.set(CloseReason(error: error), because: error)
+            let reason = CloseReason(error: error)
+            // The end of the input follows, as it does without TLS.
+            guard reason != .peer else { return }
+            closing.set(reason, because: error)
             log(error)
             context.close(promise: nil)
         }

@@ -21,6 +21,8 @@ final class ConnectionRegistry: Sendable {
 
     private let limits: TransportLimits
     private let state = Mutex(State())
+    /// Whether the listener has closed a connection on which packets still arrived.
+    let hasCutOff = Atomic(false)
 
     init(limits: TransportLimits) {
         self.limits = limits
@@ -66,12 +68,12 @@ final class ConnectionRegistry: Sendable {
 
     /// Refuses further connections, and begins to close the open ones, which it returns.
     @discardableResult
-    func close() -> [AnswerWriter] {
+    func close(_ request: CloseRequest) -> [AnswerWriter] {
         let open = state.withLock { state in
             state.closed = true
             return Array(state.open.values)
         }
-        for connection in open { connection.close() }
+        for connection in open { connection.close(request) }
         return open
     }
 }

@@ -24,6 +24,9 @@ final class DatagramHandler: ChannelDuplexHandler {
     private var context: ChannelHandlerContext?
     /// The number of datagrams received since the last ``read(context:)``.
     private var received = 0
+    /// The kernel's count of dropped datagrams at the last look.
+    private var dropped: UInt32 = 0
+    private var nextLook: Scheduled<Void>?
     #if os(Linux)
         /// While at least `manyDatagrams` arrive together, the socket is read only once per `gatheringTime`, because waking
         /// the threads for each small group takes longer than reading it.
@@ -50,6 +53,7 @@ final class DatagramHandler: ChannelDuplexHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) {
         inbox.wakeConsumers()
+        nextLook?.cancel()
         if let source { inbox.unregister(source.accountID) }
         self.context = nil
     }
@@ -74,6 +78,22 @@ final class DatagramHandler: ChannelDuplexHandler {
                 guard reader.read(wanted, { receive($0, from: $1, context) }) == wanted else { return }
                 left -= wanted
             }
+        }
+
+        /// Reads the datagrams that have arrived, regardless of the limits. A sender that goes on cannot prolong that.
+        func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+            var bytes = 0
+            // The kernel grants twice the requested buffer, and charges each datagram with some hundred further bytes.
+            while let reader, bytes / 2 <= max(configuration.receiveBuffer, 1 << 20) {
+                let count = reader.read(DatagramReader.datagramsPerCall) {
+                    bytes += $0.byteCount + 256
+                    receive($0, from: $1, context)
+                }
+                if count == 0 { break }
+            }
+            flush(context)
+            countDropped(context)
+            context.close(mode: mode, promise: promise)
         }
 
         /// Whether many datagrams arrived together, and none of them is left in the socket.
@@ -139,7 +159,28 @@ final class DatagramHandler: ChannelDuplexHandler {
             readWaiting(context)
         #endif
         flush(context)
+        countDropped(context)
         inbox.wakeConsumers()
+    }
+
+    /// Counts the datagrams that the kernel has dropped, and goes on doing so while reading is paused.
+    private func countDropped(_ context: ChannelHandlerContext) {
+        guard let total = context.channel.droppedDatagrams else { return }
+        let count = Int(total &- exchange(&dropped, with: total))
+        if count > 0 {
+            let lost = counters.add(.packetsLost, count, reason: "receive_buffer")
+            // One line for each doubling.
+            if lost.leadingZeroBitCount < (lost - count).leadingZeroBitCount {
+                configuration.logger.warning(
+                    "the system has dropped datagrams, because they were not read in time",
+                    metadata: ["lost": "\(lost)"])
+            }
+        }
+        guard paused, nextLook == nil else { return }
+        nextLook = context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {
+            self.nextLook = nil
+            if let context = self.context { self.countDropped(context) }
+        }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {

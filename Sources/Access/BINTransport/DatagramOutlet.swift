@@ -7,6 +7,8 @@ struct DatagramOutlet: PacketOutlet {
     private let socket: UDPTransport
     private let peer: SocketAddress
 
+    static let cannotAcknowledge = SendError.failed("acknowledged delivery needs TCP or TLS, not UDP")
+
     init(_ sender: PacketSender) async throws {
         peer = try await NIOThreadPool.singleton.runIfActive {
             try SocketAddress.resolving(sender.target.host, port: sender.target.port)
@@ -34,4 +36,9 @@ struct DatagramOutlet: PacketOutlet {
     nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) {
         try await socket.send(packet, to: peer)
     }
+
+    nonisolated(nonsending) func waitForDelivery() async throws(SendError) { throw Self.cannotAcknowledge }
+
+    var deliveredCount: Int { 0 }
+    var counters: TransportCounters { socket.counters }
 }

@@ -16,6 +16,8 @@ public struct InboundPackets: Sendable {
     private(set) var footprint: Int
     /// Nil unless the batch has envelopes that are still to be unpacked.
     private var intake: PacketIntake?
+    /// Nil unless the listener acknowledges.
+    var receipt: ReceivedStream.Receipt?
 
     @usableFromInline
     struct Entry: Sendable {
@@ -60,7 +62,23 @@ public struct InboundPackets: Sendable {
         return part
     }
 
-    var unpacked: InboundPackets { intake?.unpack(self) ?? self }
+    /// The host in whose turn the inbox passes the batch on.
+    var host: IPAddress { receipt?.stream.host ?? connection.host }
+
+    /// The batch as the consumer gets it: without envelopes, and without packets that it has got before. Nil if none is left.
+    var unpacked: InboundPackets? {
+        guard receipt?.isWithdrawn != true, var batch = intake.map({ $0.unpack(self) }) ?? self else { return nil }
+        batch.entries.removeFirst(receipt?.repeated ?? 0)
+        batch.receipt = receipt
+        return batch
+    }
+
+    /// Tells the sender that the consumer has handled the batch. This needs ``TCPServer/Configuration/acknowledges``.
+    /// - Parameter count: the number of handled packets, from the first one on; by default all.
+    public func acknowledge(first count: Int = .max) {
+        guard let receipt, count > 0 else { return }
+        receipt.finish(first: count < self.count ? count : receipt.numbers.count)
+    }
 
     public func header(at index: Int) -> PacketHeader { entries[index].header }
 

@@ -19,6 +19,10 @@ final class Outbox: Sendable {
         var wake: (@Sendable () -> Void)?
         var wakeIsUnderWay = false
         var stopped = false
+        /// A loss that the next caller must learn of.
+        var interruption: String?
+        /// When the peer last took a packet.
+        var lastProgress = NIODeadline.distantPast
         var lastWrite: NIODeadline?
         /// Whether the queue must be written without waiting for further packets.
         var isUrgent = false
@@ -36,18 +40,21 @@ final class Outbox: Sendable {
     private let events: ClientEvents
     private let counters: TransportCounters
     private let state: Mutex<State>
+    private let deliveries = DeliveryWaiters()
+    let isAcknowledged: Bool
 
     init(_ configuration: TCPClient.Configuration, events: ClientEvents, counters: TransportCounters) {
         framing = configuration.framing
         maximumLength = configuration.limits.maximumPacketLength
-        resends = configuration.resendsUncertain
-        keepsQueue = configuration.keepsQueue
+        isAcknowledged = configuration.acknowledged
+        resends = configuration.resendsUncertain || isAcknowledged
+        keepsQueue = configuration.keepsQueue || isAcknowledged
         delay = TimeAmount(max(.zero, configuration.compression?.delay ?? .zero))
         self.events = events
         self.counters = counters
         let queue = SendQueue(
             framing: configuration.framing, maximumBytes: configuration.queuedBytes,
-            maximumPackets: Swift.max(1, configuration.queuedPackets))
+            maximumPackets: Swift.max(1, configuration.queuedPackets), keepsWritten: isAcknowledged)
         var window: PacingWindow?
         switch configuration.overflow {
         case .wait(let limit):
@@ -63,12 +70,21 @@ final class Outbox: Sendable {
     var queued: (packets: Int, bytes: Int) { state.withLock { ($0.queue.packets, $0.queue.bytes) } }
     var writtenThrough: UInt64 { state.withLock { $0.queue.writtenThrough } }
     var isEmpty: Bool { state.withLock { $0.queue.isEmpty } }
-    var isWriting: Bool { state.withLock { !$0.queue.isIdle } }
+    var isStopped: Bool { state.withLock { $0.stopped } }
+    var lastNumber: UInt64 { state.withLock { $0.queue.lastNumber } }
+    var confirmedThrough: UInt64 { state.withLock { Self.confirmed($0) } }
+    var awaitsConfirmation: Bool { state.withLock { $0.queue.begunThrough > $0.queue.confirmedThrough } }
+    var lastProgress: NIODeadline { state.withLock { $0.lastProgress } }
+
+    private static func confirmed(_ state: State) -> UInt64 {
+        max(state.queue.confirmedThrough, state.window?.confirmed ?? 0)
+    }
 
     // MARK: Callers
 
     /// Returns the number of packets; always 1 with pacing, which admits them one by one.
     private func count(_ packets: RawSpan) throws(SendError) -> Int {
+        if isAcknowledged { try PacketCheck.refuseEnvelopes(packets) }
         guard isPaced else { return try PacketCheck.count(packets, framing: framing, maximum: maximumLength) }
         try PacketCheck.check(packets, framing: framing, maximum: maximumLength)
         return 1
@@ -83,7 +99,7 @@ final class Outbox: Sendable {
         apply(effects)
         switch admission {
         case .queued(let number): return number
-        case .closed: throw .closed
+        case .refused(let error): throw error
         case .mustWait: throw .queueFull
         }
     }
@@ -99,7 +115,7 @@ final class Outbox: Sendable {
         apply(effects)
         switch admission {
         case .queued(let number): return number
-        case .closed: throw .closed
+        case .refused(let error): throw error
         case .mustWait: return try await wait(packets, count, id).get()
         }
     }
@@ -114,7 +130,7 @@ final class Outbox: Sendable {
                     if Task.isCancelled { return (.failure(.cancelled), effects) }
                     switch admit(packets.span.bytes, count, &state, &effects, unpaced: false) {
                     case .queued(let number): return (.success(number), effects)
-                    case .closed: return (.failure(.closed), effects)
+                    case .refused(let error): return (.failure(error), effects)
                     case .mustWait:
                         state.waiters.append(Waiter(id: id, packets: packets, count: count, continuation: continuation))
                         return (nil, effects)
@@ -142,6 +158,25 @@ final class Outbox: Sendable {
         apply(effects)
     }
 
+    /// Sends the queue without the delay for compression, and waits until the peer has acknowledged a packet.
+    nonisolated(nonsending) func waitForDelivery(through number: UInt64) async throws(SendError) {
+        guard isAcknowledged else { throw .failed("waiting for a delivery needs the option 'acknowledged'") }
+        state.withLock { state -> (@Sendable () -> Void)? in
+            guard state.queue.packets > 0, !exchange(&state.isUrgent, with: true) else { return nil }
+            return state.wake
+        }?()
+        try await deliveries.wait(through: number)
+    }
+
+    /// Makes the waiting callers throw, or else the next caller.
+    func interrupt(because loss: String) {
+        let waiters = state.withLock { state in
+            if state.waiters.isEmpty { state.interruption = loss }
+            return exchange(&state.waiters, with: [])
+        }
+        for waiter in waiters { waiter.continuation.resume(returning: .failure(.failed(loss))) }
+    }
+
     func changePermission(_ change: (inout EnvelopePermission) -> Void) {
         state.withLock { state in
             let wasGranted = state.envelopes.isGranted
@@ -164,14 +199,15 @@ final class Outbox: Sendable {
         /// The packets are queued. The last one has this number.
         case queued(UInt64)
         case mustWait
-        case closed
+        case refused(SendError)
     }
 
     /// Queues packets unless the caller must wait.
     private func admit(
         _ packets: RawSpan, _ count: Int, _ state: inout State, _ effects: inout Effects, unpaced: Bool
     ) -> Admission {
-        if state.stopped { return .closed }
+        if let loss = state.interruption.take() { return .refused(.failed(loss)) }
+        if state.stopped { return .refused(.closed) }
         if dropsOldest {
             while !state.queue.hasRoom(for: packets.byteCount, count: count), let number = state.queue.dropOldest() {
                 effects.dropped = (effects.dropped?.lowerBound ?? number)...number
@@ -231,11 +267,32 @@ final class Outbox: Sendable {
 
     func attach(wake: @escaping @Sendable () -> Void) { state.withLock { $0.wake = wake } }
 
+    func noteProgress() { state.withLock { $0.lastProgress = .now() } }
+
+    /// Takes an ACK. Returns false if the peer cannot have meant it (AK-7).
+    /// - Parameter resumes: whether it is the first on its connection, whose first packet it determines.
+    func acknowledge(through number: UInt64, resumes: Bool) -> Bool {
+        let effects = state.withLock { state -> Effects? in
+            guard (state.queue.confirmedThrough...state.queue.begunThrough).contains(number) else { return nil }
+            var effects = Effects()
+            if number > state.queue.confirmedThrough { state.lastProgress = .now() }
+            state.queue.confirm(through: number)
+            state.window?.confirm(through: number)
+            if resumes { state.queue.dropConfirmed() }
+            if state.queue.isHalfEmpty || isPaced { serveWaiters(&state, &effects) }
+            return effects
+        }
+        guard let effects else { return false }
+        apply(effects)
+        deliveries.deliver(through: number)
+        return true
+    }
+
     enum NextWrite {
         case chunks([ByteBuffer], EnvelopePermission)
         /// Few bytes are queued. The caller must try again at this time, unless it is woken earlier.
         case later(NIODeadline)
-        /// The queue is empty. The next packet wakes the caller.
+        /// The queue is empty, and the next packet wakes the caller. Or too much is unconfirmed, until the next ACK.
         case nothing
         /// The queue is empty, and accepts no further packets.
         case end
@@ -257,7 +314,8 @@ final class Outbox: Sendable {
             var effects = Effects()
             let ended = endWrites(written.chunks, &state)
             state.wakeIsUnderWay = state.queue.packets > 0
-            guard state.queue.packets > 0 else { return (state.stopped ? .end : .nothing, ended, effects) }
+            if state.stopped, state.queue.isEmpty { return (.end, ended, effects) }
+            guard state.queue.hasWritablePackets else { return (.nothing, ended, effects) }
             let due = state.lastWrite.map { $0 + (state.envelopes.isGranted ? delay : Self.gatheringTime) } ?? now
             guard now >= due || state.queue.bytes >= Self.worthAWrite || state.isUrgent || state.stopped else {
                 return (.later(due), ended, effects)
@@ -314,9 +372,9 @@ final class Outbox: Sendable {
             state.wakeIsUnderWay = false
             state.envelopes.connectionEnded()
             let written = state.queue.writtenThrough
-            let confirmed = state.window?.confirmed ?? 0
+            let confirmed = Self.confirmed(state)
             // The peer will not confirm packets of the old connection, so they no longer count as unconfirmed.
-            state.window?.confirm(through: written)
+            if !isAcknowledged { state.window?.confirm(through: written) }
             return (uncertain, written, confirmed)
         }
         events.post(.disconnected(reason, writtenThrough: written, confirmedThrough: confirmed))
@@ -340,6 +398,7 @@ final class Outbox: Sendable {
     func finish() -> Int {
         stop()
         let lost = state.withLock { $0.queue.removeAll() }
+        deliveries.finish()
         report(lost, .shutdown)
         return lost.reduce(0) { $0 + $1.count }
     }

@@ -22,6 +22,18 @@ enum PacketCheck {
         return count
     }
 
+    /// Checks that none of the packets is an envelope, whose packets the sender could not count (AK-4).
+    static func refuseEnvelopes(_ packets: RawSpan) throws(SendError) {
+        var rest = packets
+        while let header = try? PacketHeader(parsing: rest, framing: .v2_3) {
+            if Envelope.isEnvelope(header, rest) {
+                throw .failed(
+                    "an acknowledged sender takes no envelopes: unpack them, and use the option 'compression'")
+            }
+            rest = rest.extracting(droppingFirst: header.length)
+        }
+    }
+
     /// Checks that `packet` is exactly one packet.
     static func check(_ packet: RawSpan, framing: Framing, maximum: Int) throws(SendError) {
         guard packet.byteCount <= maximum else { throw .tooLong(length: packet.byteCount, maximum: maximum) }

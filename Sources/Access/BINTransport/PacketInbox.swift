@@ -13,8 +13,11 @@ public final class PacketInbox: AsyncSequence, Sendable {
     private struct Source {
         var unreadBytes = 0
         var unreadPackets = 0
-        let limits: TransportLimits
+        /// Nil if only the limit of the whole inbox applies.
+        var limits: TransportLimits?
         let resume: @Sendable () -> Void
+
+        var isFull: Bool { limits.map { unreadBytes > $0.unreadBytes || unreadPackets > $0.unreadPackets } ?? false }
     }
 
     private struct Waiter {
@@ -45,6 +48,9 @@ public final class PacketInbox: AsyncSequence, Sendable {
     /// The memory of unread batches, in bytes.
     public var unreadBytes: Int { state.withLock { $0.unreadBytes } }
 
+    /// The number of unread packets whose senders will not repeat them.
+    var unacknowledgedPackets: Int { state.withLock { $0.batches.unacknowledgedPackets } }
+
     /// Ends the sequence after the queued batches. Transports do this only for inboxes that they created.
     public func finish() {
         wakeConsumers()
@@ -72,6 +78,15 @@ public final class PacketInbox: AsyncSequence, Sendable {
         state.withLock { $0.sources[id] = Source(limits: limits, resume: resume) }
     }
 
+    /// Lets a source read until the whole inbox is full.
+    func removeLimits(of id: UInt64) {
+        state.withLock { state -> (@Sendable () -> Void)? in
+            state.sources[id]?.limits = nil
+            guard state.unreadBytes <= maximumUnreadBytes, state.paused.remove(id) != nil else { return nil }
+            return state.sources[id]?.resume
+        }?()
+    }
+
     func unregister(_ id: UInt64) {
         state.withLock {
             $0.sources[id] = nil
@@ -97,7 +112,9 @@ public final class PacketInbox: AsyncSequence, Sendable {
     func deliver(_ batch: InboundPackets) -> Bool {
         let id = batch.connection.accountID
         return state.withLock { state in
-            if state.finished { return true }
+            // Two connections of a stream can deliver at once. Admitting under this lock keeps the order.
+            var batch = batch
+            if state.finished || batch.receipt?.admit() == false { return true }
             let footprint = batch.footprint
             state.batches.append(batch)
             state.unreadBytes += footprint
@@ -105,9 +122,7 @@ public final class PacketInbox: AsyncSequence, Sendable {
             if var source = state.sources[id] {
                 source.unreadBytes += footprint
                 source.unreadPackets += batch.count
-                over =
-                    over || source.unreadBytes > source.limits.unreadBytes
-                    || source.unreadPackets > source.limits.unreadPackets
+                over = over || source.isFull
                 state.sources[id] = source
             }
             if over { state.paused.insert(id) }
@@ -134,7 +149,7 @@ public final class PacketInbox: AsyncSequence, Sendable {
     private static func take(_ state: inout State, maximum: Int) -> (InboundPackets, [@Sendable () -> Void])? {
         guard let batch = state.batches.popFirst() else { return nil }
         let footprint = batch.footprint
-        let wasOver = state.unreadBytes > maximum / 2
+        let wasOver = state.unreadBytes > maximum
         state.unreadBytes -= footprint
         let id = batch.connection.accountID
         if var source = state.sources[id] {
@@ -142,27 +157,38 @@ public final class PacketInbox: AsyncSequence, Sendable {
             source.unreadPackets -= batch.count
             state.sources[id] = source
         }
-        guard !state.paused.isEmpty, state.unreadBytes <= maximum / 2 else { return (batch, []) }
+        guard !state.paused.isEmpty, state.unreadBytes <= maximum else { return (batch, []) }
         var resumed: [@Sendable () -> Void] = []
         // Usually only the source of this batch can continue, because only its unread packets became fewer. If the
         // inbox as a whole was too full before, all paused sources may continue.
         for id in wasOver ? state.paused : state.paused.intersection([id]) {
-            guard let source = state.sources[id] else { continue }
-            if source.unreadBytes <= source.limits.unreadBytes / 2,
-                source.unreadPackets <= source.limits.unreadPackets / 2
-            {
-                resumed.append(source.resume)
-                state.paused.remove(id)
-            }
+            // Reading resumes as soon as there is room, so that the sender sees the progress of a slow consumer.
+            guard let source = state.sources[id], !source.isFull else { continue }
+            resumed.append(source.resume)
+            state.paused.remove(id)
         }
         return (batch, resumed)
     }
 
-    fileprivate nonisolated(nonsending) func next() async -> InboundPackets? {
-        if let (batch, resumed) = state.withLock({ Self.take(&$0, maximum: maximumUnreadBytes) }) {
+    /// Returns the next batch, or nil if none is queued. Does not wait.
+    package func poll() -> InboundPackets? {
+        while let (batch, resumed) = state.withLock({ Self.take(&$0, maximum: maximumUnreadBytes) }) {
             for resume in resumed { resume() }
-            return batch
+            if let unpacked = batch.unpacked { return unpacked }
         }
+        return nil
+    }
+
+    fileprivate nonisolated(nonsending) func next() async -> InboundPackets? {
+        while !Task.isCancelled {
+            if let batch = poll() { return batch }
+            guard let batch = await waitForBatch() else { return nil }
+            if let unpacked = batch.unpacked { return unpacked }
+        }
+        return nil
+    }
+
+    private nonisolated(nonsending) func waitForBatch() async -> InboundPackets? {
         let id = state.withLock { state in
             state.nextWaiter += 1
             return state.nextWaiter
@@ -203,10 +229,10 @@ public final class PacketInbox: AsyncSequence, Sendable {
     public struct AsyncIterator: AsyncIteratorProtocol {
         let inbox: PacketInbox
 
-        public nonisolated(nonsending) mutating func next() async -> InboundPackets? { await inbox.next()?.unpacked }
+        public nonisolated(nonsending) mutating func next() async -> InboundPackets? { await inbox.next() }
 
         public mutating func next(isolation actor: isolated (any Actor)?) async -> InboundPackets? {
-            await inbox.next()?.unpacked
+            await inbox.next()
         }
     }
 

@@ -22,28 +22,40 @@ final class PacketIntake: Sendable {
     func deliver(_ batch: InboundPackets) -> (packets: Int, hasRoom: Bool) {
         let survey = batch.survey
         counters.add(.bytesReceived, survey.bytes)
-        guard limits.unpacksEnvelopes, survey.hasEnvelope else {
-            counters.add(.packetsReceived, batch.count)
-            return (batch.count, inbox.deliver(batch))
+        var packets = 0
+        /// Delivers the next `count` packets of the batch.
+        func deliver(_ part: consuming InboundPackets, count: Int) -> Bool {
+            if let first = batch.receipt.map({ $0.numbers.lowerBound + UInt64(packets) }) {
+                part.receipt?.numbers = first..<(first + UInt64(count))
+            }
+            packets += count
+            return inbox.deliver(part)
         }
-        var (packets, bytes, start, hasRoom) = (0, 0, 0, true)
-        func deliver(upTo end: Int) {
-            if start < end, !inbox.deliver(batch.part(start..<end, unpackedBy: self)) { hasRoom = false }
-            (start, bytes) = (end, 0)
+        // The envelopes of an acknowledged stream are always unpacked, because a part of one can be a repetition.
+        guard survey.hasEnvelope, limits.unpacksEnvelopes || batch.receipt?.stream.isAcknowledged == true else {
+            counters.add(.packetsReceived, batch.count)
+            return (batch.count, deliver(batch, count: batch.count))
+        }
+        var (part, start, hasRoom) = ((packets: 0, bytes: 0), 0, true)
+        func endPart(at end: Int) {
+            if start < end, !deliver(batch.part(start..<end, unpackedBy: self), count: part.packets) { hasRoom = false }
+            (start, part) = (end, (0, 0))
         }
         for index in 0..<batch.count {
             let content = batch.withPacket(at: index) {
                 Envelope.statedContent($0, $1) ?? (packets: 1, bytes: $1.length)
             }
-            if bytes + content.bytes > BufferPool.received.bufferSize { deliver(upTo: index) }
-            (packets, bytes) = (packets + content.packets, bytes + content.bytes)
+            if part.bytes + content.bytes > BufferPool.received.bufferSize { endPart(at: index) }
+            part = (part.packets + content.packets, part.bytes + content.bytes)
         }
-        deliver(upTo: batch.count)
+        endPart(at: batch.count)
         return (packets, hasRoom)
     }
 
     /// Replaces each envelope by its packets. A refused one stays, because the program may have its dictionary.
-    func unpack(_ batch: InboundPackets) -> InboundPackets {
+    /// - Returns: nil if an acknowledged stream has a refused envelope (AK-14).
+    func unpack(_ batch: InboundPackets) -> InboundPackets? {
+        var hasRefused = false
         var buffer = BufferPool.received.take()
         var entries: [InboundPackets.Entry] = []
         func add(_ packet: RawSpan, _ header: PacketHeader) {
@@ -54,6 +66,7 @@ final class PacketIntake: Sendable {
         batch.forEach { packet, header in
             do throws(WireError) { try opener.open(packet, header, add) } catch {
                 add(packet, header)
+                hasRefused = true
                 guard counters.add(.packetsRefused, reason: error.code.metricName).isWorthALine else { return }
                 logger.warning(
                     "cannot unpack an envelope", metadata: ["peer": "\(batch.connection.peer)", "reason": "\(error)"])
@@ -61,8 +74,14 @@ final class PacketIntake: Sendable {
         }
         var used = Optional(consume opener)
         self.opener.withLock { $0 = used.take() }
-        counters.add(.packetsReceived, entries.count)
         defer { BufferPool.received.put(&buffer) }
+        if let receipt = batch.receipt, receipt.stream.isAcknowledged,
+            hasRefused || entries.count != receipt.repeated + receipt.numbers.count
+        {
+            receipt.withdraw()
+            return nil
+        }
+        counters.add(.packetsReceived, entries.count)
         return InboundPackets(connection: batch.connection, buffer: buffer.compacted, entries: entries)
     }
 }

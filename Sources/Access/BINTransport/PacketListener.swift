@@ -1,6 +1,8 @@
 public import BINWire
+import Logging
 import NIOCore
 public import ServiceLifecycle
+import Synchronization
 
 /// Receives packets on one address, over UDP, TCP or TLS.
 ///
@@ -13,9 +15,14 @@ public struct PacketListener: Service {
         let description: String
     }
 
+    /// The limits, the certificates and the time for closing.
+    public typealias Configuration = TCPServer.Configuration
+
     /// The local address. If port 0 was requested, it has the port that the system chose.
     public let endpoint: BINEndpoint
     private let socket: any ListeningSocket
+    private let logger: Logger
+    private let calls = ReceiveCalls()
 
     /// - Parameters:
     ///   - address: a text such as `udp:0.0.0.0:5555`, `tcp:[::1]:5555` or `tls:10.0.0.7:5556`.
@@ -25,11 +32,15 @@ public struct PacketListener: Service {
     }
 
     package init(on endpoint: BINEndpoint, configuration: TCPServer.Configuration, inbox: PacketInbox?) async throws {
+        let datagrams = endpoint.transport == .udp ? UDPTransport.Configuration(configuration) : nil
+        logger = datagrams?.logger ?? configuration.logger
         do {
             socket =
-                endpoint.transport == .udp
-                ? try await UDPTransport.bind(to: endpoint, configuration: .init(configuration), inbox: inbox)
-                : try await TCPServer.bind(to: endpoint, configuration: configuration, inbox: inbox)
+                if let datagrams {
+                    try await UDPTransport.bind(to: endpoint, configuration: datagrams, inbox: inbox)
+                } else {
+                    try await TCPServer.bind(to: endpoint, configuration: configuration, inbox: inbox)
+                }
         } catch {
             throw Failure(description: "cannot listen on \(endpoint): \(SocketFailure(error))")
         }
@@ -42,21 +53,78 @@ public struct PacketListener: Service {
     /// The packets without copies, and with their connections. Use this and ``run()`` instead of ``receive(_:)``.
     public var packets: PacketInbox { socket.packets }
 
-    /// Calls `body` with each packet, until `body` throws, the task is cancelled or ``close()`` is called.
+    /// Calls `body` with each packet, until `body` throws, the task is cancelled or ``close()`` has taken effect.
+    ///
+    /// A packet counts as delivered when `body` has returned. An error or a cancellation closes the listener at once.
+    /// The packets that remain count as ``TransportMetric/packetsLost``, unless their sender will repeat them.
+    /// - Throws: the error of `body`; or an error if closing has lost packets, or if an earlier call has ended the listener.
     public nonisolated(nonsending) func receive(_ body: nonisolated(nonsending) ([UInt8]) async throws -> Void)
         async throws
     {
+        try await receive(withPeer: { packet, _ in try await body(packet) })
+    }
+
+    /// Like ``receive(_:)``, with the connection of each packet, which names the sender and can answer.
+    public nonisolated(nonsending) func receive(
+        withPeer body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void
+    ) async throws {
+        guard calls.begin() else { throw Failure(description: "cannot receive on \(endpoint): the listener is closed") }
+        var unhandled = 0
+        defer { noteUnread(unhandled + (calls.end() ? packets.unacknowledgedPackets : 0)) }
+        try await deliver(to: body, unhandled: &unhandled)
+    }
+
+    /// - Parameter unhandled: gets the number of packets that the last batch has lost.
+    private nonisolated(nonsending) func deliver(
+        to body: nonisolated(nonsending) ([UInt8], PacketConnection) async throws -> Void, unhandled: inout Int
+    ) async throws {
+        (socket as? TCPServer)?.enableAcknowledgements()
         async let running: Void = socket.run()
         for await batch in packets {
-            for index in 0..<batch.count { try await body(batch.bytes(at: index)) }
+            var started = 0
+            defer { if batch.receipt?.stream.isAcknowledged != true { unhandled = batch.count - started } }
+            while started < batch.count, !Task.isCancelled {
+                started += 1
+                try await body(batch.bytes(at: started - 1), batch.connection)
+                batch.acknowledge(first: started)
+            }
         }
         try await running
     }
 
+    private func noteUnread(_ count: Int) {
+        guard count > 0 else { return }
+        counters.add(.packetsLost, count, reason: "unread")
+        logger.warning("the consumer has ended before its last packets", metadata: ["lost": "\(count)"])
+    }
+
     public func run() async throws { try await socket.run() }
 
-    /// Closes the socket. Packets that have been read from it are still delivered.
+    /// Stops listening. ``receive(_:)`` still delivers what senders have written, and then returns. If packets still arrive
+    /// after ``TCPServer/Configuration/drainTimeout``, it throws.
     public func close() { socket.close() }
+}
+
+/// Counts the running calls of `receive`.
+private final class ReceiveCalls: Sendable {
+    /// Nil after the last call has ended.
+    private let running = Mutex<Int?>(0)
+
+    /// Returns false if the listener has ended.
+    func begin() -> Bool {
+        running.withLock { running in
+            running? += 1
+            return running != nil
+        }
+    }
+
+    /// Returns whether this was the last call.
+    func end() -> Bool {
+        running.withLock { running in
+            running = running == 1 ? nil : running.map { $0 - 1 }
+            return running == nil
+        }
+    }
 }
 
 private protocol ListeningSocket: Service {
@@ -74,7 +142,10 @@ extension UDPTransport: ListeningSocket {}
 extension UDPTransport.Configuration {
     fileprivate init(_ server: TCPServer.Configuration) {
         self.init()
-        (framing, detectsFraming, logger) = (server.framing, server.detectsFraming, server.logger)
+        (framing, detectsFraming) = (server.framing, server.detectsFraming)
+        // The default logger has the label of TCP.
+        let isDefault = server.logger.label == TCPServer.Configuration().logger.label
+        if isDefault { logger.logLevel = server.logger.logLevel } else { logger = server.logger }
         limits.packetsPerSecond = server.limits.packetsPerSecond
         limits.maximumPacketLength = server.limits.maximumPacketLength
         limits.unpacksEnvelopes = server.limits.unpacksEnvelopes

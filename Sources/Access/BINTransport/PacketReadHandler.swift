@@ -14,6 +14,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private let registry: ConnectionRegistry?
     private let closing: CloseReasonBox
     private var logger: Logger
+    private let tap: (any BatchTap)?
 
     private var splitter: StreamSplitter
     /// Detects the framing; nil once it is known.
@@ -30,9 +31,9 @@ final class PacketReadHandler: ChannelDuplexHandler {
 
     init(
         intake: PacketIntake, connection: PacketConnection, framing: Framing, detectsFraming: Bool = false,
-        registry: ConnectionRegistry?, closing: CloseReasonBox,
-        logger: Logger
+        registry: ConnectionRegistry?, tap: (any BatchTap)?, closing: CloseReasonBox, logger: Logger
     ) {
+        self.tap = tap
         self.intake = intake
         self.connection = connection
         self.address = IPAddress(connection.remoteAddress)
@@ -50,7 +51,13 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private var counters: TransportCounters { intake.counters }
 
     /// The number of buffered bytes of an incomplete packet.
-    private var pendingBytes: Int { probe?.pendingBytes ?? splitter.pendingBytes }
+    var pendingBytes: Int { probe?.pendingBytes ?? splitter.pendingBytes }
+
+    /// Whether a limit keeps the connection from being read.
+    var isPaused: Bool { unreadFull || rateExceeded }
+
+    /// Reads on, even if the consumer is slow, until the whole inbox is full.
+    func readToEnd() { inbox.removeLimits(of: connection.id) }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
@@ -82,7 +89,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
     // MARK: Reading
 
     func read(context: ChannelHandlerContext) {
-        if unreadFull || rateExceeded || isGathering { readHeldBack = true } else { context.read() }
+        if isPaused || isGathering { readHeldBack = true } else { context.read() }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -96,10 +103,12 @@ final class PacketReadHandler: ChannelDuplexHandler {
             splitter = StreamSplitter(framing: found.framing, maximumLength: limits.maximumPacketLength)
             buffer = found.bytes
         }
-        let (batch, refusal) = splitter.split(buffer.compacted, from: connection)
+        var (batch, refusal) = splitter.split(buffer.compacted, from: connection)
         gathering.note(packets: batch.count, bytes: length)
+        if batch.count > 0 { tap?.inspect(&batch) }
         if batch.count > 0 {
             let (packets, hasRoom) = intake.deliver(batch)
+            tap?.passed(packets)
             if !hasRoom {
                 unreadFull = true
                 counters.add(.readsPaused, reason: "unread")
@@ -160,7 +169,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
     }
 
     private func resume() {
-        guard !unreadFull, !rateExceeded, !isGathering, readHeldBack, let context else { return }
+        guard !isPaused, !isGathering, readHeldBack, let context else { return }
         readHeldBack = false
         idleTimer.reset()
         // The rest of a packet could not arrive meanwhile, so its time begins anew.
@@ -176,7 +185,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
         guard let context else { return }
         idleTimer.start(on: context.eventLoop) {
             // While reading is paused, the connection only seems idle.
-            if self.unreadFull || self.rateExceeded { return self.watchIdle() }
+            if self.isPaused { return self.watchIdle() }
             self.logger.info("closing an idle connection")
             self.closing.set(.idle)
             self.context?.close(promise: nil)
@@ -195,7 +204,7 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private func checkPacket(startedAt offset: UInt64) {
         packetTask = nil
         guard let context, !failed, pendingBytes > 0 else { return }
-        guard splitter.packetOffset == offset, !unreadFull, !rateExceeded else { return watchPacket(context) }
+        guard splitter.packetOffset == offset, !isPaused else { return watchPacket(context) }
         logger.notice(
             "closing the connection: a packet was not completed in time",
             metadata: ["offset": "\(offset)", "pending": "\(pendingBytes)"])

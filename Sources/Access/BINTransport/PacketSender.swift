@@ -17,6 +17,8 @@ public struct PacketSender: Sendable {
         fileprivate let outlet: any PacketOutlet
 
         /// Queues a packet. Waits while the queue is full.
+        /// - Throws: ``SendError/failed(_:)`` once after each broken connection that may have lost earlier packets. This
+        ///   packet is then not queued. If the caller goes on, the sender connects again.
         public nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError) {
             try await outlet.send(packet)
         }
@@ -24,18 +26,36 @@ public struct PacketSender: Sendable {
         public nonisolated(nonsending) func send(_ packets: [[UInt8]]) async throws(SendError) {
             for packet in packets { try await outlet.send(packet) }
         }
+
+        /// Waits until the consumer has handled all packets so far. This needs ``PacketSender/acknowledged``.
+        public nonisolated(nonsending) func waitForDelivery() async throws(SendError) {
+            try await outlet.waitForDelivery()
+        }
+
+        /// The number of packets that the consumer has handled; 0 without ``PacketSender/acknowledged``.
+        public var deliveredCount: Int { outlet.deliveredCount }
+
+        public var counters: TransportCounters { outlet.counters }
     }
 
     public var target: BINEndpoint
     /// Nil sends the packets as they are.
     public var compression: PacketCompression?
+    /// Whether a packet counts as delivered only after the consumer has handled it. The sender then repeats the rest after
+    /// a broken connection. This needs TCP or TLS, and a receiver with the extension, such as ``PacketListener``.
+    public var acknowledged = false
     public var framing = Framing.v2_3
     /// The local address to send from; nil to let the system choose.
     public var source: SocketAddress?
     /// The time after which the sender stops trying to open its first connection.
     public var connectTimeout: Duration = .milliseconds(2500)
-    /// The maximum time for replacing a broken connection, and for sending the queue at the end.
+    /// The maximum time for replacing a broken connection. At the end, the maximum time without progress of the receiver.
     public var drainTimeout: Duration = .seconds(30)
+    /// How long the receiver may leave data unread before the connection counts as broken. Nil waits for as long as its
+    /// host answers. It has no effect with ``acknowledged``.
+    public var writeTimeout: Duration?
+    /// Called with each event of a TCP or TLS connection, such as its end.
+    public var onEvent: (@Sendable (ClientEvent) -> Void)?
     public var logger = Logger(label: "bin.sender")
     #if TLS
         /// The certificates for `tls:`.
@@ -52,7 +72,8 @@ public struct PacketSender: Sendable {
         self.init(to: try BINEndpoint(parsing: address), compression: compression)
     }
 
-    /// Runs `body`, and returns when the operating system has accepted all its packets.
+    /// Runs `body`, and returns when the receiver's host has all its packets or, with ``acknowledged``, when the consumer
+    /// has handled them. Over UDP, it returns when they have left.
     /// - Throws: ``SendError/failed(_:)`` if packets were not sent, or if the connection broke; otherwise the error of `body`.
     public nonisolated(nonsending) func withConnection(
         _ body: nonisolated(nonsending) (Connection) async throws -> Void
@@ -70,7 +91,9 @@ public struct PacketSender: Sendable {
 
     /// - Parameter isStopped: whether to give up after the next failed attempt to connect.
     package func outlet(isStopped: @escaping @Sendable () -> Bool = { false }) async throws -> any PacketOutlet {
-        target.transport == .udp ? try await DatagramOutlet(self) : try StreamOutlet(self, isStopped: isStopped)
+        guard target.transport == .udp else { return try StreamOutlet(self, isStopped: isStopped) }
+        guard !acknowledged else { throw DatagramOutlet.cannotAcknowledge }
+        return try await DatagramOutlet(self)
     }
 }
 
@@ -80,6 +103,11 @@ package protocol PacketOutlet: Sendable {
     nonisolated(nonsending) func run(_ feed: nonisolated(nonsending) () async -> Void) async -> OutletReport
 
     nonisolated(nonsending) func send(_ packet: [UInt8]) async throws(SendError)
+
+    nonisolated(nonsending) func waitForDelivery() async throws(SendError)
+
+    var deliveredCount: Int { get }
+    var counters: TransportCounters { get }
 }
 
 package struct OutletReport: Sendable {

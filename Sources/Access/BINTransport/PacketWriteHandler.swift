@@ -1,29 +1,50 @@
-import Logging
 import NIOCore
+import Synchronization
 
 /// Writes the packets of an ``Outbox`` to the connection: many per write, and only as fast as the peer reads.
-final class PacketWriteHandler: ChannelInboundHandler {
+///
+/// The connection ends in order only after the peer's host has acknowledged all bytes. Any other end counts as a loss,
+/// unless the peer acknowledges the packets themselves.
+final class PacketWriteHandler: ChannelDuplexHandler {
     typealias InboundIn = Never
+    typealias OutboundIn = Never
     typealias OutboundOut = ByteBuffer
+
+    /// The event that ends the connection in order. Queued packets wait for the next one.
+    struct Ending: Sendable {}
+
+    private enum Phase {
+        /// Packets stay in the queue until the TLS handshake has succeeded, and until the first ACK.
+        case opening
+        case writing
+        case ending
+        case ended
+    }
 
     private let outbox: Outbox
     private let closing: CloseReasonBox
-    private let logger: Logger
+    private let watch: PeerWatch
+    /// Nil without acknowledgements.
+    private let opener: StreamOpener?
     private var context: ChannelHandlerContext?
-    private let writeTimer: StallTimer
     private var compressor: PacketCompressor?
     /// The number of chunks that are being written.
     private var begun = 0
     /// The part of them that the operating system has accepted.
     private var written = (chunks: 0, bytes: 0)
     private var nextPump: (time: NIODeadline, task: Scheduled<Void>)?
-    private var ended = false
+    private var phase: Phase
+    private var hasWritten = false
+    private var peerHasClosed = false
+    /// Whether the peer's host had all bytes when the connection began to close.
+    private var isSettled = false
 
-    init(outbox: Outbox, configuration: TCPClient.Configuration, closing: CloseReasonBox, logger: Logger) {
-        self.outbox = outbox
-        self.writeTimer = StallTimer(limit: configuration.writeTimeout)
-        self.closing = closing
-        self.logger = logger
+    init(
+        outbox: Outbox, configuration: TCPClient.Configuration, awaitsHandshake: Bool, watch: PeerWatch,
+        opener: StreamOpener?, closing: CloseReasonBox
+    ) {
+        (self.outbox, self.watch, self.opener, self.closing) = (outbox, watch, opener, closing)
+        phase = opener == nil && !awaitsHandshake ? .writing : .opening
         if let compression = configuration.compression {
             compressor = PacketCompressor(compression, maximumLength: configuration.limits.maximumPacketLength)
         }
@@ -31,45 +52,115 @@ final class PacketWriteHandler: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        watch.isWriting = { self.written.chunks < self.begun || self.phase == .opening }
+        watch.report = { self.take($0) }
+        if opener == nil, phase == .opening { watch.start() }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         let eventLoop = context.eventLoop
-        outbox.attach { eventLoop.execute { bound.value.pump() } }
-        eventLoop.execute { bound.value.pump() }
+        outbox.attach { eventLoop.execute { bound.value.wake() } }
+        eventLoop.execute { bound.value.wake() }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        writeTimer.cancel()
+        watch.stop()
+        opener?.stop()
         nextPump.take()?.task.cancel()
         self.context = nil
     }
 
+    /// Call this after the handshake and after each ACK, which may allow further writes.
+    func proceed() {
+        if phase == .opening { phase = .writing }
+        wake()
+    }
+
+    private func wake() {
+        if phase == .opening, outbox.isStopped, outbox.isEmpty { context?.channel.close(promise: nil) }
+        pump()
+        // The time for the end counts from the peer's latest progress.
+        if opener == nil, phase == .writing, outbox.isStopped { watch.hurry() }
+    }
+
+    // MARK: Ending
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case ChannelEvent.inputClosed = event {
+            peerHasClosed = true
+            // A listener that closes in order still reads what is under way.
+            if opener == nil, phase == .writing || phase == .ending { end() } else { context.close(promise: nil) }
+        } else if event is Ending {
+            closing.set(.shutdown)
+            end()
+        } else {
+            if opener == nil, StreamSecurity.endsHandshake(event) {
+                context.eventLoop.assumeIsolated().execute(proceed)
+            }
+            context.fireUserInboundEventTriggered(event)
+        }
+    }
+
+    private func end() {
+        guard phase != .ended else { return }
+        phase = .ending
+        if opener == nil { watch.hurry() } else { take(.settled) }
+    }
+
+    private func take(_ finding: PeerWatch.Finding) {
+        guard let channel = context?.channel else { return }
+        switch finding {
+        case .progress: if opener == nil { outbox.noteProgress() }
+        case .settled where phase == .ending:
+            (phase, isSettled) = (.ended, true)
+            guard peerHasClosed else { return channel.closeGently() }
+            closing.set(.peer)
+            channel.close(promise: nil)
+        case .settled: break
+        case .dead:
+            closing.set(.writeTimeout)
+            channel.close(promise: nil)
+        }
+    }
+
+    func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
+        if mode == .all, exchange(&phase, with: .ended) != .ended {
+            isSettled = watch.isSettled
+            // Bytes that the system still holds could arrive after those of the next connection. A shutdown has none.
+            if hasWritten, !isSettled, closing.value != .shutdown { context.channel.reset() }
+        }
+        context.close(mode: mode, promise: promise)
+    }
+
     func channelInactive(context: ChannelHandlerContext) {
-        ended = true
+        phase = .ended
         outbox.endWrites(written)
+        if opener == nil, hasWritten, !isSettled || closing.value == .broken {
+            closing.set(.broken)
+            closing.isLossy.store(true, ordering: .relaxed)
+        }
         context.fireChannelInactive()
     }
 
+    // MARK: Writing
+
     /// Writes the queued packets, unless a write is in progress. After it, this method is called again.
     private func pump() {
-        guard let context, !ended, written.chunks == begun else { return }
-        let next = outbox.beginWrite(after: written, at: .now())
+        guard let context, phase == .writing, written.chunks == begun else { return }
+        let next = outbox.beginWrite(after: written, at: context.eventLoop.now)
         (begun, written) = (0, (0, 0))
         switch next {
         case .chunks(let chunks, let envelopes):
-            begun = chunks.count
+            (begun, hasWritten) = (chunks.count, true)
             for chunk in chunks {
                 let buffer = envelopes.isGranted ? compressed(chunk, envelopes) : chunk
                 let (promise, size) = (context.eventLoop.makePromise(of: Void.self), buffer.readableBytes)
                 promise.futureResult.assumeIsolated().whenSuccess { self.wrote(size, compressed: envelopes.isGranted) }
                 context.write(wrapOutboundOut(buffer), promise: promise)
             }
-            writeTimer.start(on: context.eventLoop, isPending: { self.outbox.isWriting }, onTimeout: { self.timeOut() })
+            if let opener { opener.expectAck() } else { watch.start() }
             context.flush()
         case .later(let time): pump(at: time)
         case .nothing: break
-        case .end:
-            ended = true
-            context.channel.closeGently()
+        case .end: end()
         }
     }
 
@@ -90,16 +181,9 @@ final class PacketWriteHandler: ChannelInboundHandler {
     }
 
     private func wrote(_ bytes: Int, compressed: Bool) {
-        writeTimer.reset()
         written = (written.chunks + 1, written.bytes + bytes)
         // Compressing is so slow that the socket may never fill up. The other sockets of the event loop need a turn.
-        if compressed { pump(at: .now() + Outbox.gatheringTime) } else { pump() }
-    }
-
-    private func timeOut() {
-        logger.notice("closing the connection: the peer does not read")
-        closing.set(.writeTimeout)
-        context?.close(promise: nil)
+        if compressed, let now = context?.eventLoop.now { pump(at: now + Outbox.gatheringTime) } else { pump() }
     }
 }
 

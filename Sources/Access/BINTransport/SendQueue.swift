@@ -4,7 +4,7 @@ import NIOCore
 /// The queued packets of one destination, limited in bytes and packets.
 ///
 /// Packets are copied into large chunks, so that one write sends many. A chunk is kept until the operating system has
-/// accepted all of it. If the connection breaks before that, the chunk can be sent again.
+/// accepted all of it or, with acknowledgements, until the peer has confirmed it. Until then, it can be sent again.
 struct SendQueue: Sendable {
     struct Chunk: Sendable {
         var bytes: ByteBuffer
@@ -14,6 +14,9 @@ struct SendQueue: Sendable {
         var first: UInt64
 
         var last: UInt64 { first + UInt64(count) - 1 }
+
+        /// The memory that the chunk occupies, in bytes.
+        var footprint: Int { bytes.storageCapacity + 128 }
 
         mutating func dropFirst(_ framing: Framing) -> (number: UInt64, length: Int) {
             // All queued packets have valid headers.
@@ -42,15 +45,30 @@ struct SendQueue: Sendable {
     /// Every packet up to this number was accepted by the operating system or is lost.
     private(set) var writtenThrough: UInt64 = 0
 
-    init(framing: Framing = .v2_3, maximumBytes: Int, maximumPackets: Int, chunkSize: Int = BufferPool.sent.bufferSize)
-    {
+    /// Whether written chunks are kept until the peer confirms them.
+    let keepsWritten: Bool
+    private var unconfirmed = CircularBuffer<Chunk>()
+    private var unconfirmedBytes = 0
+    /// The memory of unconfirmed chunks at which writing pauses.
+    private static let maximumUnconfirmed = 4 << 20
+    /// The number of the last packet whose write has ever begun.
+    private(set) var begunThrough: UInt64 = 0
+    private(set) var confirmedThrough: UInt64 = 0
+
+    init(
+        framing: Framing = .v2_3, maximumBytes: Int, maximumPackets: Int, keepsWritten: Bool = false,
+        chunkSize: Int = BufferPool.sent.bufferSize
+    ) {
+        self.keepsWritten = keepsWritten
         self.framing = framing
         self.maximumBytes = maximumBytes
         self.maximumPackets = maximumPackets
         self.chunkSize = chunkSize
     }
 
-    var isEmpty: Bool { packets == 0 && writing.isEmpty }
+    /// Whether no packet needs a connection any more.
+    var isEmpty: Bool { keepsWritten ? confirmedThrough == lastNumber : packets == 0 && writing.isEmpty }
+    var hasWritablePackets: Bool { packets > 0 && unconfirmedBytes < Self.maximumUnconfirmed }
     /// Whether no write is in progress.
     var isIdle: Bool { writing.isEmpty }
 
@@ -96,6 +114,7 @@ struct SendQueue: Sendable {
         let chunk = full.popFirst() ?? takeTail()
         bytes -= chunk.bytes.readableBytes
         packets -= chunk.count
+        begunThrough = max(begunThrough, chunk.last)
         writing.append(chunk)
         return chunk.bytes
     }
@@ -108,14 +127,35 @@ struct SendQueue: Sendable {
     /// Call this when the oldest write has succeeded. Returns its size.
     mutating func endWrite() -> (packets: Int, bytes: Int) {
         guard var chunk = writing.popFirst() else { return (0, 0) }
-        writtenThrough = chunk.last
+        writtenThrough = max(writtenThrough, chunk.last)
+        if keepsWritten, chunk.last > confirmedThrough {
+            let kept = Chunk(bytes: chunk.bytes.compacted, count: chunk.count, first: chunk.first)
+            unconfirmedBytes += kept.footprint
+            unconfirmed.append(kept)
+        }
         defer { BufferPool.sent.put(&chunk.bytes) }
         return (chunk.count, chunk.bytes.readableBytes)
     }
 
-    /// Moves all writes in progress back to the front of the queue.
+    /// Frees the written packets up to `number`.
+    mutating func confirm(through number: UInt64) {
+        confirmedThrough = max(confirmedThrough, number)
+        while let last = unconfirmed.first?.last, last <= number {
+            var chunk = unconfirmed.removeFirst()
+            unconfirmedBytes -= chunk.footprint
+            BufferPool.sent.put(&chunk.bytes)
+        }
+    }
+
+    /// Drops the confirmed packets at the front of the queue. No write may be in progress.
+    mutating func dropConfirmed() {
+        while packets > 0, (full.first ?? tail).first <= confirmedThrough { _ = dropOldest() }
+    }
+
+    /// Moves the writes in progress, and the unconfirmed ones, back to the front of the queue.
     mutating func putBack() {
-        while let chunk = writing.popLast() {
+        unconfirmedBytes = 0
+        while let chunk = writing.popLast() ?? unconfirmed.popLast() {
             bytes += chunk.bytes.readableBytes
             packets += chunk.count
             full.prepend(chunk)
@@ -133,6 +173,7 @@ struct SendQueue: Sendable {
     /// Drops all packets, including writes in progress, and returns their numbers.
     mutating func removeAll() -> [ClosedRange<UInt64>] {
         putBack()
+        dropConfirmed()
         if tail.count > 0 { full.append(takeTail()) }
         let ranges = full.map { $0.first...$0.last }
         full.removeAll()

@@ -9,6 +9,9 @@ public struct SocketFailure: Hashable, Sendable, CustomStringConvertible {
     /// Whether the host answered that nothing listens on the port.
     public let isRefused: Bool
 
+    /// Whether the attempt has not reached the host.
+    let isUnreachable: Bool
+
     /// The description of a refused connection.
     package static let refusal = SocketFailure(IOError(errnoCode: ECONNREFUSED, reason: "connect")).description
 
@@ -18,7 +21,10 @@ public struct SocketFailure: Hashable, Sendable, CustomStringConvertible {
         if let failure = error as? NIOConnectionError, let first = failure.connectionErrors.first {
             cause = first.error
         }
-        isRefused = (cause as? IOError)?.errnoCode == ECONNREFUSED
+        let code =
+            if case ChannelError.connectTimeout = cause { ETIMEDOUT } else { (cause as? IOError)?.errnoCode ?? 0 }
+        isRefused = code == ECONNREFUSED
+        isUnreachable = [ETIMEDOUT, EHOSTUNREACH, ENETUNREACH].contains(code)
         switch cause {
         case let failure as NIOConnectionError:
             if failure.dnsAError != nil || failure.dnsAAAAError != nil {

@@ -12,7 +12,7 @@ final class StallTimer {
     /// Restarts the time limit. Call this when the work makes progress.
     func reset() { lastProgress = .now() }
 
-    func cancel() { task?.cancel() }
+    func cancel() { task.take()?.cancel() }
 
     /// Starts the timer, or restarts its time limit. It stops when nothing is pending or after it called `onTimeout`.
     func start(
@@ -21,6 +21,13 @@ final class StallTimer {
         reset()
         guard task == nil, let limit else { return }
         schedule(after: limit, limit, eventLoop, isPending, onTimeout)
+    }
+
+    /// Starts the timer. A running one keeps its time limit.
+    func startUnlessRunning(
+        on eventLoop: any EventLoop, isPending: @escaping () -> Bool, onTimeout: @escaping () -> Void
+    ) {
+        if task == nil { start(on: eventLoop, isPending: isPending, onTimeout: onTimeout) }
     }
 
     private func schedule(

@@ -3,10 +3,13 @@ import NIOCore
 
 #if TLS
     import NIOSSL
+    import NIOTLS
 #endif
 
 /// The optional TLS layer of a connection: none for `bin:`, TLS for `bins:`.
 struct StreamSecurity: Sendable {
+    static let handlerName = "tls"
+
     #if TLS
         private let make: (@Sendable (any Channel) throws -> any ChannelHandler)?
         /// Whether the peer's certificate must name a node (GS-45); nil if certificates are not checked.
@@ -51,9 +54,17 @@ struct StreamSecurity: Sendable {
         }
     #endif
 
+    /// Returns whether an event of a pipeline says that the TLS handshake has succeeded.
+    static func endsHandshake(_ event: Any) -> Bool {
+        #if TLS
+            if case TLSUserEvent.handshakeCompleted = event { return true }
+        #endif
+        return false
+    }
+
     func addHandlers(to channel: any Channel) throws {
         #if TLS
-            if let make { try channel.pipeline.syncOperations.addHandler(make(channel)) }
+            if let make { try channel.pipeline.syncOperations.addHandler(make(channel), name: Self.handlerName) }
         #endif
     }
 }

@@ -8,8 +8,8 @@ import Synchronization
 /// A connection to a peer, and a queue of packets to send. After a failure, the client connects again.
 ///
 /// ``events`` reports each queued packet that was not sent. Packets that the operating system has accepted can still be
-/// lost with the connection: see ``ClientEvent/disconnected(_:writtenThrough:confirmedThrough:)``. Packets that were
-/// being written when the connection broke are sent again, so the peer may receive them twice.
+/// lost with the connection: see ``ClientEvent/disconnected(_:writtenThrough:confirmedThrough:)``. With
+/// ``Configuration/acknowledged``, the client keeps each packet until the peer's consumer has handled it.
 public final class TCPClient: Service {
     /// The policy for a full queue or pacing window.
     public enum Overflow: Hashable, Sendable {
@@ -34,16 +34,26 @@ public final class TCPClient: Service {
         public var queuedPackets = 65536
         /// What happens when the queue is full.
         public var overflow = Overflow.wait()
-        /// Whether packets that were being written when a connection broke are sent again.
-        public var resendsUncertain = true
+        /// Whether to keep each packet until the peer acknowledges it, and to repeat it after a broken connection
+        /// (Spec/extensions/ack.md). The peer must have that extension, which OpenSIPS lacks. Up to 4 MiB of written
+        /// packets are kept. ``resendsUncertain``, ``keepsQueue`` and ``writeTimeout`` then have no effect.
+        public var acknowledged = false
+        /// Whether packets that were being written when a connection broke are sent again. The peer may then receive
+        /// some of them a second time, after later ones.
+        public var resendsUncertain = false
         /// Whether to keep queued packets when the connection breaks or cannot be opened. Otherwise they are lost.
         public var keepsQueue = true
         public var backoff = Backoff()
         public var connectTimeout: Duration = .seconds(5)
-        /// How long the peer may leave data unread before the connection is closed; nil for no limit.
-        public var writeTimeout: Duration? = .seconds(30)
-        /// The maximum time for connecting and sending the queue at a graceful shutdown.
+        /// How long the peer may leave data unread before the connection is closed. Nil waits for as long as the peer's
+        /// host answers, because TCP cannot tell a slow reader from one that has stopped.
+        public var writeTimeout: Duration?
+        /// The time without progress after which a graceful shutdown stops connecting and sending the queue.
         public var drainTimeout: Duration = .seconds(2)
+        /// Whether the peer's progress prolongs ``drainTimeout``.
+        package var drainsWhilePeerReads = true
+        /// Whether a loss makes the next call of `send` throw, and ends a shutdown at once.
+        var failsAtLoss = false
         /// Limits on what the peer sends. By default there is no idle timeout.
         public var limits: TransportLimits
         public var logger = Logger(label: "bin.tcp.client")
@@ -71,9 +81,12 @@ public final class TCPClient: Service {
     let configuration: Configuration
     let outbox: Outbox
     private let security: StreamSecurity
+    /// The id of the acknowledged stream.
+    private let stream = (0..<StreamControl.streamSize).map { _ in UInt8.random(in: .min ... .max) }
     private let ownsInbox: Bool
     private let eventLoopGroup: any EventLoopGroup
     private let intake: PacketIntake
+    private let logger: Logger
     /// Set when no further packets are accepted.
     private let stop = StopSignal()
     /// Set when no further packets are sent.
@@ -82,7 +95,7 @@ public final class TCPClient: Service {
     /// The first break of a connection that may have lost packets.
     let firstLoss = Mutex<String?>(nil)
     /// The current connection, or the one being opened.
-    private let current = Mutex<(any Channel)?>(nil)
+    private let current = Mutex<(channel: any Channel, closing: CloseReasonBox)?>(nil)
 
     /// Creates a client, which connects when ``run()`` is called.
     /// - Parameters:
@@ -94,6 +107,9 @@ public final class TCPClient: Service {
     ) throws {
         guard endpoint.transport != .udp else { throw TransportError.wrongTransport(endpoint) }
         guard configuration.framing != .v2_1 else { throw TransportError.wrongFraming }
+        if configuration.acknowledged, configuration.framing != .v2_3 || configuration.overflow == .dropOldest {
+            throw SendError.failed("acknowledged delivery needs the framing of 2.3, and a queue that drops no packet")
+        }
         self.endpoint = endpoint
         self.configuration = configuration
         self.packets = inbox ?? PacketInbox()
@@ -101,6 +117,9 @@ public final class TCPClient: Service {
         self.eventLoopGroup = eventLoopGroup
         self.security = try StreamSecurity(client: endpoint, configuration)
         self.counters = TransportCounters(transport: endpoint.transport == .bins ? "tls" : "tcp")
+        var logger = configuration.logger
+        logger[metadataKey: "peer"] = "\(endpoint)"
+        self.logger = logger
         self.outbox = Outbox(configuration, events: events, counters: counters)
         self.intake = PacketIntake(
             inbox: packets, limits: configuration.limits, counters: counters, logger: configuration.logger)
@@ -128,7 +147,18 @@ public final class TCPClient: Service {
     }
 
     /// Call this when the peer has confirmed all packets up to `number`. This makes room in the pacing window.
-    public func confirm(through number: UInt64) { outbox.confirm(through: number) }
+    /// With ``Configuration/acknowledged``, the peer does that itself, and the call has no effect.
+    public func confirm(through number: UInt64) { if !configuration.acknowledged { outbox.confirm(through: number) } }
+
+    /// Every packet up to this number is confirmed: by the peer's acknowledgements, or by ``confirm(through:)``.
+    public var confirmedThrough: UInt64 { outbox.confirmedThrough }
+
+    /// Waits until the peer's consumer has handled the packets. This needs ``Configuration/acknowledged``.
+    /// - Parameter number: the number of the last packet to wait for; nil for all that are queued.
+    /// - Throws: ``SendError/closed`` if the client ends before that.
+    public nonisolated(nonsending) func waitForDelivery(through number: UInt64? = nil) async throws(SendError) {
+        try await outbox.waitForDelivery(through: number ?? outbox.lastNumber)
+    }
 
     /// The number of packets in the queue, and their size.
     public var queued: (packets: Int, bytes: Int) { outbox.queued }
@@ -136,9 +166,9 @@ public final class TCPClient: Service {
     /// Every packet up to this number was accepted by the operating system or reported as lost.
     public var writtenThrough: UInt64 { outbox.writtenThrough }
 
-    /// Connects, sends and receives until the task is cancelled. A graceful shutdown first sends the queue, for at most
-    /// ``Configuration/drainTimeout``.
-    /// - Throws: ``SendError/failed(_:)`` if a shutdown could not send all packets. Cancellation discards them without an error.
+    /// Connects, sends and receives until the task is cancelled. A graceful shutdown first sends the queue, and waits
+    /// until the peer's host has it, or until the peer has acknowledged it. See ``Configuration/drainTimeout``.
+    /// - Throws: ``SendError/failed(_:)`` if a shutdown could not deliver all packets. Cancellation discards them without an error.
     public func run() async throws {
         isRunning.store(true, ordering: .sequentiallyConsistent)
         if stop.isSet { limitDraining() }
@@ -156,9 +186,9 @@ public final class TCPClient: Service {
         if ownsInbox { packets.finish() }
         guard !Task.isCancelled else { return }
         if unsent > 0 {
-            throw SendError.failed(
-                "\(unsent) of the packets for \(endpoint) stayed in the queue: \(failure ?? "the peer did not take them in time")"
-            )
+            let fate = configuration.acknowledged ? "were not acknowledged" : "stayed in the queue"
+            let reason = failure ?? "the peer did not take them in time"
+            throw SendError.failed("\(unsent) of the packets for \(endpoint) \(fate): \(reason)")
         }
         if let loss { throw SendError.failed(loss) }
     }
@@ -170,15 +200,22 @@ public final class TCPClient: Service {
         if isRunning.load(ordering: .sequentiallyConsistent) { limitDraining() }
     }
 
-    private func limitDraining() {
-        eventLoopGroup.any().scheduleTask(in: TimeAmount(configuration.drainTimeout)) { [weak self] in self?.abort() }
+    private func limitDraining(from start: NIODeadline = .now()) {
+        eventLoopGroup.any().scheduleTask(deadline: start + TimeAmount(configuration.drainTimeout)) { [weak self] in
+            guard let self, !end.isSet else { return }
+            let progress = outbox.lastProgress
+            if configuration.drainsWhilePeerReads, progress > start { limitDraining(from: progress) } else { abort() }
+        }
     }
 
     /// Ends ``run()`` without sending the queue.
     func abort() {
         end.set()
         stop.set()
-        current.withLock { $0 }?.close(promise: nil)
+        if let (channel, closing) = current.withLock({ $0 }) {
+            closing.set(.shutdown)
+            channel.close(promise: nil)
+        }
         outbox.stop()
     }
 
@@ -189,13 +226,13 @@ public final class TCPClient: Service {
     /// Call this for each disconnection, after forgetting whether the peer accepts envelopes.
     package func acknowledgeBreak() { outbox.changePermission { $0.acknowledgeBreak() } }
 
-    package var isConnected: Bool { current.withLock { $0?.isActive == true } }
+    package var isConnected: Bool { current.withLock { $0?.channel.isActive == true } }
 
     /// Returns the state of the connection, and replaces one that is stalled.
     package func renewIfStalled() async -> TCPPath {
-        guard let channel = current.withLock({ $0 }) else { return .unknown }
+        guard let channel = current.withLock({ $0?.channel }) else { return .unknown }
         let path = await TCPPath(of: channel)
-        if path == .stalled { await channel.abort() }
+        if path == .stalled { try? await channel.eventLoop.submit { channel.reset() }.get() }
         return path
     }
 
@@ -213,28 +250,27 @@ public final class TCPClient: Service {
             await (wasStopped ? end : stop).sleep(for: time, clock: configuration.clock)
             if stop.isSet, !wasStopped { backoff.reset() }
         }
+        // The local address of a connection whose reset may not have reached the peer.
+        var abandoned: SocketAddress?
         while hasWork {
-            var logger = configuration.logger
-            logger[metadataKey: "peer"] = "\(endpoint)"
             let closing = CloseReasonBox()
             do {
-                let channel = try await connect(closing, logger)
-                counters.add(.connectionsOpened)
-                logger.info("connected", metadata: ["local": "\(channel.localAddress?.logName ?? "unknown")"])
-                events.post(.connected(local: channel.localAddress, remote: channel.remoteAddress))
-                let began = ContinuousClock.now
+                let channel = try await connect(closing, from: abandoned)
+                let (local, began) = (channel.localAddress, ContinuousClock.now)
+                if !configuration.acknowledged { noteConnected(channel) }
                 try? await channel.closeFuture.get()
-                let reason = stop.isSet && closing.value == .peer ? .shutdown : closing.value
-                failure = closing.loss(to: endpoint)
-                firstLoss.withLock { $0 = $0 ?? failure }
+                failure = try noteEnd(closing)
                 if stop.isSet { loss = loss ?? failure }
-                outbox.disconnected(reason)
-                counters.add(.connectionsClosed, reason: reason.rawValue)
-                logger.info("disconnected", metadata: ["reason": "\(reason.rawValue)"])
-                if ContinuousClock.now - began >= backoff.resetAfter { backoff.reset() }
+                let isAbandoned = failure != nil && closing.value == .writeTimeout && configuration.keepsQueue
+                abandoned = isAbandoned ? local : nil
+                let hasDelivered = configuration.acknowledged && .now() - outbox.lastProgress < TimeAmount(.now - began)
+                if hasDelivered || .now - began >= backoff.resetAfter { backoff.reset() }
                 await pause(backoff.next(using: &random))
             } catch {
                 outbox.detached()
+                // Only a peer that stays out of reach can still have the former connection.
+                if !SocketFailure(error).isUnreachable { abandoned = nil }
+                if error is Unacknowledged { failure = "\(error)" }
                 guard hasWork else { break }
                 var wait = backoff.next(using: &random)
                 // An attempt that has timed out was a pause itself.
@@ -251,30 +287,56 @@ public final class TCPClient: Service {
         return (failure, loss)
     }
 
-    private func connect(_ closing: CloseReasonBox, _ logger: Logger) async throws -> any Channel {
+    private func noteConnected(_ channel: any Channel) {
+        counters.add(.connectionsOpened)
+        logger.info("connected", metadata: ["local": "\(channel.localAddress?.logName ?? "unknown")"])
+        events.post(.connected(local: channel.localAddress, remote: channel.remoteAddress))
+    }
+
+    /// Reports the end of a connection. Returns a sentence if it may have lost packets.
+    private func noteEnd(_ closing: CloseReasonBox) throws(Unacknowledged) -> String? {
+        if configuration.acknowledged, !closing.wasAcknowledged.load(ordering: .relaxed), closing.value != .tls {
+            throw Unacknowledged(reason: closing.value)
+        }
+        let reason = stop.isSet && closing.value == .peer ? .shutdown : closing.value
+        let loss = closing.loss(to: endpoint)
+        firstLoss.withLock { $0 = $0 ?? loss }
+        if let loss, configuration.failsAtLoss {
+            outbox.interrupt(because: loss)
+            if stop.isSet { abort() }
+        }
+        outbox.disconnected(reason)
+        counters.add(.connectionsClosed, reason: reason.rawValue)
+        logger.info("disconnected", metadata: ["reason": "\(reason.rawValue)"])
+        return loss
+    }
+
+    /// - Parameter abandoned: the local address to use again. Connecting from it ends the former connection at the peer,
+    ///   so that none of its bytes can arrive after newer ones.
+    private func connect(_ closing: CloseReasonBox, from abandoned: SocketAddress?) async throws -> any Channel {
         let bootstrap = ClientBootstrap(group: eventLoopGroup)
             .connectTimeout(TimeAmount(configuration.connectTimeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelOption(.allowRemoteHalfClosure, value: true)
             .channelOption(.maxMessagesPerRead, value: 4)
             .channelOption(.recvAllocator, value: PooledReadAllocator())
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
-                    self.current.withLock { $0 = channel }
+                    self.current.withLock { $0 = (channel, closing) }
                     if !self.hasWork { throw CancellationError() }
                     try self.security.addHandlers(to: channel)
-                    try channel.pipeline.syncOperations.addHandler(
-                        ConnectedHandler { try self.set(up: $0, closing, logger) })
+                    try channel.pipeline.syncOperations.addHandler(ConnectedHandler { try self.set(up: $0, closing) })
                 }
             }
-        if let local = configuration.localAddress {
+        if let local = abandoned ?? configuration.localAddress {
             return try await bootstrap.bind(to: local).connect(host: endpoint.host, port: endpoint.port).get()
         }
         return try await bootstrap.connect(host: endpoint.host, port: endpoint.port).get()
     }
 
     /// Adds the handlers that need the addresses of an established connection.
-    private func set(up channel: any Channel, _ closing: CloseReasonBox, _ logger: Logger) throws {
+    private func set(up channel: any Channel, _ closing: CloseReasonBox) throws {
         guard let remote = channel.remoteAddress, let local = channel.localAddress else {
             throw ChannelError.inappropriateOperationForState
         }
@@ -283,17 +345,55 @@ public final class TCPClient: Service {
             [outbox] packet throws(SendError) in
             _ = try await outbox.send(packet, unpaced: false)
         } close: {
-            closing.set(.shutdown)
-            channel.close(promise: nil)
+            channel.pipeline.fireUserInboundEventTriggered(PacketWriteHandler.Ending())
+        }
+        let opener =
+            configuration.acknowledged
+            ? StreamOpener(
+                channel, outbox: outbox, timeout: configuration.connectTimeout, closing: closing, logger: logger) : nil
+        let writer = PacketWriteHandler(
+            outbox: outbox, configuration: configuration, awaitsHandshake: endpoint.transport == .bins,
+            watch: PeerWatch(channel, writeTimeout: configuration.writeTimeout, logger: logger), opener: opener,
+            closing: closing)
+        opener?.onAck = { isFirst in
+            if isFirst {
+                closing.wasAcknowledged.store(true, ordering: .relaxed)
+                self.noteConnected(channel)
+            }
+            writer.proceed()
         }
         try security.addIdentityHandler(to: channel, for: connection)
         try channel.pipeline.syncOperations.addHandlers([
+            writer,
             PacketReadHandler(
-                intake: intake, connection: connection, framing: configuration.framing, registry: nil, closing: closing,
-                logger: logger),
-            PacketWriteHandler(
-                outbox: outbox, configuration: configuration, closing: closing, logger: logger),
-            ErrorHandler.closing(closing) { logger.info("connection broke", metadata: ["reason": "\($0)"]) },
+                intake: intake, connection: connection, framing: configuration.framing, registry: nil, tap: opener,
+                closing: closing, logger: logger),
+            ErrorHandler.closing(closing) { [logger] in logger.info("connection broke", metadata: ["reason": "\($0)"])
+            },
         ])
+        opener?.open(stream: stream)
+    }
+
+    /// Uses a channel of the caller in the place of a socket, until it is closed. Fuzz targets call this instead of ``run()``.
+    package func use(_ channel: any Channel) throws {
+        let closing = CloseReasonBox()
+        try set(up: channel, closing)
+        channel.closeFuture.whenComplete { _ in
+            do { _ = try self.noteEnd(closing) } catch { self.outbox.detached() }
+        }
+    }
+}
+
+/// The reason why a connection is of no use to an acknowledged sender.
+private struct Unacknowledged: Error, CustomStringConvertible {
+    let reason: CloseReason
+
+    var description: String {
+        switch reason {
+        case .writeTimeout, .shutdown:
+            "the peer does not answer the request for acknowledgements; it may lack the extension"
+        case .framing: "the peer's answer to the request for acknowledgements is invalid"
+        default: "the peer has closed the connection instead of answering the request for acknowledgements"
+        }
     }
 }

@@ -24,11 +24,3 @@ package enum TCPPath: Sendable {
         #endif
     }
 }
-
-extension Channel {
-    /// Closes a connection, and drops the bytes that the system still holds. They could otherwise arrive after newer ones.
-    func abort() async {
-        try? await (self as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0)).get()
-        close(promise: nil)
-    }
-}

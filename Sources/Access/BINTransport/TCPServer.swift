@@ -3,6 +3,7 @@ public import Logging
 public import NIOCore
 public import NIOPosix
 public import ServiceLifecycle
+import Synchronization
 
 /// Accepts connections from peers and delivers their packets.
 ///
@@ -24,6 +25,13 @@ public final class TCPServer: Service {
         /// Whether to detect the framing of each peer from its first bytes. Answers always use ``framing``.
         public var detectsFraming = false
         public var limits = TransportLimits()
+        /// Whether senders may ask for acknowledged delivery. The consumer must then call
+        /// ``InboundPackets/acknowledge(first:)`` for each batch. ``PacketListener/receive(_:)`` does both by itself.
+        public var acknowledges = false
+        /// The maximum time after ``TCPServer/close()`` for reading what peers have written, and for sending answers.
+        public var drainTimeout: Duration = .seconds(5)
+        /// Whether ``TCPServer/close()`` reads what peers have written. A member that stops has no use for it.
+        package var readsToEnd = true
         public var logger = Logger(label: "bin.tcp.server")
         #if TLS
             /// The certificates for `bins:`.
@@ -39,22 +47,22 @@ public final class TCPServer: Service {
     public let localAddress: SocketAddress
     public let transport: BINEndpoint.Transport
     private let channel: any Channel
-    private let registry: ConnectionRegistry
+    private let acceptor: Acceptor
     private let ownsInbox: Bool
-    private let logger: Logger
+    private let configuration: Configuration
 
     private init(
-        channel: any Channel, address: SocketAddress, transport: BINEndpoint.Transport, registry: ConnectionRegistry,
-        inbox: PacketInbox, ownsInbox: Bool, counters: TransportCounters, logger: Logger
+        channel: any Channel, address: SocketAddress, transport: BINEndpoint.Transport, acceptor: Acceptor,
+        ownsInbox: Bool, configuration: Configuration
     ) {
         self.channel = channel
         self.transport = transport
         self.localAddress = address
-        self.registry = registry
-        self.packets = inbox
+        self.acceptor = acceptor
+        self.packets = acceptor.intake.inbox
+        self.counters = acceptor.intake.counters
         self.ownsInbox = ownsInbox
-        self.counters = counters
-        self.logger = logger
+        self.configuration = configuration
     }
 
     /// Starts listening. Connections are accepted after ``run()`` is called.
@@ -67,15 +75,7 @@ public final class TCPServer: Service {
     ) async throws -> TCPServer {
         guard endpoint.transport != .udp else { throw TransportError.wrongTransport(endpoint) }
         guard configuration.framing != .v2_1 else { throw TransportError.wrongFraming }
-        let security = try StreamSecurity(server: endpoint, configuration)
-        let counters = TransportCounters(transport: endpoint.transport == .bins ? "tls" : "tcp")
-        let registry = ConnectionRegistry(limits: configuration.limits)
-        let packets = inbox ?? PacketInbox()
-        let acceptor = Acceptor(
-            transport: endpoint.transport, configuration: configuration, registry: registry,
-            intake: PacketIntake(
-                inbox: packets, limits: configuration.limits, counters: counters, logger: configuration.logger),
-            security: security)
+        let acceptor = try Acceptor(on: endpoint, configuration, inbox: inbox ?? PacketInbox())
         let channel = try await ServerBootstrap(group: eventLoopGroup)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -83,7 +83,11 @@ public final class TCPServer: Service {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.closeOnExec()
-                    try channel.throttleAccepts(counters, configuration.logger)
+                    try channel.throttleAccepts(acceptor.intake.counters, configuration.logger)
+                    try channel.pipeline.syncOperations.addHandler(
+                        AcceptQueue(inbox: acceptor.intake.inbox, limits: configuration.limits) {
+                            acceptor.registry.hasCutOff.store(true, ordering: .relaxed)
+                        })
                 }
             }
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -100,31 +104,54 @@ public final class TCPServer: Service {
         guard let address = channel.localAddress else { throw ChannelError.inappropriateOperationForState }
         configuration.logger.info("listening", metadata: ["address": "\(address.logName)"])
         return TCPServer(
-            channel: channel, address: address, transport: endpoint.transport, registry: registry, inbox: packets,
-            ownsInbox: inbox == nil, counters: counters, logger: configuration.logger)
+            channel: channel, address: address, transport: endpoint.transport, acceptor: acceptor,
+            ownsInbox: inbox == nil, configuration: configuration)
     }
 
-    public var connectionCount: Int { registry.count }
+    public var connectionCount: Int { acceptor.registry.count }
+
+    /// Call this before ``run()`` if the consumer acknowledges each batch.
+    func enableAcknowledgements() { acceptor.acknowledges.store(true, ordering: .relaxed) }
 
     /// Accepts connections until the task is cancelled, ``close()`` is called or a graceful shutdown begins.
-    /// - Throws: ``SendError/failed(_:)`` if closing has discarded answers, unless the task was cancelled.
+    /// Cancellation discards what peers have written.
+    /// - Throws: ``SendError/failed(_:)`` if closing has lost packets or answers, unless the task was cancelled.
     public func run() async throws {
-        try await withClosing(close) { try await channel.readUntilClosed() }
-        for connection in registry.close() {
-            try? await connection.channel.closeFuture.get()
+        try await withTaskCancellationHandler {
+            try await withGracefulShutdownHandler {
+                try await channel.readUntilClosed()
+            } onGracefulShutdown: {
+                self.close()
+            }
+            for connection in acceptor.registry.close(Task.isCancelled ? .abandoning : orderlyClose) {
+                try? await connection.channel.closeFuture.get()
+            }
+        } onCancel: {
+            channel.close(promise: nil)
+            acceptor.registry.close(.abandoning)
         }
         if ownsInbox { packets.finish() }
-        logger.info("stopped listening", metadata: ["address": "\(localAddress.logName)"])
-        let lost = counters.value(.packetsLost, reason: PacketLossReason.shutdown.rawValue)
-        if lost > 0, !Task.isCancelled {
-            throw SendError.failed("peers had not read \(lost) answers when their connections were closed")
+        configuration.logger.info("stopped listening", metadata: ["address": "\(localAddress.logName)"])
+        guard !Task.isCancelled else { return }
+        if acceptor.registry.hasCutOff.load(ordering: .relaxed) {
+            throw SendError.failed("packets were still arriving when the listener on \(localAddress.logName) closed")
         }
+        let lost = counters.value(.packetsLost, reason: PacketLossReason.shutdown.rawValue)
+        if lost > 0 { throw SendError.failed("peers had not read \(lost) answers when their connections were closed") }
     }
 
-    /// Stops listening. Each connection is closed after its queued answers, or after 2 s.
+    private var orderlyClose: CloseRequest { configuration.readsToEnd ? .afterPackets : .afterAnswers }
+
+    /// Stops listening. Each connection sends its queued answers, and reads what the peer has written, for at most
+    /// ``Configuration/drainTimeout``. ``run()`` ends after that, and the packets stay in ``packets``.
     public func close() {
-        channel.close(promise: nil)
-        registry.close()
+        guard configuration.readsToEnd else {
+            channel.close(promise: nil)
+            acceptor.registry.close(.afterAnswers)
+            return
+        }
+        channel.pipeline.fireUserInboundEventTriggered(AcceptQueue.Closing())
+        channel.closeFuture.whenComplete { [acceptor] _ in acceptor.registry.close(.afterPackets) }
     }
 }
 

@@ -26,7 +26,8 @@ public enum TransportMetric: String, Hashable, Sendable, CaseIterable {
     /// Packets that the operating system accepted.
     case packetsSent = "bin_packets_sent"
     case bytesSent = "bin_sent_bytes"
-    /// Queued packets that could not be sent. Reasons: ``PacketLossReason``.
+    /// Queued packets that could not be sent, with the reasons of ``PacketLossReason``. For a listener, `receive_buffer`
+    /// counts the datagrams that the kernel has dropped, and `unread` the packets that the consumer has left.
     case packetsLost = "bin_packets_lost"
 }
 

@@ -8,8 +8,8 @@ import Synchronization
 /// A UDP socket with one packet per datagram, for any number of peers: servers of release 2.1, or gossip members.
 ///
 /// A datagram that is not exactly one packet is dropped and counted in ``TransportMetric/packetsRefused``. If the
-/// consumer is slow, the system drops datagrams without counting them. If SwiftNIO closes the socket after an
-/// error, this transport opens it again with the same address.
+/// consumer is slow, the system drops datagrams, which ``TransportMetric/packetsLost`` counts on Linux. If SwiftNIO closes
+/// the socket after an error, this transport opens it again with the same address.
 public final class UDPTransport: Service {
     public struct Configuration: Sendable {
         public var framing = Framing.v2_3
@@ -178,7 +178,7 @@ public final class UDPTransport: Service {
         }
     }
 
-    /// Sends the packets that wait for compression, and closes the socket.
+    /// Sends the packets that wait for compression, reads the datagrams that have arrived, and closes the socket.
     public func close() {
         let channel = socket.withLock { socket in
             socket.isClosed = true

@@ -7,8 +7,15 @@ struct UnreadBatches {
     /// The hosts with unread batches, in the order of their turns.
     private var turns = CircularBuffer<IPAddress>()
 
+    /// The number of packets whose senders will not repeat them.
+    var unacknowledgedPackets: Int {
+        batches.values.joined().reduce(0) { sum, batch in
+            sum + (batch.receipt?.stream.isAcknowledged == true ? 0 : batch.receipt?.numbers.count ?? batch.count)
+        }
+    }
+
     mutating func append(_ batch: InboundPackets) {
-        let host = batch.connection.host
+        let host = batch.host
         if batches[host] == nil { turns.append(host) }
         batches[host, default: CircularBuffer()].append(batch)
     }

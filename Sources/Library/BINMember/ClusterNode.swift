@@ -114,6 +114,7 @@ public actor ClusterNode: Service, MemberNode {
         (client.compression, client.negotiatesCompression) = (configuration.compression, true)
         client.queuedBytes = configuration.queuedBytes
         client.backoff = Backoff(initial: .milliseconds(100), maximum: configuration.longestReconnect)
+        client.writeTimeout = .seconds(30)
         client.drainTimeout = .milliseconds(200)
         // TCP repeats a SYN at growing intervals, so short attempts connect sooner after a cut.
         if configuration.member.followsRecords {

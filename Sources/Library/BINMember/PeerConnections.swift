@@ -34,12 +34,15 @@ package final class PeerConnections: Sendable {
         server.framing = configuration.framing
         server.limits = configuration.limits
         server.logger = configuration.logger
+        (server.readsToEnd, server.drainTimeout) = (false, .seconds(2))
         #if TLS
             server.tls = configuration.tls
         #endif
         var client = configuration
         // After a reconnect, the state machine creates new packets. Unsent older ones are outdated.
         client.resendsUncertain = false
+        // A peer that reads slowly must not delay the end of the node.
+        client.drainsWhilePeerReads = false
         client.keepsQueue = false
         client.limits.idleTimeout = nil
         self.server = server

@@ -23,7 +23,7 @@ import Testing
                     intake: PacketIntake(
                         inbox: inbox, limits: configuration, counters: TransportCounters(transport: "tcp"),
                         logger: Logger(label: "test")),
-                    connection: connection, framing: .v2_3, registry: nil, closing: CloseReasonBox(),
+                    connection: connection, framing: .v2_3, registry: nil, tap: nil, closing: CloseReasonBox(),
                     logger: Logger(label: "test")))
         }
         try await channel.connect(to: address)

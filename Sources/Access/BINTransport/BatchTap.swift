@@ -1,0 +1,12 @@
+/// Sees the received packets of a connection before its inbox does. Use it only on the event loop of the connection.
+protocol BatchTap: AnyObject {
+    /// Removes the packets that concern only the connection.
+    func inspect(_ batch: inout InboundPackets)
+
+    /// Learns that the rest of the batch had this number of packets, with those in envelopes.
+    func passed(_ packets: Int)
+}
+
+extension BatchTap {
+    func passed(_ packets: Int) {}
+}
