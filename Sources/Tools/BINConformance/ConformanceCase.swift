@@ -18,6 +18,7 @@ public enum ConformanceGroup: String, Sendable, CaseIterable {
     case tags
     case robustness
     case gossip
+    case ack
 
     /// The heading of the group in reports.
     public var title: String {
@@ -39,6 +40,7 @@ public enum ConformanceGroup: String, Sendable, CaseIterable {
         case .tags: "Sharing tags"
         case .robustness: "Robustness"
         case .gossip: "Gossip"
+        case .ack: "Acknowledged delivery"
         }
     }
 }
@@ -61,6 +63,8 @@ public struct ConformanceCase: Sendable {
         case cluster(@Sendable (Conversation) async throws -> ConformanceVerdict)
         /// Tests a member of a gossip cluster.
         case gossip(@Sendable (GossipConversation) async throws -> ConformanceVerdict)
+        /// Tests a receiver of acknowledged streams, on a new connection.
+        case ack(@Sendable (AckConversation, ConformanceTarget) async throws -> ConformanceVerdict)
     }
 
     init(
@@ -79,21 +83,35 @@ public struct ConformanceCase: Sendable {
         (self.sent, self.expected, self.run) = (sent, expected, .gossip(run))
     }
 
+    init(
+        ack number: Int, _ rules: [String], sent: String, expected: String,
+        run: @escaping @Sendable (AckConversation, ConformanceTarget) async throws -> ConformanceVerdict
+    ) {
+        (group, self.number, self.rules) = (.ack, number, rules)
+        (self.sent, self.expected, self.run) = (sent, expected, .ack(run))
+    }
+
     /// The name of the case, such as `framing/3`.
     public var id: String { "\(group.rawValue)/\(number)" }
 
     /// Whether the case sends invalid packets, which may crash a target with bugs.
     public var isHostile: Bool { group == .robustness }
 
-    /// Whether the case tests a gossip member (`Spec/extensions/gossip.md`) instead of an OpenSIPS cluster member.
-    public var isGossip: Bool { group == .gossip }
+    /// The kind of target that the case tests.
+    package var role: ConformanceTarget.Role {
+        switch run {
+        case .cluster: .member
+        case .gossip: .gossipMember
+        case .ack: .acknowledgingReceiver
+        }
+    }
 
     /// All cases in the order in which they run.
     public static var all: [ConformanceCase] {
         joinCases + requesterCases + linkCases + framingCases + routingCases + sequenceCases + floodCases + contactCases
             + dialogCases + cacheCases + statusCases + counterCases + presenceCases + donorCases + tagCases
             + robustnessCases + hostileContactCases + hostileDialogCases
-            + hostileDonorCases + hostileRequestCases + gossipCases
+            + hostileDonorCases + hostileRequestCases + gossipCases + ackCases
     }
 }
 

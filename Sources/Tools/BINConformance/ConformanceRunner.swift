@@ -1,3 +1,5 @@
+import BINTransport
+
 public struct ConformanceResult: Sendable {
     public let test: ConformanceCase
     public let verdict: ConformanceVerdict
@@ -16,7 +18,7 @@ public struct ConformanceRunner: Sendable {
     public init(target: ConformanceTarget, cases: [ConformanceCase] = ConformanceCase.all) {
         self.target = target
         self.cases = cases.filter {
-            ($0.isGossip == target.speaksGossip) && (target.isHostile || !$0.isHostile) && target.level.includes($0)
+            $0.role == target.role && (target.isHostile || !$0.isHostile) && target.level.includes($0)
         }
     }
 
@@ -29,7 +31,11 @@ public struct ConformanceRunner: Sendable {
     /// - Throws: ``Failure`` if the target cannot be reached or does not accept the runner as a member.
     public func run(report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
         if let fault = target.fault { throw Failure(description: fault) }
-        if target.speaksGossip { try await runGossip(report) } else { try await runCluster(report) }
+        switch target.role {
+        case .member: try await runCluster(report)
+        case .gossipMember: try await runGossip(report)
+        case .acknowledgingReceiver: try await runAck(report)
+        }
     }
 
     private func runCluster(_ report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
@@ -69,6 +75,21 @@ public struct ConformanceRunner: Sendable {
             } whileAlive: {
                 try await conversation.digest() != nil
             }
+        }
+    }
+
+    private func runAck(_ report: @escaping @Sendable (ConformanceResult) -> Void) async throws {
+        func open() async throws {
+            try await AckConversation.with(target) { _ = try await $0.open(AckConversation.newStream()) }
+        }
+        do { try await open() } catch let error where !(error is CancellationError) {
+            throw Failure(description: "\(target.endpoint) accepts no acknowledged stream: \(SocketFailure(error))")
+        }
+        try await run(report) { test in
+            guard case .ack(let run) = test.run else { return nil }
+            return try await AckConversation.with(target) { try await run($0, target) }
+        } whileAlive: {
+            (try? await open()) != nil
         }
     }
 

@@ -3,6 +3,15 @@ public import BINWire
 
 /// The node under test, and the settings of the runner.
 public struct ConformanceTarget: Sendable {
+    package enum Role: Sendable {
+        /// A member of an OpenSIPS cluster.
+        case member
+        /// See `Spec/extensions/gossip.md`.
+        case gossipMember
+        /// See `Spec/extensions/ack.md`.
+        case acknowledgingReceiver
+    }
+
     /// The address at which the target listens, with the transport `bin:`.
     public var endpoint: BINEndpoint
     /// The OpenSIPS release of the target, 2.4 or later. It must be set, because packets do not contain it.
@@ -18,8 +27,7 @@ public struct ConformanceTarget: Sendable {
     package var level = ConformanceLevel.full
     /// Whether to run cases with invalid packets, which may crash a target with bugs.
     public var isHostile = false
-    /// Whether the target is a gossip member (`Spec/extensions/gossip.md`) instead of an OpenSIPS cluster member.
-    public var speaksGossip = false
+    package var role = Role.member
     /// The name of a sharing tag that is active on the target (CL-63).
     public var activeTag: String?
     /// The SIP socket of the target that the test dialogs name, such as `udp:10.0.0.1:5060`; nil for port 5060 of the
@@ -46,7 +54,7 @@ public struct ConformanceTarget: Sendable {
     /// The reason why the target cannot be tested with these settings; nil if it can.
     public var fault: String? {
         if endpoint.transport != .bin { return "cannot test \(endpoint): only bin: targets are supported" }
-        if !speaksGossip, layout == nil { return "cannot test \(release): only 2.4 and later are supported" }
+        if role == .member, layout == nil { return "cannot test \(release): only 2.4 and later are supported" }
         if cluster < 1 || node < 1 { return "ids of clusters and nodes must be 1 or more" }
         if node > Int32.max - 1000 {
             return "the node id must be at most \(Int32.max - 1000): the runner uses ids after it"

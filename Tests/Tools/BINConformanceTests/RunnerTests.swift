@@ -18,7 +18,7 @@ import Testing
         let slow: Set = ["framing/11", "framing/8", "link/9", "robustness/11"]
         let groups = ConformanceGroup.allCases.enumerated().filter { $0.offset % 3 == third }.map(\.element)
         let cases = ConformanceCase.all.filter {
-            !$0.isGossip && groups.contains($0.group) && (isNewest || !slow.contains($0.id))
+            $0.role == .member && groups.contains($0.group) && (isNewest || !slow.contains($0.id))
         }
         let results = try await OwnNode(release).run(cases) { $0.isHostile = true }
         #expect(results.map(\.test.id) == cases.map(\.id))
@@ -99,10 +99,10 @@ import Testing
             endpoint: BINEndpoint(.bin, host: url.host, port: Int(port)), release: Release(4, 0, 1), cluster: 1,
             node: 9,
             host: "127.0.\(network).9", unixTime: { Int64(Date().timeIntervalSince1970) })
-        target.speaksGossip = true
+        target.role = .gossipMember
         target.patience = busyLimit
         let results = try await ConformanceResults.of(target, ConformanceCase.all, against: node.run)
-        #expect(results.map(\.test.id) == ConformanceCase.all.filter(\.isGossip).map(\.id))
+        #expect(results.map(\.test.id) == ConformanceCase.all.filter { $0.role == .gossipMember }.map(\.id))
         for result in results where result.verdict.name != "passed" {
             Issue.record("\(result.test.id): \(result.test.sent): expected \(result.test.expected), \(result.verdict)")
         }

@@ -95,5 +95,7 @@ extension Catalogue {
         (LeaseAnswer.self, .leaseAnswer),
         (GossipMemory.self, .gossipMemory),
         (GossipSealed.self, .gossipSealed),
+        (StreamOpen.self, .other),
+        (StreamAck.self, .other),
     ]
 }

@@ -48,6 +48,7 @@ enum ConformanceExport {
         case "LB": "load_balancer"
         case "PR": "presence"
         case "RL": "ratelimit"
+        case "AK": "extensions/ack"
         case "GS": "extensions/gossip"
         default: "receiver"
         }

@@ -17,6 +17,8 @@ struct ConformanceCommand: AsyncParsableCommand {
 
             opensips-bin conformance --target bin:127.0.0.1:5555 --cluster 1 --id 9 --gossip
 
+            opensips-bin conformance --target tcp:127.0.0.1:5555 --acknowledged
+
             Joins the cluster of the target with the given id and the next one, and runs the numbered cases of Spec/conformance. \
             Do not use a node in production: the target remembers the nodes that the cases introduce until it restarts. A target \
             with a fixed list of members needs entries for both ids. Cases that need more nodes are skipped.
@@ -79,6 +81,9 @@ struct ConformanceCommand: AsyncParsableCommand {
     @Flag(help: "Test the gossip extension of a node; --release is not needed.")
     var gossip = false
 
+    @Flag(help: "Test a receiver of acknowledged streams; --release and --id are not needed.")
+    var acknowledged = false
+
     @Flag(
         help:
             "Also run the cases of the group robustness, which may crash the target. Only for targets on a loopback address."
@@ -120,20 +125,28 @@ struct ConformanceCommand: AsyncParsableCommand {
             throw ValidationError("\(name) needs --level full")
         }
         if level != .full, gossip || hostile { throw ValidationError("--gossip and --hostile need --level full") }
+        if acknowledged, gossip || hostile || level != .full {
+            throw ValidationError("--acknowledged cannot be combined with --gossip, --hostile or --level")
+        }
         if !list { _ = try settings() }
+    }
+
+    private var role: ConformanceTarget.Role {
+        acknowledged ? .acknowledgingReceiver : gossip ? .gossipMember : .member
     }
 
     private func settings() throws -> ConformanceTarget {
         guard let target else { throw ValidationError("--target is needed, such as bin:127.0.0.1:5555") }
-        guard let release = release ?? (gossip ? Release("4.0") : nil) else {
+        guard let release = release ?? (role == .member ? nil : Release("4.0")) else {
             throw ValidationError("--release is needed, such as 4.0, because packets do not contain it")
         }
-        guard let node else {
+        guard let node = node ?? (acknowledged ? 1 : nil) else {
             throw ValidationError("--id is needed: a node id that is not in use in the cluster")
         }
         guard patience > 0 else { throw ValidationError("--patience must be above 0") }
         let endpoint = try Self.endpoint(target)
-        let own = try listen.map { try Self.endpoint($0) } ?? Self.defaultListener(endpoint, node)
+        let own =
+            try listen.map { try Self.endpoint($0) } ?? Self.defaultListener(endpoint, node, isListening: !acknowledged)
         guard let own else {
             throw ValidationError("--listen is needed: an address of this machine on which to run the test nodes")
         }
@@ -148,9 +161,11 @@ struct ConformanceCommand: AsyncParsableCommand {
         settings.seed = seed ?? UInt64.random(in: 0...UInt64.max)
         settings.patience = .seconds(patience)
         settings.isHostile = hostile || (!only.isEmpty && cases.allSatisfy(\.isHostile))
-        settings.speaksGossip = gossip
-        if !only.isEmpty, let other = cases.first(where: { $0.isGossip != gossip }) {
-            throw ValidationError("\(other.id) runs \(other.isGossip ? "only with" : "without") --gossip")
+        settings.role = role
+        if !only.isEmpty, let other = cases.first(where: { $0.role != role }) {
+            let isMember = other.role == .member
+            let flag = (isMember ? role : other.role) == .gossipMember ? "--gossip" : "--acknowledged"
+            throw ValidationError("\(other.id) runs \(isMember ? "without" : "only with") \(flag)")
         }
         if let fault = settings.fault { throw ValidationError(fault) }
         if settings.isHostile, !hostile {
@@ -166,7 +181,8 @@ struct ConformanceCommand: AsyncParsableCommand {
         do { return try BINEndpoint(parsing: text) } catch { throw ValidationError("'\(text)': \(error)") }
     }
 
-    private static func defaultListener(_ target: BINEndpoint, _ node: Int32) -> BINEndpoint? {
+    private static func defaultListener(_ target: BINEndpoint, _ node: Int32, isListening: Bool) -> BINEndpoint? {
+        guard isListening else { return BINEndpoint(host: target.host.contains(":") ? "::" : "0.0.0.0", port: 0) }
         let parts = target.host.split(separator: ".")
         guard target.host.hasPrefix("127."), parts.count == 4, (1...200).contains(node) else { return nil }
         return BINEndpoint(.bin, host: "127.\(parts[1]).\(parts[2]).\(node)", port: target.port)

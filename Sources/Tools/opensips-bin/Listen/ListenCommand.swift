@@ -88,7 +88,7 @@ struct ListenCommand: AsyncParsableCommand {
         // Services stop in reverse order. The output stops last, so that it prints all received packets.
         var services = [
             ServiceGroupConfiguration.ServiceConfiguration(
-                service: packets, successTerminationBehavior: .gracefullyShutdownGroup)
+                service: packets, successTerminationBehavior: .cancelGroup)
         ]
         services += listeners.map { .init(service: $0, successTerminationBehavior: .ignore) }
         try await ServiceGroup(
@@ -98,7 +98,7 @@ struct ListenCommand: AsyncParsableCommand {
         func total(_ metric: TransportMetric) -> Int { listeners.reduce(0) { $0 + $1.counters.value(metric) } }
         let counts = [
             (total(.connectionsOpened), "connections"), (total(.packetsRefused), "refused"),
-            (total(.connectionsRefused), "connections refused"),
+            (total(.connectionsRefused), "connections refused"), (total(.packetsLost), "lost"),
         ]
         Terminal.complain(
             "\(packets.outcome.received) packets received"
@@ -114,7 +114,7 @@ struct ListenCommand: AsyncParsableCommand {
 
     private func listen(on endpoint: BINEndpoint, _ inbox: PacketInbox) async throws -> PacketListener {
         var configuration = TCPServer.Configuration()
-        configuration.detectsFraming = true
+        (configuration.detectsFraming, configuration.acknowledges) = (true, true)
         configuration.limits = limits.limits
         // The output shows each envelope with its packets, and the capture file keeps it as it arrived.
         configuration.limits.unpacksEnvelopes = false

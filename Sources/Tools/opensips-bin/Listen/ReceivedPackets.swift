@@ -65,6 +65,8 @@ final class ReceivedPackets: Service {
             remaining -= count
             sink.flush()
             try recorder?.flush()
+            // An acknowledged batch has no envelopes, so its count is that of its packets.
+            if !output.isClosed { batch.acknowledge(first: count) }
             if remaining <= 0 || output.isClosed { break }
         }
     }

@@ -46,6 +46,8 @@ final class ReplayedPackets: PacketSupply {
         var description = PacketDescription()
 
         mutating func receive(_ bytes: RawSpan, _ header: PacketHeader, from origin: PacketOrigin) {
+            // These belong to the recorded connection. A receiver would take the packets after them for repetitions.
+            guard !StreamControl.isControl(header, bytes) else { return }
             if !filter.isEmpty {
                 interpreter.interpret(bytes, header, from: origin.source.address, into: &description)
                 guard filter.matches(bytes, header, description, at: origin.time) else { return }

@@ -29,6 +29,12 @@ struct TargetArguments: ParsableArguments {
     )
     var compress = false
 
+    @Flag(
+        help:
+            "Wait until the receiver has handled each packet, and repeat the rest after a broken connection. Needs TCP or TLS, and a receiver with the extension ext-ack, which OpenSIPS lacks."
+    )
+    var acknowledged = false
+
     @OptionGroup(title: "TLS") var certificates: TLSArguments
 
     @OptionGroup var log: LogArguments
@@ -51,6 +57,9 @@ struct TargetArguments: ParsableArguments {
         try validating {
             try certificates.check([try endpoint], listening: false)
             _ = try source
+            if acknowledged, try endpoint.transport == .udp {
+                throw ValidationError("--acknowledged needs tcp: or tls:, not udp:")
+            }
         }
     }
 
@@ -75,6 +84,10 @@ struct TargetArguments: ParsableArguments {
         configuration.sender.source = try source
         configuration.sender.compression = compress ? .deflate : nil
         configuration.member = try nodes.member(to: configuration.sender.target)
+        configuration.sender.acknowledged = acknowledged
+        if acknowledged, configuration.member != nil {
+            throw ValidationError("--acknowledged cannot be combined with --as-member, which has its own confirmations")
+        }
         if configuration.member != nil { JoinWarning.print() }
         configuration.protectsServers = !unchecked
         configuration.window = nodes.window
