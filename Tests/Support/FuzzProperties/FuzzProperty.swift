@@ -61,7 +61,7 @@ extension FuzzProperty {
         .requestTarget, .provisioning, .management, .agent, .changeLogs, .healing, .syncScheduler, .serverScript,
         .pastedText, .text,
         .json, .jsonInput, .keyTables, .duties, .sipSyntax, .frames, .streams, .schema, .customMessage, .filter,
-        .httpRequest, .httpBody, .cInterface, .doctor, .operations, .merging,
+        .httpRequest, .httpBody, .cInterface, .doctor, .operations, .merging, .receivePath, .acknowledgedStream,
     ]
 
     private static let encrypted: [FuzzProperty] = {
