@@ -5,5 +5,6 @@ builder:
     - platform: linux
       swift_version: '6.3'
       documentation_targets:
-        [BINWire, BINMessages, BINCluster, BINGossip, BINReplica, BINRelay, BINFailover, BINCapture, BINAnalysis, BINTransport, BINNode,
+        [BINToolkit, OpenSIPSBIN, BINMirror,
+          BINWire, BINMessages, BINCluster, BINGossip, BINReplica, BINRelay, BINFailover, BINCapture, BINAnalysis, BINTransport, BINNode,
           BINManagement, BINWeb, BINStore]

@@ -110,6 +110,7 @@ let library = [
     module("Library/BINMember", ["ClusterProtocol", "BINReplica", "BINTransport"]),
     module("Library/BINSources", ["BINMember", "BINManagement", "AgentProtocol"]),
     module("Library/OpenSIPSBIN", ["BINSources"]),
+    module("Library/BINToolkit", ["OpenSIPSBIN"]),
     module("Library/BINNode", ["BINSources", "BINCluster", "BINRelay", "BINFailover"]),
     module("Library/BINEtcd", ["BINNode"]),
     module("Library/BINAnalysis", ["BINCluster", "BINReplica", "BINCapture", "ManagementProtocol"]),
@@ -218,6 +219,7 @@ let checks = [
 let package = Package(
     name: "opensips-bin",
     products: [
+        .library(name: "BINToolkit", targets: ["BINToolkit"]),
         .library(name: "OpenSIPSBIN", targets: ["OpenSIPSBIN"]),
         .library(name: "BINWire", targets: ["BINWire"]),
         .library(name: "BINMessages", targets: ["BINMessages"]),

@@ -2,6 +2,8 @@
 """Builds and runs the programs of Guides/packets.md and README.md, and compiles the examples in doc comments.
 
     Examples/guide.py OPENSIPS-BIN [OPTION OF SWIFT BUILD...]
+
+With OPENSIPS='DIRECTORY…', it also runs the guide's server with each of these built checkouts, on loopback.
 """
 
 import json
@@ -11,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -45,7 +48,14 @@ def build(options: list[str]) -> Path:
         expect(f"{path} has at most 20 lines", len(code.splitlines()) <= 20, True)
     files["Sources/comments/main.swift"] = comments()
     files["Sources/readme/main.swift"] = blocks((ROOT / "README.md").read_text())[0]
-    programs = [Path(path).parent.name for path in files if path.endswith("main.swift")]
+    files["Sources/stand-in/StandIn.swift"] = (ROOT / "Examples/Sources/stand-in/StandIn.swift").read_text()
+    # These names would be ambiguous, or mean something else, if the toolkit exported its own.
+    files["Sources/Tariffs/Names.swift"] = (
+        "import BINToolkit\nimport Foundation\n"
+        "struct Names: Decodable { init(from decoder: any Decoder) { _ = Pipe().fileHandleForReading } }\n"
+    )
+    programs = ["stand-in"]
+    programs += [Path(path).parent.name for path in files if path.endswith("main.swift")]
     manifest = re.sub(r"\.package\(.*?\)", '.package(name: "opensips-bin", path: "..")', manifest)
     files["Package.swift"] = re.sub(r'\["producer".*?\]', json.dumps(programs), manifest)
     shutil.rmtree(PACKAGE / "Sources", ignore_errors=True)
@@ -75,28 +85,93 @@ def exchange(consumer: list[str], producer: str, transport: str, lines: int) -> 
             process.kill()
 
 
+def check_commands(tool: str, schema: Path) -> None:
+    """Converts the JSON of the guide with the generated schema, and filters it with the one that the guide spells out."""
+    guide = (ROOT / "Guides/packets.md").read_text()
+    line, written = re.findall(r"echo '(.*?)'", guide, re.DOTALL)[0], PACKAGE / "written.json"
+    written.write_text(re.findall(r"^```json\n(.*?)^```", guide, re.MULTILINE | re.DOTALL)[0])
+    capture = subprocess.check_output([tool, "convert", "--schema", str(schema), "-", "--pcap", "-"], input=line.encode())
+    for condition, count in ((re.findall(r"--filter '(.*?)'", guide)[0], 1), ("price>1.5", 0)):
+        shown = subprocess.check_output([tool, "inspect", "--schema", str(written), "--filter", condition, "-"], input=capture)
+        expect(f"packets with {condition}", len(shown.splitlines()), count)
+
+
+def check_member() -> None:
+    """Lets the member of the guide join a stand-in."""
+    with subprocess.Popen(["./stand-in"], stdout=subprocess.PIPE, text=True) as servers:
+        try:
+            assert servers.stdout
+            command = ["stdbuf", "-oL", "./member", servers.stdout.readline().strip(), "bin:127.0.0.10:0"]
+            with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as member:
+                try:
+                    assert member.stdout
+                    expect("the member prints carol", any("carol" in line for line in member.stdout), True)
+                    expect("the servers get alice", any("alice" in line for line in servers.stdout), True)
+                finally:
+                    member.kill()
+        finally:
+            servers.kill()
+
+
+def ask(request: str, *parameters: str) -> str:
+    """Returns the answer of the guide's server, through the FIFO at its default place."""
+    reply = Path(f"/tmp/guide-reply-{os.getpid()}")
+    os.mkfifo(reply)
+    try:
+        call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": request, "params": parameters})
+        Path("/tmp/opensips_fifo").write_text(f":{reply.name}:{call}\n")
+        return "".join(reply.read_text().split())
+    finally:
+        reply.unlink()
+
+
+def check_server(tree: Path) -> None:
+    """Runs the last section of the guide as it is printed, with a built checkout of OpenSIPS."""
+    section = (ROOT / "Guides/packets.md").read_text().split("## Talk to a real server")[1]
+    modules, script = PACKAGE / "modules", PACKAGE / "opensips.cfg"
+    shutil.rmtree(modules, ignore_errors=True)
+    modules.mkdir()
+    for module in tree.resolve().glob("modules/*/*.so"):
+        (modules / module.name).symlink_to(module)
+    script.write_text(re.sub('mpath = ".*"', f'mpath = "{modules}"', section.split("```")[3]))
+    is_old = b"opensips 3." in subprocess.check_output([tree / "opensips", "-V"])
+    questions = re.findall(r"-x mi (\S+)(.*?) +# from 4.0 on: (\S+)", section)
+    arguments = re.findall(r"\.build/debug/member (.*)", section)[0].split()
+    with subprocess.Popen([tree / "opensips", "-F", "-f", script], stderr=subprocess.DEVNULL) as server:
+        with subprocess.Popen(["stdbuf", "-oL", "./member", *arguments], stdout=subprocess.PIPE, text=True) as member:
+            try:
+                assert member.stdout
+                expect("the member prints its contact", any("alice" in line for line in member.stdout), True)
+                for (old, words, new), wanted in zip(questions, ("alice@192.0.2.1", '"count":12', '"gw1"'), strict=True):
+                    while wanted not in ask(old if is_old else new, *words.split()):
+                        time.sleep(0.2)
+            finally:
+                member.kill()
+                server.terminate()
+
+
 def main() -> None:
     tool = str(Path(sys.argv[1]).resolve())
     os.chdir(build(sys.argv[2:]))
     signal.signal(signal.SIGALRM, lambda *_: sys.exit("a consumer has not received all packets"))
     signal.alarm(300)
-    printed = {
-        "": TARIFFS,
-        "profile-": ["tenant acme 12"],
-        "pipe-": ["gw1 7 of 30"],
-        "contact-": ["alice is at sip:alice@192.0.2.1"],
-    }
+    contact = "alice is at sip:alice@192.0.2.1"
+    printed = {"": TARIFFS, "replication-": [contact, "tenant acme 12", "gw1 7 of 30"]}
     for transport in ("udp", "tcp"):
         for kind, lines in printed.items():
             found = exchange([f"./{kind}consumer"], f"./{kind}producer", transport, len(lines))
             expect(f"{kind}consumer over {transport}", found, lines)
-    expect("raw-producer", exchange(["./consumer"], "./raw-producer", "udp", 1), ["44 5 EUR"])
-    expect("README.md", subprocess.check_output("./readme", text=True).splitlines(), printed["contact-"])
+    expect("careful-producer", exchange(["./consumer"], "./careful-producer", "tcp", len(TARIFFS)), TARIFFS)
+    expect("README.md", subprocess.check_output("./readme", text=True).splitlines(), [contact])
     schema = PACKAGE / "tariffs.json"
     schema.write_bytes(subprocess.check_output("./schema"))
     listen = [tool, "listen", "--schema", str(schema), "--json", "--filter", "cents=50", "--udp"]
     shown = json.loads(exchange(listen, "./producer", "udp", 1)[0])
     expect("listen --schema", [packet["fields"]["prefix"] for packet in shown.get("packets", [shown])], ["4950"])
+    check_commands(tool, schema)
+    check_member()
+    for tree in os.environ.get("OPENSIPS", "").split():
+        check_server(Path(tree))
     print("the programs of the guide work")
 
 
