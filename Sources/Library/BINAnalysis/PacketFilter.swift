@@ -1,4 +1,5 @@
 public import BINCapture
+import BINFormats
 public import BINMessages
 public import BINWire
 
@@ -10,6 +11,9 @@ public import BINWire
 /// field name. Case, `-` and `_` in keys are ignored. With `=`, a `*` in the value stands for any text, and `|` separates
 /// alternatives. Times are written as `2026-11-22 12:01:56` or `12:01:56`, in local time unless a zone such as `+01` or
 /// `Z` follows.
+///
+/// The fields of a schema compare by their type. An element has the name of its list, optional or dictionary. For the
+/// dictionary `tags`, `tagsKey` stands for the keys and `tagsCount` for their number. An absent optional equals `none`.
 public struct PacketFilter: Sendable {
     /// The error for an invalid filter expression.
     public struct SyntaxError: Error, CustomStringConvertible {
@@ -35,6 +39,8 @@ public struct PacketFilter: Sendable {
         let number: Int64?
         /// The clock, if the value is a time of day.
         var clock: WallClock?
+        /// The alternatives as floating-point numbers, dates or UUIDs, for each such form that a field of this name has.
+        var values: [FieldForm: [FormValue]] = [:]
 
         /// The same term, but with normalised values (``PacketFilter/normalised(_:)``).
         var normalised: Term {
@@ -69,12 +75,20 @@ public struct PacketFilter: Sendable {
     private struct Keys {
         let names: [String]
         let normalised: Set<String>
+        /// The forms of the fields with each normalised name.
+        let forms: [String: Set<FieldForm>]
 
         static let declared = Keys(packetKeys, Catalogue.declared.candidates)
 
         init(_ known: [String], _ messages: [MessageCandidate]) {
-            let fields = messages.flatMap(\.fields).flatMap(\.flattened).filter(\.children.isEmpty)
-            names = known + Set(fields.map(\.name)).sorted()
+            let fields = messages.flatMap(\.fields).flatMap(\.flattened).filter {
+                $0.children.isEmpty || $0.isContainer
+            }
+            let counts = fields.filter(\.isContainer).map { $0.name + "Count" }
+            names = known + Set(fields.map(\.name) + counts).sorted()
+            forms = Dictionary(
+                fields.filter { $0.form != .plain }.map { (PacketFilter.normalised($0.name), [$0.form]) },
+                uniquingKeysWith: { $0.union($1) })
             normalised = Set(names.map(PacketFilter.normalised))
         }
     }
@@ -185,7 +199,10 @@ public struct PacketFilter: Sendable {
             if key == "time", number == nil, case .daily(let nanoseconds, let zone)? = Moment(value) {
                 (number, clock) = (nanoseconds, zone)
             }
-            if number == nil, key == "time" || [.less, .greater, .atLeast, .atMost].contains(comparison) {
+            var values: [FieldForm: [FormValue]] = [:]
+            for form in keys.forms[key] ?? [] { values[form] = alternatives.compactMap { FormValue($0, as: form) } }
+            let isOrdered = number != nil || key != "time" && values.values.joined().contains { $0.number != nil }
+            if !isOrdered, key == "time" || [.less, .greater, .atLeast, .atMost].contains(comparison) {
                 throw SyntaxError(
                     description:
                         "in the filter '\(text)', '\(value)' is neither a number nor a time such as 12:01:56 or 2026-11-22 12:01:56"
@@ -193,7 +210,7 @@ public struct PacketFilter: Sendable {
             }
             return Term(
                 key: key, comparison: comparison, alternatives: alternatives.map { Array($0.utf8) }, number: number,
-                clock: clock)
+                clock: clock, values: values)
         }
         throw SyntaxError(
             description: "the filter '\(text)' is not of the form key=value (also != ~ < > <= >=), such as aor=alice")
@@ -239,8 +256,10 @@ public struct PacketFilter: Sendable {
     ) -> Bool {
         // A user's field hides a key of packets with the same name, such as `destination`.
         if description.candidate?.isCustom == true, term.key != "time" {
-            let fields = description.nodes.filter { $0.isField && Self.normalised("\($0.name)") == term.key }
-            if !fields.isEmpty { return fields.contains { matches(term, $0, bytes) } }
+            let fields = description.nodes.filter {
+                ($0.isField || $0.form != .plain) && Self.normalised("\($0.name)") == term.key
+            }
+            if !fields.isEmpty { return fields.contains { matches(term, custom: $0, bytes, description) } }
         }
         switch term.key {
         case "time":
@@ -287,6 +306,36 @@ public struct PacketFilter: Sendable {
         return description.nodes.contains {
             ($0.kind == .integer && $0.meaning == .node) && matches(term, number: $0.value)
         }
+    }
+
+    private func matches(_ term: Term, custom node: FieldNode, _ bytes: RawSpan, _ description: PacketDescription)
+        -> Bool
+    {
+        guard node.isField else {
+            return node.form == .optional && term.comparison != .contains
+                && term.alternatives.contains { ["none", "null"].contains(String(decoding: $0, as: UTF8.self)) }
+        }
+        guard let value = FormValue(node, bytes) else {
+            return matches(term, node, bytes) || description.caseName(of: node).map { matches(term, text: $0) } == true
+        }
+        let given = term.values[node.form] ?? []
+        func compares(_ isTrue: (Double, Double) -> Bool) -> Bool {
+            guard let number = value.number else { return false }
+            return given.contains { $0.number.map { isTrue(number, $0) } == true }
+        }
+        switch term.comparison {
+        case .less: return compares(<)
+        case .greater: return compares(>)
+        case .atLeast: return compares(>=)
+        case .atMost: return compares(<=)
+        case .equal, .same, .notEqual:
+            // A date without a fraction stands for its whole second.
+            if compares({ $0 == $1 || node.form == .date && $0.rounded(.down) == $1 }) { return true }
+        case .contains: break
+        }
+        let text = value.text()
+        return matches(term, text: text) || given.contains { $0.text() == text }
+            || node.form == .uuid && matches(term, text: text.uppercased())
     }
 
     private func matches(_ term: Term, _ node: FieldNode, _ bytes: RawSpan) -> Bool {

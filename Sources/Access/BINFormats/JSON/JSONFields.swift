@@ -4,7 +4,9 @@ import BINWire
 /// The fields of a packet, read from the JSON that ``FieldJSON`` writes.
 package struct JSONFields: FieldSource {
     private let object: JSONValue
-    private let composer: PacketComposer
+    let composer: PacketComposer
+    /// The key of a dictionary that was the name of a member, so that an integer has quotes.
+    var quotedKey: String?
 
     /// - Parameter composer: composes packets that are nested in fields.
     package init(_ object: JSONValue, _ composer: PacketComposer) {
@@ -18,7 +20,7 @@ package struct JSONFields: FieldSource {
     }
 
     /// Returns the value of a field, and notes what to say if it does not fit.
-    private func value(_ name: String, _ expected: StaticString) -> JSONValue? {
+    func value(_ name: String, _ expected: StaticString) -> JSONValue? {
         composer.latestField = (name, object[name], expected)
         return object[name]
     }
@@ -26,7 +28,8 @@ package struct JSONFields: FieldSource {
     package func integer(_ name: String, _ meaning: Meaning) -> Int64? {
         let kind: StaticString =
             meaning.flagNames == nil ? "a whole number in its range" : "a number or a list of known flags"
-        guard let value = value(name, kind) else { return nil }
+        guard var value = value(name, kind) else { return nil }
+        if name == quotedKey, let digits = value.string { value = .number(digits) }
         if let names = meaning.flagNames, let array = value.array {
             let strings = array.compactMap(\.string)
             guard strings.count == array.count else { return nil }
@@ -69,7 +72,7 @@ package struct JSONFields: FieldSource {
     }
 
     package func records(_ name: String) -> [any FieldSource]? {
-        object[name]?.array?.map { JSONFields($0, composer) }
+        value(name, "a list of objects")?.array?.map { JSONFields($0, composer) }
     }
 
     package func group(_ name: String) -> (any FieldSource)? {

@@ -49,6 +49,13 @@ struct JSONPlace {
         return values.enumerated().map { JSONPlace($1, subject: subject, path: path + [$0]) }
     }
 
+    func members() throws(Fault) -> [(name: String, place: JSONPlace)] {
+        guard case .object(let members) = value else { throw expected("an object") }
+        return members.enumerated().map {
+            ($1.name, JSONPlace($1.value, subject: "'\($1.name.prefix(40))'", path: path + [$0]))
+        }
+    }
+
     func text() throws(Fault) -> String {
         guard let text = value.string else { throw expected("a string") }
         return text

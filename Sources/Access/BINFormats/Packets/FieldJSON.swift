@@ -15,11 +15,20 @@ package struct FieldJSON {
     }
 
     package func object(_ nodes: [FieldNode], _ bytes: RawSpan) {
+        var index = 0
+        object(nodes, from: &index, bytes)
+    }
+
+    /// Writes the fields from `start` to the end of their group, and moves `start` past that end.
+    func object(_ nodes: [FieldNode], from start: inout Int, _ bytes: RawSpan) {
         output.append(UInt8(ascii: "{"))
+        var (index, depth) = (start, 0)
         var needsComma = false
         var isInList = false
         var variable = Text()
-        for node in nodes {
+        members: while index < nodes.count {
+            let node = nodes[index]
+            index += 1
             // Most fields are simple. Comparisons find them faster than the jump tables of the switches.
             if !isInList, node.isSimple {
                 name(node.name, &needsComma)
@@ -29,6 +38,14 @@ package struct FieldJSON {
                     json.text(text)
                 }
                 needsComma = true
+                continue
+            }
+            if node.form != .plain {
+                if node.form == .implied { continue }
+                name(node.name, &needsComma)
+                var end = index - 1
+                FormJSON(fields: self, output: output, nodes: nodes).value(at: &end, bytes)
+                (index, needsComma) = (end, true)
                 continue
             }
             switch node.kind {
@@ -52,18 +69,23 @@ package struct FieldJSON {
                 needsComma = true
                 isInList = false
             case .beginRecord:
+                depth += 1
                 comma(&needsComma)
                 output.append(UInt8(ascii: "{"))
                 needsComma = false
             case .beginGroup:
+                depth += 1
                 name(node.name, &needsComma)
                 output.append(UInt8(ascii: "{"))
                 needsComma = false
             case .endRecord, .endGroup:
+                if depth == 0 { break members }
+                depth -= 1
                 output.append(UInt8(ascii: "}"))
                 needsComma = true
             }
         }
+        start = index
         output.append(UInt8(ascii: "}"))
     }
 
@@ -243,7 +265,7 @@ extension FieldNode {
     /// Whether the field is one of the frequent texts and numbers whose meaning does not change their JSON.
     @inline(__always)
     fileprivate var isSimple: Bool {
-        guard isField, kind != .bytes else { return false }
+        guard isField, kind != .bytes, form == .plain else { return false }
         return switch meaning {
         case .plain, .unixTime, .q, .socket, .uri, .addressOfRecord, .matchMode: true
         default: false

@@ -14,6 +14,7 @@ package struct FieldText {
     package static let longestText = 400
 
     package func value(_ node: FieldNode, _ bytes: RawSpan) {
+        if let value = FormValue(node, bytes) { return output.append(value.text(by: clock)) }
         switch node.kind {
         case .integer, .value32, .value64, .count: number(node)
         case .text:

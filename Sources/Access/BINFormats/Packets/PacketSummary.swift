@@ -65,25 +65,30 @@ package struct PacketSummary {
     /// Returns a phrase for each field of a user's message, because their importance is unknown.
     private func allFields(of description: PacketDescription, _ bytes: RawSpan) -> [String] {
         var phrases: [String] = []
-        // The number of elements so far in each open list or group, and whether it is a list.
-        var open: [(count: Int, isList: Bool)] = []
-        for node in description.nodes where node.kind != .count {
-            let closes = [.endList, .endRecords, .endRecord, .endGroup].contains(node.kind)
-            let closed = closes ? open.popLast() : nil
-            if !closes, !open.isEmpty { open[open.count - 1].count += 1 }
-            if !closes, open.isEmpty { phrases.append("") }
-            let isList = closed?.isList ?? [.beginList, .beginRecords].contains(node.kind)
-            var words = isList ? "]" : "}"
-            if !closes {
-                words = (open.last?.count ?? 1) > 1 ? ", " : ""
-                if open.last?.isList != true { words += "\(node.name)=" }
-                words += node.isField ? value(node, bytes) : isList ? "[" : "{"
+        // The open lists and groups, with the number of their elements so far.
+        var open: [(count: Int, node: FieldNode)] = []
+        func isList(_ node: FieldNode?) -> Bool { node?.kind == .beginList || node?.kind == .beginRecords }
+        func brackets(_ node: FieldNode) -> (opening: String, closing: String) {
+            if node.form == .optional { return ("none", "") }
+            return isList(node) ? ("[", "]") : node.form == .dictionary ? ("", "") : ("{", "}")
+        }
+        for node in description.nodes where node.kind != .count && node.form != .version {
+            var words = ""
+            if node.isEnd {
+                guard let closed = open.popLast() else { continue }
+                words =
+                    isList(closed.node) && closed.count > Self.shownElements ? ", …]" : brackets(closed.node).closing
+            } else {
+                if open.isEmpty { phrases.append("") } else { open[open.count - 1].count += 1 }
+                let isInEntry = open.last?.node.kind == .beginRecord && open.last?.node.form == .dictionary
+                if open.last?.count ?? 1 > 1 { words = isInEntry ? ": " : ", " }
+                if !isList(open.last?.node), !isInEntry { words += "\(node.name)=" }
+                words += node.isField ? description.caseName(of: node) ?? value(node, bytes) : brackets(node).opening
             }
-            if let closed, closed.isList, closed.count > Self.shownElements { words = ", …]" }
-            if !open.contains(where: { $0.isList && $0.count > Self.shownElements }) {
+            if !open.contains(where: { isList($0.node) && $0.count > Self.shownElements }) {
                 phrases[phrases.count - 1] += words
             }
-            if !closes, !node.isField { open.append((0, isList)) }
+            if !node.isEnd, !node.isField { open.append((0, node)) }
         }
         return phrases
     }
@@ -188,6 +193,7 @@ package struct PacketSummary {
     // MARK: Values
 
     private func value(_ node: FieldNode, _ bytes: RawSpan) -> String {
+        if let value = FormValue(node, bytes) { return value.text() }
         switch node.kind {
         case .text:
             guard let value = try? node.text.bytes(in: bytes) else { return "" }

@@ -133,7 +133,7 @@ package final class PacketText {
         // The number of elements printed so far, for each open list.
         var elements: [Int] = []
         var variable = Text()
-        for (index, node) in description.nodes.enumerated() {
+        for (index, node) in description.nodes.enumerated() where node.form != .implied {
             switch node.kind {
             case .beginList, .beginRecords, .beginGroup:
                 indent(depth)
@@ -155,6 +155,7 @@ package final class PacketText {
                 output.append(node.name)
                 output.append(": " as StaticString)
                 text.value(node, bytes)
+                if let name = description.caseName(of: node) { output.append(" (\(name))") }
                 output.append(UInt8(ascii: "\n"))
                 if node.kind == .bytes, description.message == nil {
                     HexListing(output: output, text: text).dump(bytes, node.text.range, "    ")
@@ -171,11 +172,7 @@ package final class PacketText {
     }
 
     private static func isEnd(_ nodes: [FieldNode], _ index: Int) -> Bool {
-        guard index < nodes.count else { return true }
-        return switch nodes[index].kind {
-        case .endList, .endRecords, .endGroup: true
-        default: false
-        }
+        index >= nodes.count || nodes[index].isEnd
     }
 
     /// Prints the packets that are stored in dialog variables.

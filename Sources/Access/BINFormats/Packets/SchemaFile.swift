@@ -34,7 +34,10 @@ package enum SchemaFile {
         let messages = try entries.map(message)
         do { return try catalogue.adding(messages, lasting: StaticString.init(interning:)) } catch {
             var place = entries[error.message]
-            for index in error.fields { place = try place.member("fields").elements()[index] }
+            for index in error.fields {
+                let part = place["element"] ?? place[index == 0 ? "key" : "value"]
+                place = if let part { part } else { try place.member("fields").elements()[index] }
+            }
             throw place.fault(error.cause)
         }
     }
@@ -61,11 +64,23 @@ package enum SchemaFile {
     private enum FieldType: CaseIterable {
         case integer, text, fixedText, value64, value32, count, integers, texts, records, rest, condition, remainder,
             group
+        case double, float, date, uuid, optional, list, dictionary, growing
+
+        /// The types that an element, a key or a value can have. The others depend on the fields around them.
+        static let standalone: [FieldType] = [
+            .integer, .text, .fixedText, .value64, .value32, .group, .double, .float, .date, .uuid, .optional, .list,
+            .dictionary, .growing,
+        ]
 
         var members: [String] {
             let common = ["type", "name", "meaning", "note"]
             return switch self {
-            case .integer, .text, .value64, .value32, .rest: common
+            case .integer, .value64, .value32: common + ["cases"]
+            case .text, .rest: common
+            case .double, .float, .date, .uuid: ["type", "name", "note"]
+            case .optional, .list: ["type", "name", "note", "element"]
+            case .dictionary: ["type", "name", "note", "key", "value"]
+            case .growing: ["type", "name", "note", "fields"]
             case .fixedText: common + ["size"]
             case .count: common + ["limit"]
             case .integers, .texts: common + ["count"]
@@ -84,39 +99,78 @@ package enum SchemaFile {
         var count = count
         return try owner.member("fields").elements().map { field throws(JSONPlace.Fault) in
             let type = try field.member("type").choice(of: FieldType.allCases)
-            try field.allow(type.members)
+            try field.allow(type.members + ["since"])
             let name = type == .remainder ? "" : try field.member(type == .condition ? "field" : "name").text()
             if type == .count { count = name }
-            return FieldDeclaration(
-                name: name, shape: try shape(of: field, type, count: count),
-                meaning: try field["meaning"]?.choice(of: Meaning.allCases) ?? .plain,
-                note: try field["note"]?.text() ?? "")
+            var declaration = try declaration(field, type, named: name, count: count)
+            declaration.since = try field["since"]?.number() ?? 1
+            return declaration
         }
     }
 
-    private static func shape(
-        of field: JSONPlace, _ type: FieldType, count: String?
-    ) throws(JSONPlace.Fault) -> FieldDeclaration.Shape {
+    private static func declaration(
+        _ field: JSONPlace, _ type: FieldType, named name: String, count: String?
+    ) throws(JSONPlace.Fault) -> FieldDeclaration {
+        let note = try field["note"]?.text() ?? ""
+        func shaped(_ shape: FieldDeclaration.Shape) throws(JSONPlace.Fault) -> FieldDeclaration {
+            let meaning = try field["meaning"]?.choice(of: Meaning.allCases) ?? .plain
+            var declaration = FieldDeclaration(name: name, shape: shape, meaning: meaning, note: note)
+            if let list = field["cases"] { declaration.cases = try cases(list) }
+            return declaration
+        }
+        func container(_ form: FieldForm, _ members: String...) throws(JSONPlace.Fault) -> FieldDeclaration {
+            let parts = try members.map { member throws(JSONPlace.Fault) in try part(field.member(member)) }
+            return FieldDeclaration(container: name, form, of: parts, note: note)
+        }
         switch type {
-        case .integer: return .integer
-        case .text: return .text
-        case .fixedText: return .fixedText(size: try field.member("size").number())
-        case .value64: return .value64
-        case .value32: return .value32
-        case .count: return .count(limit: try field["limit"]?.number() ?? Int32(Framing.maximumLength))
-        case .rest: return .rest
-        case .remainder: return .remainder(try fields(of: field, count: count))
-        case .group: return .group(try fields(of: field, count: count))
-        case .condition: return try condition(field, try fields(of: field, count: count))
+        case .integer: return try shaped(.integer)
+        case .text: return try shaped(.text)
+        case .fixedText: return try shaped(.fixedText(size: field.member("size").number()))
+        case .value64: return try shaped(.value64)
+        case .value32: return try shaped(.value32)
+        case .count: return try shaped(.count(limit: field["limit"]?.number() ?? Int32(Framing.maximumLength)))
+        case .rest: return try shaped(.rest)
+        case .remainder: return try shaped(.remainder(fields(of: field, count: count)))
+        case .group: return try shaped(.group(fields(of: field, count: count)))
+        case .condition: return try shaped(condition(field, fields(of: field, count: count)))
         case .integers, .texts, .records:
             let named = try field.member("count")
             let isCounted = type != .records || named.unlessNull != nil
             if isCounted, try named.text() != count {
                 throw named.fault("'count' must name the last field of the type count before this list")
             }
-            guard type == .records else { return type == .texts ? .texts : .integers }
-            return .records(counted: isCounted, try fields(of: field, count: nil))
+            guard type == .records else { return try shaped(type == .texts ? .texts : .integers) }
+            return try shaped(.records(counted: isCounted, fields(of: field, count: nil)))
+        case .double: return FieldDeclaration(name: name, form: .double, note: note)
+        case .float: return FieldDeclaration(name: name, form: .float, note: note)
+        case .date: return FieldDeclaration(name: name, form: .date, note: note)
+        case .uuid: return FieldDeclaration(name: name, form: .uuid, note: note)
+        case .optional: return try container(.optional, "element")
+        case .list: return try container(.list, "element")
+        case .dictionary: return try container(.dictionary, "key", "value")
+        case .growing:
+            return FieldDeclaration(name: name, form: .growing, children: try fields(of: field, count: nil), note: note)
         }
+    }
+
+    /// Reads an element, a key or a value. Its container gives it a name.
+    private static func part(_ part: JSONPlace) throws(JSONPlace.Fault) -> FieldDeclaration {
+        let type = try part.member("type").choice(of: FieldType.standalone)
+        try part.allow(type.members.filter { $0 != "name" })
+        return try declaration(part, type, named: "", count: nil)
+    }
+
+    private static func cases(_ object: JSONPlace) throws(JSONPlace.Fault) -> [Int64: String] {
+        var cases: [Int64: String] = [:]
+        for (name, place) in try object.members() {
+            guard cases.updateValue(name, forKey: try place.number()) == nil else {
+                throw place.fault("two cases have the value \(place.value.text)")
+            }
+        }
+        guard cases.count <= SchemaLimits.cases else {
+            throw object.fault("a field may have at most \(SchemaLimits.cases) cases")
+        }
+        return cases
     }
 
     private static func condition(

@@ -7,6 +7,16 @@ public protocol CustomFields: Sendable {
 
     /// Passes each field to `coder`, in wire order. The calls must not depend on the values.
     mutating func fields(_ coder: inout FieldCoder)
+
+    /// Whether later versions may add fields to this struct, after ``FieldCoder/since(version:)``. The default is false.
+    ///
+    /// A struct that can grow takes 8 more bytes, so this cannot change once the struct is in use. A whole message can
+    /// always grow.
+    static var canGrow: Bool { get }
+}
+
+extension CustomFields {
+    public static var canGrow: Bool { false }
 }
 
 /// A message of your own capability. One declaration gives its encoder, its decoder and its ``Schema``.
@@ -41,7 +51,8 @@ extension CustomMessage {
 
     /// Returns a packet with all fields, in the latest version.
     /// - Parameter routing: the trailer. Receivers outside a cluster need not look at it.
-    /// - Throws: ``BINWire/WireError`` if the packet would exceed 65,515 bytes, or ``SchemaError`` for a wrong declaration.
+    /// - Throws: ``BINWire/WireError`` if the packet would exceed 65,515 bytes, ``ConversionFailure``, or ``SchemaError``
+    ///   for a wrong declaration.
     public func packet(routing: Routing = Routing(cluster: 1, source: 1, destination: 2)) throws -> [UInt8] {
         try packet(trailer: routing)
     }
@@ -59,20 +70,23 @@ extension CustomMessage {
         var message = self
         var coder = FieldCoder(writer: writer)
         message.fields(&coder)
+        coder.finishFields()
         if let fault = coder.fault { throw fault.error(in: Self.self) }
         return try coder.finishPacket(routing: trailer)
     }
 
     /// Decodes a packet. Returns nil if the packet has another capability or type.
     ///
-    /// Fields that an older sender lacks keep their defaults. Fields that a newer sender has added are ignored.
-    /// - Throws: ``DecodingFailure`` with the field that is damaged, or ``SchemaError`` for a wrong declaration.
+    /// Fields that an older sender lacks keep their defaults. Fields that a newer sender has added are ignored,
+    /// unless the declaration ends with ``FieldCoder/keepLaterFields(in:)``.
+    /// - Throws: ``DecodingFailure`` with the field that is damaged, ``ConversionFailure``, or ``SchemaError`` for a wrong
+    ///   declaration.
     public init?(packet: [UInt8]) throws {
         guard let (body, version) = try Self.body(of: packet) else { return nil }
         self.init()
         var coder = FieldCoder(packet: packet, body: body, version: version)
         fields(&coder)
-        coder.finishReading()
+        coder.finishFields()
         if let fault = coder.fault { throw fault.error(in: Self.self) }
     }
 

@@ -34,6 +34,12 @@ public protocol FieldVisitor: ~Copyable, ~Escapable {
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError)
 
+    /// Visits a group of fields after their size in bytes, a 32-bit integer. Only users' messages have such groups. By
+    /// default, this visits the fields between ``beginGroup(_:)`` and ``endGroup()``.
+    mutating func sized<Group: FieldGroup>(
+        _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
+    ) throws(WireError)
+
     /// Visits all remaining bytes of the message as one value without a length prefix.
     mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError)
 
@@ -70,6 +76,9 @@ public struct FieldLabel: Sendable {
     public let meaning: Meaning
     /// One line that describes the value, including its unit.
     public let note: StaticString
+    package var form = FieldForm.plain
+    /// If the field has named cases, its key in ``MessageCandidate/cases``; otherwise 0.
+    package var enumeration: UInt16 = 0
 
     @inlinable @inline(__always)
     public init(_ name: StaticString, _ note: StaticString, _ meaning: Meaning = .plain) {

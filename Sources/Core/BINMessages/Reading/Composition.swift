@@ -104,10 +104,16 @@ extension Catalogue {
     /// Returns the layouts that `identity` allows, newest first.
     private func candidates(for identity: PacketIdentity) -> [MessageCandidate] {
         let families = capabilities.filter { $0.name == identity.capability }.flatMap(\.families)
-        return families.filter { $0.type == identity.type }.flatMap(\.candidates).filter { candidate in
+        let allowed = families.filter { $0.type == identity.type }.flatMap(\.candidates).filter { candidate in
+            identity.layouts.isEmpty || candidate.layouts.contains { identity.layouts.contains($0.name) }
+        }
+        let exact = allowed.filter { candidate in
             candidate.framing == identity.framing
                 && (candidate.identity.version == identity.version || (identity.type == nil && identity.version == nil))
-                && (identity.layouts.isEmpty || candidate.layouts.contains { identity.layouts.contains($0.name) })
-        }.reversed()
+        }
+        guard exact.isEmpty, let later = allowed.reading(later: identity.version, identity.framing) else {
+            return exact.reversed()
+        }
+        return [later]
     }
 }

@@ -26,6 +26,8 @@ public struct DecodingFailure: Error, Hashable, Sendable {
     public let layout: String?
     /// The name of the field that could not be read; nil if the error is not in a field.
     public let field: String?
+    /// The cause in words, if it says more than ``reason``.
+    var cause: String?
 
     public init(
         _ reason: Reason, offset: Int, capability: String, message: String? = nil, layout: String? = nil,
@@ -63,6 +65,7 @@ extension DecodingFailure: CustomStringConvertible {
         if let layout { words += " (\(layout))" }
         words += ": "
         if let field { words += "\(field) at offset \(offset): " }
+        if let cause { return words + cause }
         switch reason {
         case .wire(let code): words += "\(code)"
         case .undeclaredCapability: words += "the capability is not declared"

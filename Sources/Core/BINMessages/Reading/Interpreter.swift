@@ -88,6 +88,9 @@ public struct Interpreter: Sendable {
                 family.candidates, { $0.framing == header.framing && $0.identity.version == version },
                 description.releases,
                 { $0.check(bytes, body) })
+                ?? family.candidates.reading(later: version, header.framing).flatMap({ later in
+                    choose([later], { _ in true }, description.releases, { $0.check(bytes, body) })
+                })
         else {
             description.message = family.candidates.last { $0.framing == header.framing }?.name
             return refuse(bytes, header, .undeclaredVersion(header.version), &description)

@@ -16,6 +16,11 @@ public final class MessageCandidate: Sendable {
     public let layouts: [(name: String, releases: ReleaseSet)]
     public let fields: [FieldDeclaration]
 
+    /// The names of integer values, by the ``FieldLabel/enumeration`` of their field.
+    let cases: [UInt16: [Int64: String]]
+    /// For a user's message, the candidate for packets of later versions. Its last field has the unknown bytes.
+    let later: MessageCandidate?
+
     /// Whether the message is an extension of this package. Its senders can run beside servers of any release.
     public var isExtension: Bool { releases.isEmpty }
 
@@ -43,8 +48,10 @@ public final class MessageCandidate: Sendable {
 
     init<M: Message>(
         _ message: M.Type, _ kind: MessageKind, in layout: M.Layout, _ name: StaticString, _ identity: MessageIdentity,
-        _ fields: [FieldDeclaration]
+        _ fields: [FieldDeclaration], cases: [UInt16: [Int64: String]] = [:], later: MessageCandidate? = nil
     ) {
+        self.cases = cases
+        self.later = later
         self.name = name
         self.message = message
         self.kind = kind
@@ -64,7 +71,7 @@ public final class MessageCandidate: Sendable {
             var absent: Set<Int> = []
             while true {
                 var message = M()
-                var composer = Composer(source, absentRemainders: absent)
+                var composer = Composer(source, absentRemainders: absent, cases: cases)
                 do throws(WireError) {
                     try message.fields(&composer, in: layout)
                 } catch {
@@ -102,6 +109,8 @@ public final class MessageCandidate: Sendable {
         senderReleases = releases.isEmpty ? .all : releases
         layouts = first.layouts + second.layouts
         fields = first.fields
+        cases = first.cases
+        later = first.later
         check = first.check
         end = first.end
         describe = first.describe
@@ -140,5 +149,14 @@ public final class MessageCandidate: Sendable {
         var names: [String] = []
         for layout in used.isEmpty ? layouts : used where !names.contains(layout.name) { names.append(layout.name) }
         return names.joined(separator: "|")
+    }
+}
+
+extension [MessageCandidate] {
+    /// Returns the candidate that reads an undeclared version of a user's message: that of the latest version before it.
+    func reading(later version: Int16?, _ framing: Framing) -> MessageCandidate? {
+        guard let version else { return nil }
+        let earlier = filter { $0.framing == framing && $0.identity.version ?? .max < version }
+        return earlier.max { $0.identity.version ?? 0 < $1.identity.version ?? 0 }?.later
     }
 }

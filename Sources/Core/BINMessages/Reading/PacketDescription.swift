@@ -59,6 +59,11 @@ public struct PacketDescription: Sendable {
         (complete.nodes, complete.unlisted) = (all, nil)
     }
 
+    /// Returns the name that the schema gives the value of one of ``nodes``; nil if it has none.
+    package func caseName(of node: FieldNode) -> String? {
+        node.enumeration == 0 ? nil : candidate?.cases[node.enumeration]?[node.value]
+    }
+
     mutating func reset() {
         message = nil
         layout = nil

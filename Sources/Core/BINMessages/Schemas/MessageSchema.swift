@@ -31,6 +31,18 @@ package enum SchemaLimits {
     /// The number of lists, groups and conditions around a field.
     static let depth = 8
     static let nameBytes = 64
+    /// The number of named values of one field.
+    package static let cases = 1024
+    /// The number of elements in a list. Each takes at least two bytes.
+    static let elements = PacketCapacity.elements(ofAtLeast: 2)
+
+    /// Names appear without escapes in JSON, filters and terminals.
+    static func isName(_ name: String) -> Bool {
+        (1...nameBytes).contains(name.utf8.count)
+            && name.unicodeScalars.allSatisfy {
+                $0.properties.isAlphabetic || "0123456789-_.:".unicodeScalars.contains($0)
+            }
+    }
 
     static let tooDeep = "fields may be nested at most \(depth) levels deep"
 }

@@ -42,6 +42,7 @@ extension CustomMessage {
         var message = Self()
         var coder = FieldCoder(listing: version)
         message.fields(&coder)
+        coder.finishFields()
         if let fault = coder.fault { throw fault.error(in: Self.self) }
         return (coder.declarations, coder.version)
     }

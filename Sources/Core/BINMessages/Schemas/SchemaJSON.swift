@@ -30,11 +30,19 @@ package enum SchemaJSON {
         return lines(
             declarations.map { field in
                 if case .count = field.shape { count = field.name }
-                var members = members(field, count)
-                if field.meaning != .plain { members.append(("meaning", quoted("\(field.meaning)"))) }
-                if !field.note.isEmpty { members.append(("note", quoted(field.note))) }
-                return object(members)
+                return object(members(field, count) + details(field))
             })
+    }
+
+    private static func details(_ field: FieldDeclaration) -> Members {
+        var members: Members = []
+        if field.meaning != .plain { members.append(("meaning", quoted("\(field.meaning)"))) }
+        if !field.cases.isEmpty {
+            members.append(("cases", object(field.cases.sorted { $0.key < $1.key }.map { ($1, "\($0)") })))
+        }
+        if field.since != 1 { members.append(("since", "\(field.since)")) }
+        if !field.note.isEmpty { members.append(("note", quoted(field.note))) }
+        return members
     }
 
     private static func members(_ field: FieldDeclaration, _ count: String?) -> Members {
@@ -46,6 +54,13 @@ package enum SchemaJSON {
         func condition(_ test: String, _ value: String) -> Members {
             [("type", quoted("condition")), ("field", quoted(field.name)), (test, value), nested]
         }
+        if field.isContainer {
+            let parts = zip(field.form == .dictionary ? ["key", "value"] : ["element"], field.children).map {
+                ($0, object(members($1, nil).filter { $0.name != "name" } + details($1)))
+            }
+            return named("\(field.form)", parts)
+        }
+        if field.form != .plain { return named("\(field.form)", field.form == .growing ? [nested] : []) }
         return switch field.shape {
         case .integer: named("integer")
         case .text: named("text")

@@ -6,7 +6,14 @@ struct SchemaField: Sendable {
     let shape: FieldDeclaration.Shape
     /// The key of the field's value. A list shares it with its count, and a condition with the field that it tests.
     let slot: Int
+    var since: Int16 = 1
+    /// The count with which an optional, a list or a dictionary begins.
+    var count: FieldLabel?
     var children: [SchemaField] = []
+
+    // The slots of a schema's own fields begin at 1, and their names cannot have a `$`.
+    static let laterFields = SchemaField(label: FieldLabel("$later", "", .opaque), shape: .rest, slot: 0)
+    static let version = SchemaField(label: FieldLabel("$version", .version), shape: .integer, slot: -1)
 }
 
 /// A message or list element whose fields come from a schema. All visitors treat it like a declared one.
@@ -18,6 +25,8 @@ struct SchemaMessage: Message {
         var fields: [SchemaField]
         /// The values around a list element, which its conditions may test.
         var outer: [[Int: Value]] = []
+        /// Whether the fields are those of a growing struct.
+        var isGrowing = false
 
         static var allCases: [Layout] { [] }
         var releases: ReleaseSet { ReleaseSet() }
@@ -45,7 +54,13 @@ struct SchemaMessage: Message {
     static func identity(in layout: Layout) -> MessageIdentity? { layout.identity }
 
     mutating func fields(_ visitor: inout some Visitor, in layout: Layout) throws(WireError) {
-        try visit(layout.fields, &visitor, layout)
+        guard layout.isGrowing else { return try visit(layout.fields, &visitor, layout) }
+        let (slot, latest) = (SchemaField.version.slot, Int32(layout.fields.last?.since ?? 1))
+        if values[slot] == nil { values[slot] = Value(integer: latest) }
+        try visit([.version], &visitor, layout)
+        let version = max(1, values[slot]?.integer ?? latest)
+        try visit(layout.fields.filter { $0.since <= version }, &visitor, layout)
+        if version > latest { try visit([.laterFields], &visitor, layout) }
     }
 
     private mutating func visit(_ fields: [SchemaField], _ visitor: inout some Visitor, _ layout: Layout)
@@ -67,8 +82,12 @@ struct SchemaMessage: Message {
             case .integers: try visitor.integers(label, &value.integers, count: value.integer)
             case .texts: try visitor.texts(label, &value.texts, count: value.integer)
             case .records(let isCounted, _):
-                var inner = layout
-                (inner.fields, inner.outer) = (field.children, layout.outer + [values])
+                if let count = field.count {
+                    value.integer = Int32(clamping: value.records.count)
+                    try visitor.count(
+                        count, &value.integer, atMost: label.form == .optional ? 1 : SchemaLimits.elements)
+                }
+                let inner = self.layout(inside: field, layout)
                 try visitor.records(label, &value.records, count: isCounted ? value.integer : nil, in: inner)
             case .condition(let test, _):
                 if visitor.begin(test, on: label.name, value: value.integer) { try enter(field, &visitor, layout) }
@@ -77,6 +96,10 @@ struct SchemaMessage: Message {
                 if visitor.begin(test, on: label.name, text: value.text) { try enter(field, &visitor, layout) }
                 continue
             case .remainder: if visitor.beginRemainder(&value.isPresent) { try enter(field, &visitor, layout) }
+            case .group where label.form == .growing:
+                var inner = value.records.first ?? SchemaMessage()
+                try visitor.sized(label, &inner, in: self.layout(inside: field, layout))
+                value.records = [inner]
             case .group:
                 visitor.beginGroup(label.name)
                 try visit(field.children, &visitor, layout)
@@ -85,6 +108,13 @@ struct SchemaMessage: Message {
             }
             values[field.slot] = value
         }
+    }
+
+    private func layout(inside field: SchemaField, _ outer: Layout) -> Layout {
+        var inner = outer
+        (inner.fields, inner.outer) = (field.children, outer.outer + [values])
+        inner.isGrowing = field.label.form == .growing
+        return inner
     }
 
     private mutating func enter(_ condition: SchemaField, _ visitor: inout some Visitor, _ layout: Layout)

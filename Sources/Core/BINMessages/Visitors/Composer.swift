@@ -14,6 +14,14 @@ public protocol FieldSource {
     func group(_ name: String) -> (any FieldSource)?
 }
 
+/// A source that also has values for the forms of a schema. It returns them as their shapes have them, such as the bits
+/// of a double.
+package protocol FormSource: FieldSource {
+    func integer(_ field: FieldLabel, cases: [Int64: String]) -> Int64?
+    func bytes(_ field: FieldLabel) -> [UInt8]?
+    func records(_ field: FieldLabel) -> [any FieldSource]?
+}
+
 /// Builds a message from named values, such as those in the JSON output of the tools. The texts are in `arena`.
 public struct Composer: FieldVisitor {
     package private(set) var arena = TextArena()
@@ -28,10 +36,12 @@ public struct Composer: FieldVisitor {
     private var visited: [Set<String>] = [[]]
     private let absentRemainders: Set<Int>
     private var remainders = 0
+    private let cases: [UInt16: [Int64: String]]
 
     /// - Parameter absentRemainders: the numbers of the blocks of optional fields to leave out, from 0
     ///   (``FieldVisitor/beginRemainder(_:)``). The caller adds each ``failedRemainder`` and tries again.
-    init(_ source: any FieldSource, absentRemainders: Set<Int> = []) {
+    init(_ source: any FieldSource, absentRemainders: Set<Int> = [], cases: [UInt16: [Int64: String]] = [:]) {
+        self.cases = cases
         sources = [source]
         self.absentRemainders = absentRemainders
     }
@@ -71,8 +81,24 @@ public struct Composer: FieldVisitor {
         return value
     }
 
+    private mutating func number(_ field: FieldLabel) -> Int64? {
+        let name = visit(field.name)
+        guard field.form != .plain || field.enumeration != 0 else { return source.integer(name, field.meaning) }
+        return (source as? any FormSource)?.integer(field, cases: cases[field.enumeration] ?? [:])
+    }
+
+    private mutating func elements(_ field: FieldLabel) -> [any FieldSource]? {
+        let name = visit(field.name)
+        guard field.form != .plain else { return source.records(name) }
+        // If a remainder begins with a missing optional, the whole remainder is absent.
+        if field.form == .optional, failedRemainder == nil, !source.names.contains(name) { return [] }
+        return (source as? any FormSource)?.records(field)
+    }
+
     public mutating func integer(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
-        value = try self.value(field, source.integer(visit(field.name), field.meaning).flatMap { Int32(exactly: $0) })
+        // A growing struct has its latest version, unless the source names another one.
+        if field.form == .version, !source.names.contains(field.name.description) { return }
+        value = try self.value(field, number(field).flatMap { Int32(exactly: $0) })
     }
 
     public mutating func text(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
@@ -80,12 +106,13 @@ public struct Composer: FieldVisitor {
     }
 
     public mutating func fixedText(_ field: FieldLabel, _ value: inout Text, size: Int32) throws(WireError) {
-        let bytes = source.bytes(visit(field.name), field.meaning)
+        let name = visit(field.name)
+        let bytes = field.form == .plain ? source.bytes(name, field.meaning) : (source as? any FormSource)?.bytes(field)
         value = arena.add(try self.value(field, bytes?.count == Int(size) ? bytes : nil))
     }
 
     public mutating func value64(_ field: FieldLabel, _ value: inout UInt64) throws(WireError) {
-        value = UInt64(bitPattern: try self.value(field, source.integer(visit(field.name), field.meaning)))
+        value = UInt64(bitPattern: try self.value(field, number(field)))
     }
 
     public mutating func value32(_ field: FieldLabel, _ value: inout Int32) throws(WireError) {
@@ -112,7 +139,7 @@ public struct Composer: FieldVisitor {
     public mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
-        let records = try value(field, source.records(visit(field.name)))
+        let records = try value(field, elements(field))
         values = []
         for record in records {
             push(record)

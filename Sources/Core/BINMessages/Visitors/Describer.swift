@@ -27,9 +27,13 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         return nodes
     }
 
-    private mutating func begin(_ kind: FieldNode.Kind, _ end: FieldNode.Kind, _ name: StaticString) {
-        nodes.append(FieldNode(kind, name))
-        open.append(FieldNode(end, name))
+    private mutating func begin(
+        _ kind: FieldNode.Kind, _ end: FieldNode.Kind, _ name: StaticString, _ form: FieldForm = .plain
+    ) {
+        var (first, last) = (FieldNode(kind, name), FieldNode(end, name))
+        (first.form, last.form) = (form, form)
+        nodes.append(first)
+        open.append(last)
     }
 
     private mutating func end() {
@@ -47,7 +51,9 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
         _ kind: FieldNode.Kind, _ field: FieldLabel, from start: Int, value: Int64 = 0, text: Text = Text()
     ) {
         failedField = nil
-        nodes.append(FieldNode(kind, field.name, field.meaning, offset: start, end: offset, value: value, text: text))
+        var node = FieldNode(kind, field.name, field.meaning, offset: start, end: offset, value: value, text: text)
+        (node.form, node.enumeration) = (field.form, field.enumeration)
+        nodes.append(node)
     }
 
     @inline(__always)
@@ -117,17 +123,50 @@ public struct Describer: FieldVisitor, ~Copyable, ~Escapable {
     public mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
-        begin(.beginRecords, .endRecords, field.name)
+        if field.form == .optional || field.form == .list { return try elements(field, &values, count ?? 0, layout) }
+        begin(.beginRecords, .endRecords, field.name, field.form)
         values.removeAll(keepingCapacity: true)
         var left = count ?? .max
         while left > 0, count != nil || !decoder.cursor.isAtEnd {
-            begin(.beginRecord, .endRecord, field.name)
+            begin(.beginRecord, .endRecord, field.name, field.form)
             var group = Group()
             try group.fields(&self, in: layout)
             values.append(group)
             end()
             left -= 1
         }
+        end()
+    }
+
+    /// Lists elements without a record around each. A present optional is only its value, and an absent one an empty group.
+    private mutating func elements<Group: FieldGroup>(
+        _ field: FieldLabel, _ values: inout [Group], _ count: Int32, _ layout: Group.Layout
+    ) throws(WireError) {
+        if field.form == .list {
+            begin(.beginList, .endList, field.name, .list)
+        } else if count == 0 {
+            begin(.beginGroup, .endGroup, field.name, .optional)
+        }
+        values.removeAll(keepingCapacity: true)
+        for _ in 0..<count {
+            var group = Group()
+            try group.fields(&self, in: layout)
+            values.append(group)
+        }
+        if field.form == .list || count == 0 { end() }
+    }
+
+    public mutating func sized<Group: FieldGroup>(
+        _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
+    ) throws(WireError) {
+        let start = start(field)
+        let outerEnd = try decoder.beginSized(layout.framing)
+        begin(.beginGroup, .endGroup, field.name)
+        add(.count, FieldLabel("$size", .implied), from: start, value: Int64(decoder.cursor.remaining))
+        try value.fields(&self, in: layout)
+        failedField = field.name
+        try decoder.endSized(continuingTo: outerEnd, layout.framing)
+        failedField = nil
         end()
     }
 

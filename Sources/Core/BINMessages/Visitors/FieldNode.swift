@@ -45,10 +45,13 @@ public struct FieldNode: Hashable, Sendable {
     public let kind: Kind
     /// How to interpret the value, for example as a time or as named flags.
     public let meaning: Meaning
+    package var form = FieldForm.plain
     /// The offset in the packet at which the field begins. A string begins with its length prefix.
     public package(set) var offset: UInt32
     /// The length of the field in bytes, including its length prefix.
     public let length: UInt32
+    /// See ``FieldLabel/enumeration``.
+    package var enumeration: UInt16 = 0
     /// The bits of ``value``, or the offset and length of ``text``.
     @usableFromInline
     let content: UInt64
@@ -89,8 +92,12 @@ public struct FieldNode: Hashable, Sendable {
     @inlinable
     public var isField: Bool { kind.rawValue <= Kind.bytes.rawValue }
 
+    /// Whether the node ends a list or group.
+    package var isEnd: Bool { kind == .endList || kind == .endRecords || kind == .endRecord || kind == .endGroup }
+
     public static func == (left: FieldNode, right: FieldNode) -> Bool {
-        left.kind == right.kind && left.meaning == right.meaning && left.name.description == right.name.description
+        left.kind == right.kind && left.meaning == right.meaning && left.form == right.form
+            && left.name.description == right.name.description
             && left.offset == right.offset && left.length == right.length && left.content == right.content
     }
 

@@ -41,6 +41,11 @@ public struct FieldDeclaration: Hashable, Sendable {
     public let meaning: Meaning
     /// One line that describes the value, including its unit.
     public let note: String
+    package var form = FieldForm.plain
+    /// In a growing struct, the version that has added the field.
+    package var since: Int16 = 1
+    /// The names of the values of an integer.
+    package var cases: [Int64: String] = [:]
 
     package init(name: String, shape: Shape, meaning: Meaning, note: String) {
         (self.name, self.shape, self.meaning, self.note) = (name, shape, meaning, note)

@@ -142,11 +142,18 @@ struct DescribeCommand: ParsableCommand {
     }
 
     private func add(_ field: FieldDeclaration, depth: Int, condition: String, to list: inout [DescribedField]) {
+        let condition = field.since == 1 ? condition : ", since version \(field.since)"
         func row(_ type: String) {
-            list.append(DescribedField(depth: depth, name: field.name, type: type + condition, note: field.note))
+            let cases = field.cases.sorted { $0.key < $1.key }.map { "\($0) \($1)" }.joined(separator: ", ")
+            let note = [field.note, cases].filter { !$0.isEmpty }.joined(separator: ": ")
+            list.append(DescribedField(depth: depth, name: field.name, type: type + condition, note: note))
         }
         func inside(_ fields: [FieldDeclaration], depth: Int, condition: String) {
             for field in fields { add(field, depth: depth, condition: condition, to: &list) }
+        }
+        if let type = field.form.words {
+            row(type)
+            return inside(field.children, depth: depth + 1, condition: "")
         }
         switch field.shape {
         case .integer: row("integer")
@@ -185,6 +192,23 @@ struct DescribeCommand: ParsableCommand {
 
     private func joined(_ outer: String, _ inner: String) -> String {
         outer.isEmpty ? ", \(inner)" : "\(outer) and \(inner.dropFirst(3))"
+    }
+}
+
+extension FieldForm {
+    /// The type in a description; nil if the shape tells it.
+    fileprivate var words: String? {
+        switch self {
+        case .plain, .implied, .version: nil
+        case .double: "64-bit floating-point number"
+        case .float: "32-bit floating-point number"
+        case .date: "date"
+        case .uuid: "UUID"
+        case .optional: "optional"
+        case .list: "list"
+        case .dictionary: "dictionary"
+        case .growing: "together, with size and version"
+        }
     }
 }
 

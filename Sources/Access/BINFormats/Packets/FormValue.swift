@@ -1,0 +1,121 @@
+package import BINCapture
+package import BINMessages
+import BINWire
+
+/// The value of a field that a schema declares as a floating-point number, a date or a UUID.
+package enum FormValue {
+    case double(Double)
+    case float(Float)
+    /// The seconds since 2001.
+    case date(Double)
+    case uuid([UInt8])
+
+    /// The seconds from 1970 to 2001.
+    private static let epoch: Int64 = 978_307_200
+
+    /// Returns nil for a field of another form.
+    package init?(_ node: FieldNode, _ bytes: RawSpan) {
+        let bits = UInt64(bitPattern: node.value)
+        switch node.form {
+        case .double: self = .double(Double(bitPattern: bits))
+        case .float: self = .float(Float(bitPattern: UInt32(truncatingIfNeeded: bits)))
+        case .date: self = .date(Double(bitPattern: bits))
+        case .uuid: self = .uuid((try? node.text.bytes(in: bytes).array) ?? [])
+        default: return nil
+        }
+    }
+
+    /// Parses a value as people or ``json`` write it. A date is a date and time, or the seconds since 1970.
+    package init?(_ text: String, as form: FieldForm) {
+        // A number that is too large must not become an infinity.
+        func isInRange(_ number: some FloatingPoint) -> Bool { number.isFinite || !text.contains(where: \.isNumber) }
+        switch form {
+        case .double:
+            guard let number = Double(text), isInRange(number) else { return nil }
+            self = .double(number)
+        case .float:
+            guard let number = Float(text), isInRange(number) else { return nil }
+            self = .float(number)
+        case .date:
+            if let time = CaptureTime(text: text[...]) ?? CaptureTime(text: "\(text) 00:00") {
+                let (seconds, nanoseconds) = time.nanosecondsSinceEpoch.quotientAndRemainder(dividingBy: 1_000_000_000)
+                self = .date(Double(seconds - Self.epoch) + Double(nanoseconds) / 1e9)
+            } else {
+                guard let seconds = Double(text), isInRange(seconds) else { return nil }
+                self = .date(seconds - Double(Self.epoch))
+            }
+        case .uuid:
+            guard let bytes = [UInt8](hexadecimal: text.filter { $0 != "-" }), bytes.count == 16 else { return nil }
+            self = .uuid(bytes)
+        default: return nil
+        }
+    }
+
+    /// The content of the field's string.
+    var bytes: [UInt8] {
+        switch self {
+        case .double(let number), .date(let number): [UInt8](littleEndian: number.bitPattern)
+        case .float(let number): [UInt8](littleEndian: number.bitPattern)
+        case .uuid(let bytes): bytes
+        }
+    }
+
+    /// The number by which values of one form are ordered; nil for a UUID.
+    package var number: Double? {
+        switch self {
+        case .double(let number), .date(let number): number
+        case .float(let number): Double(number)
+        case .uuid: nil
+        }
+    }
+
+    /// Returns the value for people. A date that no calendar shows is given in seconds since 1970.
+    package func text(by clock: WallClock = .local) -> String {
+        if let number, !number.isFinite { return number.isNaN ? "NaN" : number < 0 ? "-Infinity" : "Infinity" }
+        switch self {
+        case .double(let number): return "\(number)"
+        case .float(let number): return "\(number)"
+        case .date(let seconds):
+            guard let (whole, fraction) = Self.split(seconds, decimals: 6) else {
+                return "\(seconds + Double(Self.epoch))"
+            }
+            return clock.text(secondsSinceEpoch: whole, fraction: fraction)
+        case .uuid(let bytes):
+            return [0..<4, 4..<6, 6..<8, 8..<10, 10..<16].map {
+                Array(bytes.prefix($0.upperBound).dropFirst($0.lowerBound)).hexadecimal
+            }
+            .joined(separator: "-")
+        }
+    }
+
+    /// The value in JSON: a number or a string that gives the same bytes again, and otherwise the bytes themselves.
+    var json: JSONValue {
+        func isExact(_ text: String, _ form: FieldForm) -> Bool { FormValue(text, as: form)?.bytes == bytes }
+        let form: FieldForm
+        switch self {
+        case .uuid: return .string(text())
+        case .double: form = .double
+        case .float: form = .float
+        case .date(let seconds) where seconds.isFinite:
+            // In a `Double`, the seconds since 1970 have fewer decimals than those since 2001.
+            let decimals = (6...9).lazy.compactMap { Self.split(seconds, decimals: $0) }.map { "\($0)\($1)" }
+            let shifted = "\(seconds + Double(Self.epoch))"
+            if let text = decimals.first(where: { isExact($0, .date) }) { return .number(text) }
+            return isExact(shifted, .date) ? .number(shifted) : ["hex": .string(bytes.hexadecimal)]
+        case .date: form = .date
+        }
+        let text = text()
+        guard isExact(text, form) else { return ["hex": .string(bytes.hexadecimal)] }
+        return number?.isFinite == true ? .number(text) : .string(text)
+    }
+
+    /// Returns the seconds since 1970 and the fraction after them, such as `.25`; nil beyond 30,000 years.
+    private static func split(_ seconds: Double, decimals: Int) -> (whole: Int64, fraction: String)? {
+        guard seconds.magnitude < 1e12 else { return nil }
+        let (whole, unit) = (seconds.rounded(.down), (0..<decimals).reduce(Int64(1)) { unit, _ in unit * 10 })
+        let (carry, parts) = Int64(((seconds - whole) * Double(unit)).rounded()).quotientAndRemainder(dividingBy: unit)
+        var digits = "\(unit + parts)".dropFirst()
+        while digits.last == "0" { digits.removeLast() }
+        return (Int64(whole) + carry + epoch, digits.isEmpty ? "" : ".\(digits)")
+    }
+}
