@@ -106,6 +106,10 @@ class Specimens(OnBench):
         self.bench.run("convert packets.jsonl --raw bytes")
         self.expect("packets.jsonl", (self.folder / "bytes").read_bytes().hex())
 
+    def test_schema_with_all_types(self):
+        self.bench.run("convert --schema rating-schema.json rating.jsonl --raw bytes")
+        self.expect("rating.jsonl", (self.folder / "bytes").read_bytes().hex())
+
     def stand_in(self, *address):
         """Takes the address of a node. Returns a function that tells whether somebody has called it."""
         udp = self.bench.enter_context(socket.socket(type=socket.SOCK_DGRAM))

@@ -29,25 +29,41 @@ extension FuzzProperty {
             for body in [body, damaged] where body.count < 4000 {
                 let packet = PacketInputs.packet(message.identity, message.framing, body + trailer)
                 _ = try show(packet, message.framing, in: catalogue)
+                var later = message.identity
+                later.version = later.version.map { $0 &+ 1 }
+                _ = try show(
+                    PacketInputs.packet(later, message.framing, body + trailer), message.framing, in: catalogue)
             }
         }
     }
 
-    /// A user's message is refused, or keeps its values when it is written and read again. The tools read each packet of a
-    /// known version that the program reads.
+    /// A user's message is refused, or keeps its values when it is written and read again. The tools read each packet
+    /// that the program reads, also of a later version.
     static let customMessage = FuzzProperty(
-        "custom-message", largestInput: 600,
-        inputs: PlainInputs(examples: [SampleTariff(), SampleTariff(7)].compactMap { try? $0.packet() })
+        "custom-message", largestInput: 600, inputs: PlainInputs(examples: customExamples)
     ) { input throws(Violation) in
         for packet in [input.array, PacketInputs.sealed(input.array, .v2_3)] {
-            let description = try show(packet, .v2_3, in: tariffCatalogue)
-            guard let tariff = try? SampleTariff(packet: packet), let description else { continue }
-            try require(
-                (try? SampleTariff(packet: tariff.packet())) == tariff, "the message changes when it is written")
-            let version = try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3).version
-            try require(description.failure == nil || version != 1 && version != 2, "the tools refuse a valid message")
+            guard let description = try show(packet, .v2_3, in: tariffCatalogue) else { continue }
+            if let tariff = try? SampleTariff(packet: packet) {
+                try require(
+                    (try? SampleTariff(packet: tariff.packet())) == tariff, "the message changes when it is written")
+            } else if let rating = try? SampleRating(packet: packet) {
+                // A NaN differs from itself, so the packets are compared.
+                let written = try? rating.packet()
+                let again = written.flatMap { try? SampleRating(packet: $0)?.packet() }
+                try require(written != nil && again == written, "the message changes when it is written")
+            } else {
+                continue
+            }
+            let version = (try? PacketHeader(datagram: packet.span.bytes, framing: .v2_3).version) ?? 0
+            try require(description.failure == nil || version < 1, "the tools refuse a valid message")
         }
     }
+
+    private static let customExamples: [[UInt8]] = {
+        let messages: [any CustomMessage] = [SampleTariff(), SampleTariff(7), SampleRating(), SampleRating(7)]
+        return messages.compactMap { try? $0.packet() }
+    }()
 
     /// Checks the text and the JSON of a packet, and returns its description; nil if its header is wrong.
     private static func show(_ packet: [UInt8], _ framing: Framing, in catalogue: Catalogue) throws(Violation)
@@ -63,7 +79,7 @@ extension FuzzProperty {
         return description
     }
 
-    private static let tariffSchema = (try? Schema(SampleTariff.self).json) ?? ""
+    private static let tariffSchema = (try? Schema(SampleTariff.self, SampleRating.self).json) ?? ""
     static let tariffCatalogue = (try? SchemaFile.read(Array(tariffSchema.utf8), named: "")) ?? .declared
 
     private static let schemaExamples: [String] = (exampleMessages + meaningMessages).map {
@@ -91,5 +107,16 @@ extension FuzzProperty {
         #""type":1,"fields":[{"name":"a","type":"integer"},{"type":"condition","field":"a","equals":1,"fields":[{"name":"b","type":"rest"}]},"#
             + #"{"type":"condition","field":"a","differs":1,"fields":[{"name":"b","type":"integer"}]}]"#,
         #""type":null,"fields":[{"name":"n","type":"count"},{"name":"r","type":"records","count":"n","fields":[{"name":"a","type":"text"}]}]"#,
+        #""type":1,"fields":[{"name":"a","type":"double"},{"name":"b","type":"float"},{"name":"c","type":"date"},"#
+            + #"{"name":"d","type":"uuid"},{"name":"e","type":"integer","cases":{"x":0,"y":1}}]"#,
+        #""type":1,"fields":[{"name":"a","type":"list","element":{"type":"list","element":{"type":"optional","#
+            + #""element":{"type":"date"}}}},{"type":"remainder","fields":[{"name":"b","type":"optional","element":{"type":"text"}}]}]"#,
+        #""type":1,"fields":[{"name":"a","type":"dictionary","key":{"type":"text"},"value":{"type":"dictionary","#
+            + #""key":{"type":"value64","meaning":"bits"},"value":{"type":"group","fields":[{"name":"b","type":"float"}]}}},"#
+            + #"{"name":"c","type":"dictionary","key":{"type":"uuid"},"value":{"type":"integer","meaning":"methods"}},"#
+            + #"{"name":"d","type":"dictionary","key":{"type":"list","element":{"type":"double"}},"value":{"type":"text"}}]"#,
+        #""type":1,"fields":[{"name":"a","type":"list","element":{"type":"growing","fields":[{"name":"b","type":"text"},"#
+            + #"{"name":"n","type":"count","since":2},{"name":"c","type":"texts","count":"n","since":2},"#
+            + #"{"name":"d","type":"growing","since":3,"fields":[{"name":"e","type":"optional","element":{"type":"integer"}}]}]}}]"#,
     ]
 }
