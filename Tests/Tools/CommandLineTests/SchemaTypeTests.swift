@@ -137,6 +137,7 @@ import Testing
         (#""price":3"#, #""price":1e999"#, "field price: it needs a number in its range"),
         (#""share":0.1"#, #""share":"cheap""#, "field share: it needs a number in its range"),
         ("2027-01-15T", "2027-02-30T", "field at: it needs seconds since 1970"),
+        (#""2027-01-15T08:00:00.25Z""#, "1800000000250", "field at: it needs seconds since 1970 (not milliseconds)"),
         ("0E0F", "0E", "field id: it needs a UUID"),
         (#""postpaid""#, #""gold""#, "field plan: it needs a whole number, or the name of a case"),
         (#""matrix":[]"#, #""matrix":[1]"#, "field matrix: it needs a list, not 1"),

@@ -45,7 +45,7 @@ extension JSONFields: FormSource {
     private func content(_ field: FieldLabel, size: Int) -> [UInt8]? {
         let expected: StaticString =
             switch field.form {
-            case .date: #"seconds since 1970, or a time such as "2026-11-22 12:01:56Z""#
+            case .date: #"seconds since 1970 (not milliseconds), or a time such as "2026-11-22 12:01:56Z""#
             case .uuid: "a UUID of 32 hexadecimal digits"
             default: #"a number in its range, "NaN", "Infinity" or "-Infinity""#
             }

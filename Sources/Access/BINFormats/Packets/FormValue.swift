@@ -41,7 +41,11 @@ package enum FormValue {
                 let (seconds, nanoseconds) = time.nanosecondsSinceEpoch.quotientAndRemainder(dividingBy: 1_000_000_000)
                 self = .date(Double(seconds - Self.epoch) + Double(nanoseconds) / 1e9)
             } else {
-                guard let seconds = Double(text), isInRange(seconds) else { return nil }
+                // A larger number is probably in milliseconds.
+                guard let seconds = Double(text), seconds.isFinite ? seconds.magnitude < 1e11 : isInRange(seconds)
+                else {
+                    return nil
+                }
                 self = .date(seconds - Double(Self.epoch))
             }
         case .uuid:

@@ -24,8 +24,7 @@ package enum FieldForm: UInt8, Hashable, Sendable {
 
 extension FieldDeclaration {
     /// Creates the declaration of a field whose form decides its shape.
-    /// - Parameter children: the element of an optional or a list, the key and value of a dictionary, or the fields of a
-    ///   growing struct.
+    /// - Parameter children: the fields of a growing struct, or the named parts of a container.
     package init(name: String, form: FieldForm, children: [FieldDeclaration] = [], note: String = "") {
         let shape: Shape =
             switch form {
