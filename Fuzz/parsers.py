@@ -1,50 +1,89 @@
 #!/usr/bin/env python3
-"""Turns the output of `llvm-cov export` into the table of parsers in README.md."""
+"""Turns the output of `llvm-cov export` into the table of parsers in README.md.
+
+    llvm-cov export … | Fuzz/parsers.py     print the table
+    Fuzz/parsers.py --check                 only look for the source files; needs no build
+
+Both fail if any pattern below matches no file, so a row cannot lose a part of its parser unnoticed.
+"""
 
 import json
-import re
 import sys
+from fnmatch import fnmatchcase
+from pathlib import Path
 
-# The source files of each parser, as a pattern for their paths.
+ROOT = Path(__file__).resolve().parent.parent
+
+# The source files of each parser. A pattern is a part of a path that begins after a slash, and `*` stands for any text.
 PARSERS = {
-    "framing and fields": r"BINWire/(PacketHeader|FieldCursor|Framing|StreamSplitter|Routing|Checksum)",
-    "envelopes": r"BINWire/Compression/",
-    "addresses and request targets": r"BINWire/(BINEndpoint|HostAndPort|IPAddress|IPEndpoint|RequestTarget)",
-    "messages of OpenSIPS": r"BINMessages/(B2B|Cache|Cluster|Di|Drouting|Load|Presence|Pua|Rate|Rtp|Sip|Tm|Usrloc)",
-    "decoder, interpreter and sync chunks": r"BINMessages/.*/(Decoder|Describer|Interpreter|OpenedPacket)|/Sync/",
-    "contacts, counters and pipes as values": r"BINMessages/Replication/Consuming/",
-    "dialog texts and key-values": r"BINMessages/Values/(DialogText|KeyValues|JSONScanner)",
-    "users' messages": r"BINMessages/Custom/",
-    "schemas": r"BINMessages/Schemas/|SchemaFile|JSONPlace",
-    "JSON, and packets in JSON": r"JSONParser|JSONFields|PacketComposer|PacketObject",
-    "filters": r"PacketFilter",
-    "capture files": r"BINCapture/(PCAP|CaptureFileReader|ByteWindow|HexDump)",
-    "IP, tunnels and TCP streams": r"BINCapture/(IPFragments|InternetPacket|LinkLayer|Tunnel|TCP|StreamDecoders)",
-    "cluster member": r"ClusterProtocol/(ClusterMember|Link|SequenceRule)",
-    "gossip messages": r"BINGossip/(GossipMessage|GossipSeal|GossipMember\+(Receiving|Merging))",
-    "answers of servers": r"ManagementProtocol/(AnswerReader|Listed|ClusterListing|ListReading)",
-    "configurations and logs of servers": r"ServerFacts/Script|Doctor/Files/Log",
-    "provisioning in YAML": r"BINProvisioning/(YAML|Provisioning\+YAML)",
-    "messages between agents": r"AgentProtocol/(.*\+Coding|Rows/)",
-    "the healing log": r"LedgerEntry\+|PackedEntries",
-    "frames for programs": r"BINReplica/Streams/(ChangeFrame|FrameFields)",
-    "HTTP request bodies": r"ProgramBody|Contact\+JSON|OpenSIPSBIN/JSON/Settings",
-    "SIP URIs": r"SIPSyntax|SIPURI",
-    "store readers": r"BINStore/.*(Store\+Search|Store\+Counters|LocationRow|DialogRow|StoredJSON|RedisValue|\+Stored)",
-    "the C interface for packets": r"Bindings/Sources/(PacketDecoder|Exports\+Tasks|Batch|Pointers)",
-    "the doctor on a capture": r"BINAnalysis/(Doctor/ClusterObserver|CaptureNodes|Timeline)",
+    "framing and fields": """BINWire/PacketHeader BINWire/FieldCursor BINWire/Framing BINWire/StreamSplitter
+        BINWire/Routing BINWire/Checksum""",
+    "envelopes": "BINWire/Compression/",
+    "addresses and request targets": """BINWire/BINEndpoint BINWire/HostAndPort BINWire/IPAddress BINWire/IPEndpoint
+        BINWire/RequestTarget""",
+    "messages of OpenSIPS": """BINMessages/B2B BINMessages/Cache BINMessages/Cluster BINMessages/Dialog
+        BINMessages/Dispatcher BINMessages/Drouting BINMessages/Load BINMessages/Presence BINMessages/Pua
+        BINMessages/Rate BINMessages/Rtp BINMessages/Sip BINMessages/Tm BINMessages/Usrloc""",
+    "decoder, interpreter and sync chunks": """BINMessages/*/Decoder BINMessages/*/Describer BINMessages/*/Interpreter
+        BINMessages/*/OpenedPacket BINMessages/Sync/""",
+    "contacts, counters and pipes as values": "BINMessages/Replication/Consuming/",
+    "dialog texts and key-values": """BINMessages/Values/DialogText BINMessages/Values/KeyValues
+        BINMessages/Values/JSONScanner""",
+    "users' messages": "BINMessages/Custom/",
+    "schemas": "BINMessages/Schemas/ SchemaFile JSONPlace",
+    "JSON, and packets in JSON": "JSONParser JSONFields PacketComposer PacketObject",
+    "filters": "PacketFilter",
+    "capture files": "BINCapture/PCAP BINCapture/CaptureFileReader BINCapture/ByteWindow BINCapture/HexDump",
+    "IP, tunnels and TCP streams": """BINCapture/IPFragments BINCapture/InternetPacket BINCapture/LinkLayer
+        BINCapture/Tunnel BINCapture/TCP BINCapture/StreamDecoders""",
+    "cluster member": "ClusterProtocol/ClusterMember ClusterProtocol/Link ClusterProtocol/SequenceRule",
+    "gossip messages": """BINGossip/GossipMessage BINGossip/GossipSeal BINGossip/GossipMember+Receiving
+        BINGossip/GossipMember+Merging""",
+    "answers of servers": """ManagementProtocol/AnswerReader ManagementProtocol/Listed ManagementProtocol/ClusterListing
+        ManagementProtocol/ListReading""",
+    "configurations and logs of servers": "ServerFacts/Script/ Doctor/Logs/",
+    "provisioning in YAML": "BINProvisioning/YAML BINProvisioning/Provisioning+YAML",
+    "messages between agents": "AgentProtocol/*+Coding AgentProtocol/Rows/",
+    "the healing log": "LedgerEntry+ PackedEntries",
+    "frames for programs": "BINReplica/Streams/ChangeFrame BINReplica/Streams/FrameFields",
+    "HTTP request bodies": "ProgramBody Contact+JSON OpenSIPSBIN/JSON/Settings",
+    "SIP URIs": "SIPSyntax SIPURI",
+    "store readers": """BINStore/*Store+Search BINStore/*Store+Counters BINStore/*LocationRow BINStore/*DialogRow
+        BINStore/*StoredJSON BINStore/*RedisValue BINStore/*+Stored""",
+    "the C interface for packets": """Bindings/Sources/PacketDecoder Bindings/Sources/Exports+Tasks
+        Bindings/Sources/Batch Bindings/Sources/Pointers""",
+    "the doctor on a capture": "BINAnalysis/Doctor/ClusterObserver BINAnalysis/CaptureNodes BINAnalysis/Timeline",
 }
 
 
+def files_of_parsers(paths: list[Path]) -> dict[str, set[Path]]:
+    """Returns the files of each parser. Ends the program if a pattern matches none of the paths."""
+    folders = (ROOT / "Sources", ROOT / "Bindings/Sources")
+    names = {path: f"/{path.relative_to(ROOT)}" for path in paths if any(map(path.is_relative_to, folders))}
+    files: dict[str, set[Path]] = {parser: set() for parser in PARSERS}
+    missing = []
+    for parser, patterns in PARSERS.items():
+        for pattern in patterns.split():
+            found = {path for path, name in names.items() if fnmatchcase(name, f"*/{pattern}*")}
+            if not found:
+                missing.append(f"Fuzz/parsers.py: no source file matches '{pattern}' of the row '{parser}'")
+            files[parser] |= found
+    if missing:
+        sys.exit("\n".join(missing))
+    return files
+
+
 def main() -> None:
-    files = json.load(sys.stdin)["data"][0]["files"]
+    if sys.argv[1:] == ["--check"]:
+        files_of_parsers([*ROOT.glob("Sources/**/*.swift"), *ROOT.glob("Bindings/Sources/**/*.swift")])
+        return
+    exported = json.load(sys.stdin)["data"][0]["files"]
+    lines = {Path(file["filename"]).resolve(): file["summary"]["lines"] for file in exported}
+    parsers = files_of_parsers(list(lines))
     print("| parser | lines | reached |\n|---|---|---|")
-    for name, pattern in PARSERS.items():
-        lines = [file["summary"]["lines"] for file in files if re.search(pattern, file["filename"])]
-        total = sum(part["count"] for part in lines)
-        if total == 0:
-            sys.exit(f"no source file matches the pattern of '{name}'")
-        print(f"| {name} | {total:,} | {100 * sum(part['covered'] for part in lines) // total} % |")
+    for parser, files in parsers.items():
+        total, covered = (sum(lines[file][key] for file in files) for key in ("count", "covered"))
+        print(f"| {parser} | {total:,} | {100 * covered // total} % |")
 
 
 main()
