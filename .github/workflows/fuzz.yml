@@ -15,6 +15,7 @@ jobs:
     steps:
       - run: apt-get update -qq && apt-get install -y --no-install-recommends make python3
       - uses: actions/checkout@v4
+      - run: Fuzz/parsers.py --check
       # Each run goes on from the inputs of the previous one.
       - uses: actions/cache@v4
         with:
@@ -32,3 +33,15 @@ jobs:
           path: |
             Fuzz/.build-findings
             Fuzz/Corpus
+
+  sanitize:
+    runs-on: ubuntu-latest
+    container:
+      image: swift:6.3-bookworm
+      # The thread sanitizer turns off address randomisation, which the default profile of Docker forbids.
+      options: --security-opt seccomp=unconfined
+    timeout-minutes: 120
+    steps:
+      - run: apt-get update -qq && apt-get install -y --no-install-recommends make python3
+      - uses: actions/checkout@v4
+      - run: make sanitize
