@@ -48,7 +48,7 @@ extension JSONValue {
         return result
     }
 
-    fileprivate var hexadecimal: [UInt8]? { string.flatMap { [UInt8](hexadecimal: $0) } }
+    var hexadecimal: [UInt8]? { string.flatMap { [UInt8](hexadecimal: $0) } }
 }
 
 /// The properties that all tests of a vector group share.

@@ -1,4 +1,5 @@
 import BINFormats
+import BINWire
 
 /// A test vector as a question to another implementation. Also checks the answer.
 struct VectorQuestion {
@@ -13,11 +14,15 @@ struct VectorQuestion {
     let file: String
     let number: Int64
     let comment: String
+    private let role: VectorRole
     private let group: JSONValue
     private let test: JSONValue
 
-    init(file: String, group: JSONValue, test: JSONValue) {
+    /// Returns nil if the test does not apply to the role. A sender writes only valid packets, one at a time.
+    init?(file: String, group: JSONValue, test: JSONValue, role: VectorRole) {
+        if role == .encoder, test["result"]?.string != "valid" || test["stream"] != nil { return nil }
         self.file = file
+        self.role = role
         self.group = group
         self.test = test
         number = test["tcId"]?.integer ?? 0
@@ -30,7 +35,7 @@ struct VectorQuestion {
         for name in ["framing", "capability", "message", "type", "version", "layout", "releases", "carrier"] {
             if let value = group[name] { members.append((name, value)) }
         }
-        for name in ["release", "packet"] {
+        for name in role == .encoder ? ["release", "fields", "routing"] : ["release", "packet"] {
             if let value = test[name] { members.append((name, value)) }
         }
         if let fragments = test["stream"]?["fragments"] { members.append(("fragments", fragments)) }
@@ -38,20 +43,42 @@ struct VectorQuestion {
     }
 
     /// Compares an answer with the expected result.
-    /// - Parameter comparingReasons: whether a refusal must also state the expected reason and offset.
-    func judge(_ line: [UInt8], comparingReasons: Bool) throws(VectorError) -> Verdict {
+    func judge(_ line: [UInt8]) throws(VectorError) -> Verdict {
         func invalid(_ problem: String) -> VectorError {
             let shown = String(decoding: line.prefix(200), as: UTF8.self)
             return VectorError(description: "the answer to \(file) \(number) \(problem): \(shown)")
         }
         guard let answer = try? JSONParser.parse(line) else { throw invalid("is not JSON") }
         guard answer["tcId"]?.integer == number else { throw invalid("does not have the tcId \(number)") }
-        switch answer["result"]?.string {
-        case "skipped": return .skipped
-        case "valid": return judgeReading(answer)
-        case "invalid": return judgeRefusal(answer, comparingReasons)
+        switch (answer["result"]?.string, role) {
+        case ("skipped", _): return .skipped
+        case ("valid", .decoder): return judgeReading(answer)
+        case ("invalid", .decoder(let comparingReasons)): return judgeRefusal(answer, comparingReasons)
+        case ("valid", .encoder):
+            guard let packet = answer["packet"]?.hexadecimal else { throw invalid("needs the packet in hexadecimal") }
+            return judgeWriting(packet)
+        case ("invalid", .encoder): return failed("a packet", "a refusal")
         default: throw invalid("needs the result valid, invalid or skipped")
         }
+    }
+
+    /// Compares a packet with that of the test. A failure shows the bytes from the first difference on.
+    private func judgeWriting(_ seen: [UInt8]) -> Verdict {
+        let expected = test["packet"]?.hexadecimal ?? []
+        guard seen != expected else { return .passed(isPartial: false) }
+        func difference(from start: Int) -> Int? {
+            (start..<max(start, expected.count, seen.count)).first {
+                expected.dropFirst($0).first != seen.dropFirst($0).first
+            }
+        }
+        // The first eight bytes have the length or the checksum, which a wrong field also changes.
+        let offset = difference(from: 8) ?? difference(from: 0) ?? 0
+        func shown(_ packet: [UInt8]) -> String {
+            let bytes = packet.dropFirst(offset).prefix(16)
+            return
+                "\(packet.count) bytes with \(bytes.isEmpty ? "nothing" : Array(bytes).hexadecimal) at offset \(offset)"
+        }
+        return failed(shown(expected), shown(seen))
     }
 
     private func judgeReading(_ answer: JSONValue) -> Verdict {

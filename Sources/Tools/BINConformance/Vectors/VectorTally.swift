@@ -24,16 +24,15 @@ package struct VectorTally {
         ]
     }
 
-    /// Sends every test of a file to a program, and counts its answers. Reports each wrong answer.
-    /// - Parameter comparingReasons: whether refusals must also state the expected reason and offset.
+    /// Sends a program every test of a file that applies to its role, and counts the answers. Reports each wrong answer.
     package init(
-        of program: inout VectorProgram, _ file: JSONValue, name: String, comparingReasons: Bool,
+        of program: inout VectorProgram, _ file: JSONValue, name: String, role: VectorRole,
         report: (VectorFailure) -> Void
     ) async throws(VectorError) {
         for group in file["testGroups"]?.array ?? [] {
             for test in group["tests"]?.array ?? [] {
-                let question = VectorQuestion(file: name, group: group, test: test)
-                switch try question.judge(try await program.ask(question.line), comparingReasons: comparingReasons) {
+                guard let question = VectorQuestion(file: name, group: group, test: test, role: role) else { continue }
+                switch try question.judge(try await program.ask(question.line)) {
                 case .passed(let isPartial):
                     passed += 1
                     partial += isPartial ? 1 : 0

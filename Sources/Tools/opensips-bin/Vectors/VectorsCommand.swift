@@ -66,6 +66,7 @@ struct VectorsRunCommand: AsyncParsableCommand {
         abstract: "Run test vectors through another implementation, which reads and writes JSON lines.",
         discussion: """
             opensips-bin vectors run -- python3 Spec/vectors/decode.py
+            opensips-bin vectors run --encoder -- python3 Spec/vectors/encode.py
 
             The program is started once. It reads one line per vector from its standard input and answers with one line. \
             Spec/vectors/README.md describes both lines. After the last vector its standard input is closed.
@@ -83,6 +84,9 @@ struct VectorsRunCommand: AsyncParsableCommand {
     @Option(help: "The timeout for one answer, in seconds.")
     var timeout = 10
 
+    @Flag(help: "Test an encoder instead of a decoder: send the fields of each valid packet, and compare the bytes.")
+    var encoder = false
+
     @Flag(help: "Also compare the reasons and offsets of refusals.")
     var reasons = false
 
@@ -95,10 +99,12 @@ struct VectorsRunCommand: AsyncParsableCommand {
     func validate() throws {
         guard !program.isEmpty else { throw ValidationError("name the program after --") }
         guard timeout > 0 else { throw ValidationError("--timeout must be above 0") }
+        guard !(encoder && reasons) else { throw ValidationError("--reasons is for decoders; omit it with --encoder") }
     }
 
     func run() async throws {
         let folder = try VectorFolder(vectors, only: only)
+        let role: VectorRole = encoder ? .encoder : .decoder(comparingReasons: reasons)
         let output = OutputBuffer()
         defer { output.flush() }
         let totals = try await VectorProgram.run(program, timeout: .seconds(timeout)) {
@@ -107,7 +113,7 @@ struct VectorsRunCommand: AsyncParsableCommand {
             var totals = VectorTally()
             for name in folder.names {
                 let tally = try await VectorTally(
-                    of: &program, try folder.read(name), name: name, comparingReasons: reasons
+                    of: &program, try folder.read(name), name: name, role: role
                 ) { $0.write(to: output, json: json) }
                 table.append([name] + tally.numbers.map { "\($0.value)" })
                 totals.add(tally)
