@@ -101,6 +101,7 @@ public enum DialogLayout: UInt8, WireLayout, Comparable {
     /// The name in the header of profile counter packets. Up to 2.3 it is a module name, later a capability.
     var profileCapability: String { self < .e2_4 ? "dialog" : CapabilityName.profiles }
 
+    @inline(__always)
     package var hasServerID: Bool { self == .b || self == .c }
     package var hasModuleFlags: Bool { self != .a && self != .b && self != .d }
     package var hasAdvertisedSDP: Bool { self == .f }

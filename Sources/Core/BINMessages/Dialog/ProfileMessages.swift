@@ -19,6 +19,7 @@ public struct ProfileCounters: Message {
     /// Returns `layout` for every version, because receivers ignore the version of this message.
     public static func reading(version: Int16?, in layout: DialogLayout) -> DialogLayout? { layout }
 
+    @inline(__always)
     public mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
         if layout.hasServerID { try visitor.serverID(&serverID) }
         try visitor.records(FieldLabel("profiles", "counters of the sender"), &profiles, count: nil, in: layout)
@@ -36,6 +37,7 @@ public struct ProfileCounter: FieldGroup, Hashable {
 
     public init() {}
 
+    @inline(__always)
     public mutating func fields(_ visitor: inout some Visitor, in layout: DialogLayout) throws(WireError) {
         try visitor.text("profileName", &profile, .plain, "name of the profile")
         try visitor.integer("hasValue", &hasValue, .boolean, "1 if the counter belongs to one value")

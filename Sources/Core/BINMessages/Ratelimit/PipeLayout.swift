@@ -34,7 +34,9 @@ public enum PipeLayout: UInt8, WireLayout, Comparable {
     @inline(__always)
     public var framing: Framing { self == .a ? .v2_2 : .v2_3 }
 
+    @inline(__always)
     package var hasServerID: Bool { self == .a }
+    @inline(__always)
     package var hasFlags: Bool { self >= .c }
 
     func identity(type: Int32) -> MessageIdentity {

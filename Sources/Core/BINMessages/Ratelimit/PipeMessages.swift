@@ -12,6 +12,7 @@ public struct Pipe: FieldGroup, Hashable {
 
     public init() {}
 
+    @inline(__always)
     public mutating func fields(_ visitor: inout some Visitor, in layout: PipeLayout) throws(WireError) {
         try visitor.text("pipeName", &name, .plain, "name of the pipe")
         if layout.hasFlags {
@@ -42,6 +43,7 @@ public struct PipeCounters: Message {
 
     public static func identity(in layout: PipeLayout) -> MessageIdentity? { layout.identity(type: 0) }
 
+    @inline(__always)
     public mutating func fields(_ visitor: inout some Visitor, in layout: PipeLayout) throws(WireError) {
         if layout.hasServerID { try visitor.serverID(&serverID) }
         try visitor.records(FieldLabel("pipes", "counters of the sender"), &pipes, count: nil, in: layout)

@@ -89,7 +89,7 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
     ) throws(WireError) {
         guard !values.isEmpty else { return }
         var filled = 0
-        defer { values.removeLast(values.count - filled) }
+        defer { if filled < values.count { values.removeLast(values.count - filled) } }
         var places = values.mutableSpan
         while filled < places.count, !cursor.isAtEnd {
             var group = Group()

@@ -55,10 +55,14 @@ public struct Encoder: FieldVisitor, ~Copyable, ~Escapable {
         for text in try values.texts(in: source) { try writer.write(text, in: source) }
     }
 
+    @inline(__always)
     public mutating func records<Group: FieldGroup>(
         _ field: FieldLabel, _ values: inout [Group], count: Int32?, in layout: Group.Layout
     ) throws(WireError) {
-        for index in values.indices { try values[index].fields(&self, in: layout) }
+        guard !values.isEmpty else { return }
+        // A subscript of the array would check its uniqueness for each record.
+        var records = values.mutableSpan
+        for index in records.indices { try records[index].fields(&self, in: layout) }
     }
 
     public mutating func rest(_ field: FieldLabel, _ value: inout Text) throws(WireError) {
