@@ -1,24 +1,41 @@
+// Each length in a packet decides where the next one is, so the delay between two such loads limits the speed of
+// decoding. A load from an address is faster than one from an address plus an offset, which is why a cursor holds addresses.
+// This is safe: they lie in `bytes`, each read compares them with `limit` first, and none leaves this file.
+
 /// A bounds-checked cursor over the fields of one packet: 32-bit integers and length-prefixed strings.
 ///
 /// A read beyond the end throws an error and does not move the cursor.
-@frozen
-public struct FieldCursor: ~Escapable {
+@frozen @safe
+public struct FieldCursor: ~Escapable, @unchecked Sendable {
+    /// The form of the lengths of strings. It is one property, because the compiler keeps a cursor with more in memory.
+    @frozen @usableFromInline
+    enum Lengths {
+        /// 16 bits.
+        case short
+        /// 16 bits, and at least ``slack`` bytes follow `end`, such as a trailer. Strings then need only one bounds check.
+        case shortWithSlack
+        /// 32 bits, as in 2.1 and 2.2.
+        case wide
+        /// 32 bits, and the last string may be missing: in 2.2, the packet length does not include a null string at the end.
+        case wideWithOptionalLast
+    }
+
     /// The whole packet. Offsets count from its beginning.
     public let bytes: RawSpan
+    /// The address of the first byte of the packet.
     @usableFromInline
-    var position: Int
-    /// The offset at which the readable range ends.
-    public let end: Int
-    /// Whether string lengths have 32 bits, as in 2.1 and 2.2, instead of 16.
+    let base: UnsafeRawPointer
+    /// The address of the next unread byte, from `base` to `limit`.
     @usableFromInline
-    let hasWideLengths: Bool
-    /// Whether the last string may be missing: in 2.2, the packet length does not include a null string at the end.
+    var front: UnsafeRawPointer
+    /// The address at which the readable range ends.
     @usableFromInline
-    var mayOmitLastText: Bool
-
-    /// Whether at least ``slack`` bytes follow `end`, such as a trailer. Strings then need only one bounds check.
+    let limit: UnsafeRawPointer
     @usableFromInline
-    let hasSlack: Bool
+    var lengths: Lengths
+    /// With slack, the first two unread bytes. In a list, the next record thus gets its first length earlier.
+    @usableFromInline
+    var nextLength = 0
 
     /// The number of bytes that must follow a body for ``init(_:bodyBeforeTrailer:)``.
     @inlinable
@@ -30,42 +47,91 @@ public struct FieldCursor: ~Escapable {
     @_lifetime(copy bytes)
     public init?(_ bytes: RawSpan, bodyBeforeTrailer range: Range<Int>) {
         guard range.lowerBound >= 0, range.upperBound <= bytes.byteCount &- FieldCursor.slack else { return nil }
-        self.bytes = bytes
-        self.position = range.lowerBound
-        self.end = range.upperBound
-        self.hasWideLengths = false
-        self.mayOmitLastText = false
-        self.hasSlack = true
+        self.init(bytes, from: range.lowerBound, to: range.upperBound, lengths: .shortWithSlack)
+        // If all loads of a length had 16 bits, the compiler would widen it in each round of a loop.
+        nextLength = Int(load(UInt64.self) & 0xFFFF)
     }
 
     /// Creates a cursor over `range`, clamped to `bytes`. The framing determines the width of string lengths.
     @inlinable @inline(__always)
     @_lifetime(copy bytes)
     public init(_ bytes: RawSpan, range: Range<Int>, framing: Framing) {
-        self.bytes = bytes
-        self.position = Swift.min(Swift.max(range.lowerBound, 0), bytes.byteCount)
-        self.end = Swift.min(Swift.max(range.upperBound, self.position), bytes.byteCount)
-        self.hasWideLengths = framing != .v2_3
-        self.mayOmitLastText = framing == .v2_2
-        self.hasSlack = false
+        let start = Swift.min(Swift.max(range.lowerBound, 0), bytes.byteCount)
+        let end = Swift.min(Swift.max(range.upperBound, start), bytes.byteCount)
+        let lengths: Lengths = framing == .v2_3 ? .short : framing == .v2_2 ? .wideWithOptionalLast : .wide
+        self.init(bytes, from: start, to: end, lengths: lengths)
     }
+
+    @inlinable @inline(__always)
+    @_lifetime(copy bytes)
+    init(_ bytes: RawSpan, from start: Int, to end: Int, lengths: Lengths) {
+        self.bytes = bytes
+        // An empty span has no address. Any other one serves, because nothing is read from it.
+        let base = unsafe bytes.withUnsafeBytes { $0.baseAddress } ?? UnsafeRawPointer(("" as StaticString).utf8Start)
+        unsafe self.base = base
+        unsafe self.front = base + start
+        unsafe self.limit = base + end
+        self.lengths = lengths
+    }
+
+    @inlinable @inline(__always)
+    var hasSlack: Bool { if case .shortWithSlack = lengths { true } else { false } }
+
+    @inlinable @inline(__always)
+    var hasWideLengths: Bool {
+        switch lengths {
+        case .short, .shortWithSlack: false
+        case .wide, .wideWithOptionalLast: true
+        }
+    }
+
+    /// The offset at which the readable range ends.
+    @inlinable @inline(__always)
+    public var end: Int { unsafe limit - base }
 
     /// The offset of the next unread byte.
     @inlinable @inline(__always)
-    public var offset: Int { position }
+    public var offset: Int { unsafe front - base }
 
     @inlinable @inline(__always)
-    public var remaining: Int { end &- position }
+    public var remaining: Int { unsafe limit - front }
 
     @inlinable @inline(__always)
-    public var isAtEnd: Bool { position == end }
+    public var isAtEnd: Bool { unsafe front == limit }
+
+    /// Returns the integer that begins `distance` bytes after the next unread byte. The caller has checked the bounds.
+    @inlinable @inline(__always)
+    func load<Number: FixedWidthInteger & BitwiseCopyable>(_: Number.Type, after distance: Int = 0) -> Number {
+        assert(offset + distance + MemoryLayout<Number>.size <= bytes.byteCount)
+        return unsafe Number(littleEndian: front.loadUnaligned(fromByteOffset: distance, as: Number.self))
+    }
+
+    /// Skips bytes. The caller has checked the bounds.
+    @inlinable @inline(__always)
+    @_lifetime(self: copy self)
+    mutating func skip(_ count: Int) {
+        unsafe front += count
+        if hasSlack { nextLength = Int(load(UInt16.self)) }
+    }
+
+    /// Reads `length` bytes after a prefix. Returns nil, and stays in its place, if they run past the end.
+    @inlinable @inline(__always)
+    @_lifetime(self: copy self)
+    mutating func take(_ length: Int, after prefix: Int) -> Text? {
+        let start = unsafe front + prefix
+        guard unsafe length <= limit - start else { return nil }
+        unsafe front = start
+        let text = Text(offset: UInt32(truncatingIfNeeded: offset), length: UInt32(truncatingIfNeeded: length))
+        skip(length)
+        return text
+    }
 
     @inlinable @inline(__always)
     @_lifetime(self: copy self)
     public mutating func readInt32() throws(WireError) -> Int32 {
-        guard remaining >= 4 else { throw WireError(.integerPastEnd, at: position) }
-        let value = Int32(bitPattern: bytes.uint32(uncheckedAt: position))
-        position &+= 4
+        guard remaining >= 4 else { throw WireError(.integerPastEnd, at: offset) }
+        let value = load(Int32.self)
+        skip(4)
         return value
     }
 
@@ -73,63 +139,48 @@ public struct FieldCursor: ~Escapable {
     @inlinable @inline(__always)
     @_lifetime(self: copy self)
     public mutating func readText() throws(WireError) -> Text {
-        let start: Int
-        let length: Int
         if hasSlack {
-            start = position &+ 2
-            length = Int(bytes.uint16(uncheckedAt: position))
-            guard start &+ length <= end else { throw FieldCursor.refusedText(position, end) }
-            position = start &+ length
-            return Text(offset: UInt32(truncatingIfNeeded: start), length: UInt32(truncatingIfNeeded: length))
+            guard let text = take(nextLength, after: 2) else { throw FieldCursor.refusedText(offset, end) }
+            return text
         }
+        let length: Int
         if hasWideLengths {
             guard remaining >= 4 else {
-                guard mayOmitLastText, position == end else { throw WireError(.lengthPastEnd, at: position) }
-                mayOmitLastText = false
-                return Text(offset: UInt32(truncatingIfNeeded: position), length: 0)
+                guard case .wideWithOptionalLast = lengths, isAtEnd else { throw WireError(.lengthPastEnd, at: offset) }
+                lengths = .wide
+                return Text(offset: UInt32(truncatingIfNeeded: offset), length: 0)
             }
-            length = Int(Int32(bitPattern: bytes.uint32(uncheckedAt: position)))
-            guard length >= 0 else { throw WireError(.negativeLength, at: position) }
-            start = position &+ 4
+            length = Int(load(Int32.self))
+            guard length >= 0 else { throw WireError(.negativeLength, at: offset) }
         } else {
-            guard remaining >= 2 else { throw WireError(.lengthPastEnd, at: position) }
-            length = Int(bytes.uint16(uncheckedAt: position))
-            start = position &+ 2
+            guard remaining >= 2 else { throw WireError(.lengthPastEnd, at: offset) }
+            length = Int(load(UInt16.self))
         }
-        guard length <= end &- start else { throw WireError(.textPastEnd, at: position) }
-        position = start &+ length
-        return Text(offset: UInt32(truncatingIfNeeded: start), length: UInt32(truncatingIfNeeded: length))
+        guard let text = take(length, after: hasWideLengths ? 4 : 2) else { throw WireError(.textPastEnd, at: offset) }
+        return text
     }
 
     /// Reads a 64-bit number that is sent as a string of 8 bytes, little-endian.
     @inlinable @inline(__always)
     @_lifetime(self: copy self)
-    public mutating func readValue64() throws(WireError) -> UInt64 {
-        let prefix = hasWideLengths ? 4 : 2
-        guard hasSlack || remaining >= prefix, textLength(prefix) == 8, remaining >= prefix &+ 8 else {
-            throw FieldCursor.refusedValue(bytes, position, end, prefix, 8)
-        }
-        let value = bytes.uint64(uncheckedAt: position &+ prefix)
-        position &+= prefix &+ 8
-        return value
-    }
+    public mutating func readValue64() throws(WireError) -> UInt64 { try readValue() }
 
     /// Reads a 32-bit number that is sent as a string of 4 bytes, little-endian.
     @inlinable @inline(__always)
     @_lifetime(self: copy self)
-    public mutating func readValue32() throws(WireError) -> Int32 {
-        let prefix = hasWideLengths ? 4 : 2
-        guard hasSlack || remaining >= prefix, textLength(prefix) == 4, remaining >= prefix &+ 4 else {
-            throw FieldCursor.refusedValue(bytes, position, end, prefix, 4)
-        }
-        let value = Int32(bitPattern: bytes.uint32(uncheckedAt: position &+ prefix))
-        position &+= prefix &+ 4
-        return value
-    }
+    public mutating func readValue32() throws(WireError) -> Int32 { try readValue() }
 
     @inlinable @inline(__always)
-    func textLength(_ prefix: Int) -> UInt32 {
-        prefix == 2 ? UInt32(bytes.uint16(uncheckedAt: position)) : bytes.uint32(uncheckedAt: position)
+    @_lifetime(self: copy self)
+    mutating func readValue<Number: FixedWidthInteger & BitwiseCopyable>() throws(WireError) -> Number {
+        let (prefix, size) = (hasWideLengths ? 4 : 2, MemoryLayout<Number>.size)
+        guard remaining >= prefix &+ size, (hasWideLengths ? Int(load(Int32.self)) : Int(load(UInt16.self))) == size
+        else {
+            throw FieldCursor.refusedValue(bytes, offset, end, prefix, UInt32(truncatingIfNeeded: size))
+        }
+        let value = load(Number.self, after: prefix)
+        skip(prefix &+ size)
+        return value
     }
 
     /// Returns the error for a string whose length field or bytes run past the end.
@@ -152,9 +203,7 @@ public struct FieldCursor: ~Escapable {
     @inlinable
     @_lifetime(self: copy self)
     public mutating func readBytes(_ count: Int) throws(WireError) -> Text {
-        guard count >= 0, count <= remaining else { throw WireError(.textPastEnd, at: position) }
-        let text = Text(offset: UInt32(truncatingIfNeeded: position), length: UInt32(truncatingIfNeeded: count))
-        position &+= count
+        guard count >= 0, let text = take(count, after: 0) else { throw WireError(.textPastEnd, at: offset) }
         return text
     }
 }

@@ -59,6 +59,19 @@ import Testing
         }
     }
 
+    @Test(arguments: 0..<4) func `a cursor without bytes to read refuses each field`(kind: Int) {
+        var empty = FieldCursor(RawSpan(), range: 0..<9, framing: .v2_3)
+        let refusal = read(kind, &empty)
+        #expect(refusal.hasSuffix("at offset 0"))
+        let trailer = [UInt8](repeating: 0, count: FieldCursor.slack)
+        guard var fast = FieldCursor(trailer.span.bytes, bodyBeforeTrailer: 0..<0) else {
+            Issue.record("the trailer is long enough")
+            return
+        }
+        let fastRefusal = read(kind, &fast)
+        #expect(fastRefusal == refusal)
+    }
+
     /// Reads a field of one of four kinds. Returns its value or its error as text.
     private func read(_ kind: Int, _ cursor: inout FieldCursor) -> String {
         do throws(WireError) {

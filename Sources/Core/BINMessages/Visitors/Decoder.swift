@@ -63,6 +63,7 @@ public struct Decoder: FieldVisitor, ~Copyable, ~Escapable {
         for _ in 0..<count { values.append(try cursor.readInt32()) }
     }
 
+    @inline(__always)
     public mutating func texts(_ field: FieldLabel, _ values: inout TextList, count: Int32) throws(WireError) {
         let start = cursor.offset
         for _ in 0..<count { _ = try cursor.readText() }
