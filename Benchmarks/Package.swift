@@ -16,12 +16,12 @@ let package = Package(
         .target(name: "CReference", linkerSettings: [.linkedLibrary("z")]),
         .target(
             name: "Measuring",
-            dependencies: ["CReference"] + products("BINWire", "BINMessages"),
+            dependencies: products("BINWire", "BINMessages"),
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
         .executableTarget(
             name: "contact-benchmark",
-            dependencies: ["Measuring"] + products("BINWire", "BINMessages"),
+            dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages"),
             swiftSettings: [.swiftLanguageMode(.v6)]
         ),
         .executableTarget(

@@ -1,4 +1,4 @@
-#include "creference.h"
+#include "packet.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,98 +1,132 @@
-#include "creference.h"
+#include "contact.h"
 
-#include <string.h>
+#include <stdlib.h>
 
-int c_decode_contact(const char *bytes, int size, c_contact *contact) {
+/* Returns the length of the packet, or 0 after an error. */
+C_INLINE uint32_t encode(const c_contact *contact) {
+    static char buffer[65535];
+    static const c_text capability = {"usrloc-contact-repl", 19};
     c_packet packet;
-    c_text capability;
-    int32_t type, cluster, source, destination;
-    if (c_open(&packet, bytes, size, &capability, &type) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->domain) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->aor) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->contact) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->contact_id) != C_OK || contact->contact_id.length != 8) return -1;
-    if (c_pop_text(&packet, &contact->callid) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->user_agent) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->path) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->attr) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->received) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->instance) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->expires) != C_OK || contact->expires.length != 8) return -1;
-    if (c_pop_text(&packet, &contact->q) != C_OK || contact->q.length != 4) return -1;
-    if (c_pop_text(&packet, &contact->sock) != C_OK) return -1;
-    if (c_pop_int(&packet, &contact->cseq) != C_OK) return -1;
-    if (c_pop_int(&packet, &contact->flags) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->cflags) != C_OK) return -1;
-    if (c_pop_int(&packet, &contact->methods) != C_OK) return -1;
-    if (c_pop_text(&packet, &contact->last_modified) != C_OK || contact->last_modified.length != 8) return -1;
-    if (c_pop_text(&packet, &contact->kv) != C_OK) return -1;
-    if (c_pop_int(&packet, &contact->match_mode) != C_OK) return -1;
-    if (c_pop_int(&packet, &cluster) != C_OK) return -1;
-    if (c_pop_int(&packet, &source) != C_OK) return -1;
-    if (c_pop_int(&packet, &destination) != C_OK) return -1;
-    return packet.front == packet.start + packet.length ? destination : -1;
+    if (c_create(&packet, buffer, sizeof buffer, &capability, 5, 3) < 0) return 0;
+    if (c_push_text(&packet, &contact->domain) < 0) return 0;
+    if (c_push_text(&packet, &contact->aor) < 0) return 0;
+    if (c_push_text(&packet, &contact->contact) < 0) return 0;
+    if (c_push_value(&packet, &contact->id, sizeof contact->id) < 0) return 0;
+    if (c_push_text(&packet, &contact->callid) < 0) return 0;
+    if (c_push_text(&packet, &contact->user_agent) < 0) return 0;
+    if (c_push_text(&packet, &contact->path) < 0) return 0;
+    if (c_push_text(&packet, &contact->attr) < 0) return 0;
+    if (c_push_text(&packet, &contact->received) < 0) return 0;
+    if (c_push_text(&packet, &contact->instance) < 0) return 0;
+    if (c_push_value(&packet, &contact->expires, sizeof contact->expires) < 0) return 0;
+    if (c_push_value(&packet, &contact->q, sizeof contact->q) < 0) return 0;
+    if (c_push_text(&packet, &contact->sock) < 0) return 0;
+    if (c_push_int(&packet, contact->cseq) < 0) return 0;
+    if (c_push_int(&packet, contact->flags) < 0) return 0;
+    if (c_push_text(&packet, &contact->cflags) < 0) return 0;
+    if (c_push_int(&packet, contact->methods) < 0) return 0;
+    if (c_push_value(&packet, &contact->last_modified, sizeof contact->last_modified) < 0) return 0;
+    if (c_push_text(&packet, &contact->kv) < 0) return 0;
+    if (c_push_int(&packet, contact->match_mode) < 0) return 0;
+    return c_close(&packet, 1, 1, 2);
 }
 
-static uint64_t touch(const c_text *text) { return (uint64_t)text->length + (text->length > 0 ? (unsigned char)text->start[0] : 0); }
-
-static uint64_t value64(const c_text *text) {
-    uint64_t value;
-    memcpy(&value, text->start, 8);
-    return value;
-}
-
-static uint32_t value32(const c_text *text) {
-    uint32_t value;
-    memcpy(&value, text->start, 4);
-    return value;
-}
+C_INLINE uint64_t touch(const c_text *text) { return text->length > 0 ? (uint64_t)text->length + (unsigned char)text->start[0] : 0; }
 
 uint64_t c_decode_rounds(const char *bytes, int size, size_t rounds) {
     uint64_t sum = 0;
     for (size_t round = 0; round < rounds; round++) {
         c_contact contact;
         if (c_decode_contact(bytes, size, &contact) < 0) return 0;
-        sum += touch(&contact.domain) + touch(&contact.aor) + touch(&contact.contact) + value64(&contact.contact_id);
-        sum += touch(&contact.callid) + touch(&contact.user_agent) + touch(&contact.path) + touch(&contact.attr);
-        sum += touch(&contact.received) + touch(&contact.instance) + value64(&contact.expires) + value32(&contact.q);
-        sum += touch(&contact.sock) + (uint32_t)contact.cseq + (uint32_t)contact.flags + touch(&contact.cflags);
-        sum += (uint32_t)contact.methods + value64(&contact.last_modified) + touch(&contact.kv) + (uint32_t)contact.match_mode;
+        c_keep(&contact);
+#define TOUCH(name) sum += touch(&contact.name);
+        C_EACH_TEXT(TOUCH)
+        sum += contact.id + contact.expires + contact.last_modified + (uint32_t)contact.q + (uint32_t)contact.cseq;
+        sum += (uint64_t)(uint32_t)contact.flags + (uint32_t)contact.methods + (uint32_t)contact.match_mode;
     }
     return sum;
 }
 
 uint64_t c_encode_rounds(const char *bytes, int size, size_t rounds) {
-    static char buffer[65535];
-    static const c_text capability = {"usrloc-contact-repl", 19};
     c_contact contact;
     uint64_t sum = 0;
     if (c_decode_contact(bytes, size, &contact) < 0) return 0;
     for (size_t round = 0; round < rounds; round++) {
-        c_packet packet;
         contact.cseq++;
-        if (c_create(&packet, buffer, sizeof buffer, &capability, 5, 3) < 0) return 0;
-        if (c_push_text(&packet, &contact.domain) < 0) return 0;
-        if (c_push_text(&packet, &contact.aor) < 0) return 0;
-        if (c_push_text(&packet, &contact.contact) < 0) return 0;
-        if (c_push_text(&packet, &contact.contact_id) < 0) return 0;
-        if (c_push_text(&packet, &contact.callid) < 0) return 0;
-        if (c_push_text(&packet, &contact.user_agent) < 0) return 0;
-        if (c_push_text(&packet, &contact.path) < 0) return 0;
-        if (c_push_text(&packet, &contact.attr) < 0) return 0;
-        if (c_push_text(&packet, &contact.received) < 0) return 0;
-        if (c_push_text(&packet, &contact.instance) < 0) return 0;
-        if (c_push_text(&packet, &contact.expires) < 0) return 0;
-        if (c_push_text(&packet, &contact.q) < 0) return 0;
-        if (c_push_text(&packet, &contact.sock) < 0) return 0;
-        if (c_push_int(&packet, contact.cseq) < 0) return 0;
-        if (c_push_int(&packet, contact.flags) < 0) return 0;
-        if (c_push_text(&packet, &contact.cflags) < 0) return 0;
-        if (c_push_int(&packet, contact.methods) < 0) return 0;
-        if (c_push_text(&packet, &contact.last_modified) < 0) return 0;
-        if (c_push_text(&packet, &contact.kv) < 0) return 0;
-        if (c_push_int(&packet, contact.match_mode) < 0) return 0;
-        if (c_push_int(&packet, 1) < 0 || c_push_int(&packet, 1) < 0 || c_push_int(&packet, 2) < 0) return 0;
-        sum += (uint64_t)c_close(&packet) + (unsigned char)buffer[round % 64];
+        c_keep(&contact);
+        sum += encode(&contact);
+    }
+    return sum;
+}
+
+/* A value is a contact whose texts are in one allocation, as in Swift. The texts of a packet are copied in one piece. */
+uint64_t c_value_rounds(const char *bytes, int size, size_t rounds) {
+    uint64_t sum = 0;
+    for (size_t round = 0; round < rounds; round++) {
+        c_contact contact;
+        if (c_decode_contact(bytes, size, &contact) < 0) return 0;
+        const char *first = contact.domain.start;
+        size_t length = (size_t)(contact.kv.start + contact.kv.length - first);
+        char *texts = malloc(length);
+        if (!texts) return 0;
+        memcpy(texts, first, length);
+#define MOVE(name) contact.name.start = texts + (contact.name.start - first);
+        C_EACH_TEXT(MOVE)
+        c_keep(&contact);
+        sum += contact.expires;
+        free(texts);
+    }
+    return sum;
+}
+
+/* Copies a text that is not empty into a string of its own, and frees that again. Returns its length. */
+C_INLINE uint64_t use_as_string(const c_text *text) {
+    size_t length = (size_t)text->length;
+    char *string = length > 0 ? malloc(length + 1) : NULL;
+    if (!string) return 0;
+    memcpy(string, text->start, length);
+    string[length] = 0;
+    c_keep(string);
+    free(string);
+    return length;
+}
+
+uint64_t c_string_rounds(const char *bytes, int size, size_t rounds) {
+    uint64_t sum = 0;
+    for (size_t round = 0; round < rounds; round++) {
+        c_contact contact;
+        if (c_decode_contact(bytes, size, &contact) < 0) return 0;
+        c_keep(&contact);
+#define USE(name) sum += use_as_string(&contact.name);
+        C_EACH_TEXT(USE)
+    }
+    return sum;
+}
+
+/* Copies a text to `place`, and lets it point there. Returns the address after the copy. */
+C_INLINE char *append(char *place, c_text *text) {
+    if (text->length > 0) memcpy(place, text->start, (size_t)text->length);
+    text->start = place;
+    return place + text->length;
+}
+
+uint64_t c_compose_rounds(const char *bytes, int size, size_t rounds) {
+    c_contact strings;
+    uint64_t sum = 0;
+    if (c_decode_contact(bytes, size, &strings) < 0) return 0;
+    for (size_t round = 0; round < rounds; round++) {
+        c_keep(&strings);
+        c_contact contact = strings;
+        size_t length = 0;
+#define MEASURE(name) length += (size_t)contact.name.length;
+        C_EACH_TEXT(MEASURE)
+        char *texts = malloc(length), *place = texts;
+        if (!texts) return 0;
+#define APPEND(name) place = append(place, &contact.name);
+        C_EACH_TEXT(APPEND)
+        c_keep(&contact);
+        sum += encode(&contact);
+        free(texts);
     }
     return sum;
 }

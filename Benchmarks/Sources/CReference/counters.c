@@ -1,4 +1,4 @@
-#include "creference.h"
+#include "packet.h"
 #include "text.h"
 
 #include <stdlib.h>
@@ -12,20 +12,21 @@ typedef struct {
     int32_t has_value, flags, algorithm, limit, count;
 } c_counter;
 
-static int pop_counter(c_packet *packet, int is_pipe, c_counter *record) {
-    record->value = (c_text){NULL, 0};
+C_INLINE int pop_counter(c_packet *packet, int is_pipe, c_counter *record) {
     if (c_pop_text(packet, &record->name) != C_OK) return -1;
     if (is_pipe) {
+        record->value = (c_text){NULL, 0};
         if (c_pop_int(packet, &record->flags) != C_OK || c_pop_int(packet, &record->algorithm) != C_OK) return -1;
         if (c_pop_int(packet, &record->limit) != C_OK) return -1;
     } else {
         if (c_pop_int(packet, &record->has_value) != C_OK) return -1;
-        if (record->has_value && c_pop_text(packet, &record->value) != C_OK) return -1;
+        if (!record->has_value) record->value = (c_text){NULL, 0};
+        else if (c_pop_text(packet, &record->value) != C_OK) return -1;
     }
     return c_pop_int(packet, &record->count) == C_OK ? 0 : -1;
 }
 
-static int push_counter(c_packet *packet, int is_pipe, const c_counter *record) {
+C_INLINE int push_counter(c_packet *packet, int is_pipe, const c_counter *record) {
     if (c_push_text(packet, &record->name) < 0) return -1;
     if (is_pipe) {
         if (c_push_int(packet, record->flags) < 0 || c_push_int(packet, record->algorithm) < 0) return -1;
@@ -44,14 +45,34 @@ typedef struct {
     c_counter records[MOST_RECORDS];
 } c_counters;
 
-static int decode(const char *bytes, int size, int is_pipe, c_counters *message) {
+C_INLINE int decode_as(const char *bytes, int size, int is_pipe, c_counters *message) {
     c_packet packet;
     if (c_open(&packet, bytes, size, &message->capability, &message->type) != C_OK) return -1;
-    packet.length -= TRAILER;
-    for (message->count = 0; packet.front < packet.start + packet.length; message->count++) {
-        if (message->count == MOST_RECORDS || pop_counter(&packet, is_pipe, &message->records[message->count]) < 0) return -1;
+    if (packet.end - packet.front < TRAILER) return -1;
+    packet.end -= TRAILER;
+    int count = 0;
+    for (; packet.front < packet.end; count++) {
+        if (count == MOST_RECORDS || pop_counter(&packet, is_pipe, &message->records[count]) < 0) return -1;
     }
+    message->count = count;
+    c_keep(message);
     return 0;
+}
+
+/* Each kind of record gets its own loop, as in Swift. */
+C_INLINE int decode(const char *bytes, int size, int is_pipe, c_counters *message) {
+    return is_pipe ? decode_as(bytes, size, 1, message) : decode_as(bytes, size, 0, message);
+}
+
+/* Returns the length of the packet, or 0 after an error. */
+C_INLINE uint32_t encode_as(const c_counters *message, int is_pipe) {
+    static char buffer[65535];
+    c_packet packet;
+    if (c_create(&packet, buffer, sizeof buffer, &message->capability, 1, message->type) < 0) return 0;
+    for (int index = 0, count = message->count; index < count; index++) {
+        if (push_counter(&packet, is_pipe, &message->records[index]) < 0) return 0;
+    }
+    return c_close(&packet, 1, 1, 9);
 }
 
 static c_counters message;
@@ -68,18 +89,9 @@ uint64_t c_decode_counters(const char *bytes, int size, int is_pipe, size_t roun
 }
 
 uint64_t c_encode_counters(const char *bytes, int size, int is_pipe, size_t rounds) {
-    static char buffer[65535];
     uint64_t sum = 0;
     if (decode(bytes, size, is_pipe, &message) < 0) return 0;
-    for (size_t round = 0; round < rounds; round++) {
-        c_packet packet;
-        if (c_create(&packet, buffer, sizeof buffer, &message.capability, 1, message.type) < 0) return 0;
-        for (int index = 0; index < message.count; index++) {
-            if (push_counter(&packet, is_pipe, &message.records[index]) < 0) return 0;
-        }
-        if (c_push_int(&packet, 1) < 0 || c_push_int(&packet, 1) < 0 || c_push_int(&packet, 2) < 0) return 0;
-        sum += (uint64_t)c_close(&packet) + (unsigned char)buffer[round % 64];
-    }
+    for (size_t round = 0; round < rounds; round++) sum += is_pipe ? encode_as(&message, 1) : encode_as(&message, 0);
     return sum;
 }
 

@@ -1,4 +1,4 @@
-#include "creference.h"
+#include "contact.h"
 #include "text.h"
 
 #include <malloc.h>
@@ -77,10 +77,10 @@ int c_store_apply(c_store *store, const char *bytes, int size) {
     added->sock = c_copy_text(&contact.sock);
     added->cflags = c_copy_text(&contact.cflags);
     added->kv = c_copy_text(&contact.kv);
-    memcpy(&added->id, contact.contact_id.start, 8);
-    memcpy(&added->expires, contact.expires.start, 8);
-    memcpy(&added->last_modified, contact.last_modified.start, 8);
-    memcpy(&added->q, contact.q.start, 4);
+    added->id = contact.id;
+    added->expires = contact.expires;
+    added->last_modified = contact.last_modified;
+    added->q = contact.q;
     added->cseq = contact.cseq;
     added->flags = contact.flags;
     added->methods = contact.methods;

@@ -1,4 +1,4 @@
-#include "creference.h"
+#include "packet.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

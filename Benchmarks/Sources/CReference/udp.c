@@ -1,5 +1,5 @@
 #define _GNU_SOURCE
-#include "creference.h"
+#include "packet.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,6 +1,5 @@
 import BINMessages
 import BINWire
-import CReference
 
 /// A contact insert of 20 fields and about 290 bytes, as OpenSIPS 3.6 and later send it.
 package struct ContactPacket {
@@ -101,17 +100,5 @@ package struct ContactPacket {
         try writer.begin(capability: capability, type: 3, version: 5, framing: .v2_3)
         try message.encode(from: source, in: .k, into: &writer)
         try writer.finish(routing: Routing(cluster: 1, source: 1, destination: 2))
-    }
-
-    package func decodeInC(_ rounds: Int) -> UInt64 {
-        bytes.withUnsafeBytes {
-            $0.withMemoryRebound(to: CChar.self) { c_decode_rounds($0.baseAddress, CInt($0.count), rounds) }
-        }
-    }
-
-    package func encodeInC(_ rounds: Int) -> UInt64 {
-        bytes.withUnsafeBytes {
-            $0.withMemoryRebound(to: CChar.self) { c_encode_rounds($0.baseAddress, CInt($0.count), rounds) }
-        }
     }
 }

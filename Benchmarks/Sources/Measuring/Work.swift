@@ -9,6 +9,15 @@ package struct Work {
     }
 }
 
+extension [UInt8] {
+    /// Returns a function that repeats work of the C reference on this packet.
+    package func inC(_ work: @escaping (UnsafePointer<CChar>?, CInt, Int) -> UInt64) -> (_ rounds: Int) -> UInt64 {
+        { rounds in
+            withUnsafeBytes { $0.withMemoryRebound(to: CChar.self) { work($0.baseAddress, CInt($0.count), rounds) } }
+        }
+    }
+}
+
 extension [Work] {
     /// Does what the arguments of the program ask for:
     ///

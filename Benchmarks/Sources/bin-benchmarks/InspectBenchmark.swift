@@ -1,5 +1,6 @@
 import BINCapture
 import BINWire
+import CReference
 import Measuring
 
 #if canImport(Darwin)
@@ -32,7 +33,7 @@ struct InspectBenchmark {
         for _ in 0..<5 {
             let run = try InspectBenchmark.run(tool, path)
             if run.seconds < best.seconds { best = run }
-            let duration = ContinuousClock().measure { _ = packet.decodeInC(capture.packets) }
+            let duration = ContinuousClock().measure { _ = packet.bytes.inC(c_decode_rounds)(capture.packets) }
             inC = min(inC, duration / .seconds(1))
         }
         seconds = best.seconds

@@ -28,11 +28,7 @@ struct CounterPacket {
     }
 
     private func inC(_ work: @escaping (UnsafePointer<CChar>?, CInt, CInt, Int) -> UInt64) -> (Int) -> UInt64 {
-        { rounds in
-            bytes.withUnsafeBytes {
-                $0.withMemoryRebound(to: CChar.self) { work($0.baseAddress, CInt($0.count), hasPipes ? 1 : 0, rounds) }
-            }
-        }
+        bytes.inC { work($0, $1, hasPipes ? 1 : 0, $2) }
     }
 
     private func decode(_ rounds: Int) -> UInt64 {

@@ -4,47 +4,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A plain C library for packets, with which the benchmarks compare the Swift code. As in typical C code, each
- * field needs a call into another file, which checks the bounds. */
-
-/* C_END means that no bytes are left, which receivers accept as the end of a list; C_ERROR, an incomplete field. */
-enum { C_OK = 0, C_END = 1, C_ERROR = -1 };
+/* The work in plain C with which the benchmarks compare the Swift code. */
 
 typedef struct {
     const char *start;
     int length;
 } c_text;
 
-typedef struct {
-    char *start;
-    int length;   /* the length of the packet */
-    int capacity; /* the size of the buffer */
-    char *front;  /* the next byte to read */
-} c_packet;
+/* contact.c: works on a contact insert `rounds` times. Each function returns 0 only if it failed. */
 
-/* packet.c */
-int c_open(c_packet *packet, const char *bytes, int size, c_text *capability, int32_t *type);
-int c_pop_int(c_packet *packet, int32_t *value);
-int c_pop_text(c_packet *packet, c_text *text);
-int c_create(c_packet *packet, char *buffer, int capacity, const c_text *capability, int16_t version, int32_t type);
-int c_push_int(c_packet *packet, int32_t value);
-int c_push_text(c_packet *packet, const c_text *text);
-int c_close(c_packet *packet);
-
-/* contact.c: decodes or encodes a contact insert (layout U-K), `rounds` times. */
-
-typedef struct {
-    c_text domain, aor, contact, contact_id, callid, user_agent, path, attr, received, instance, expires, q, sock;
-    int32_t cseq, flags;
-    c_text cflags;
-    int32_t methods;
-    c_text last_modified, kv;
-    int32_t match_mode;
-} c_contact;
-
-int c_decode_contact(const char *bytes, int size, c_contact *contact);
+/* Decodes the packet in place, and reads each field. */
 uint64_t c_decode_rounds(const char *bytes, int size, size_t rounds);
 uint64_t c_encode_rounds(const char *bytes, int size, size_t rounds);
+/* Decodes the packet into a value that owns a copy of its texts. */
+uint64_t c_value_rounds(const char *bytes, int size, size_t rounds);
+/* Decodes the packet, and copies each text into a string. */
+uint64_t c_string_rounds(const char *bytes, int size, size_t rounds);
+/* Copies strings into a value, and encodes that. */
+uint64_t c_compose_rounds(const char *bytes, int size, size_t rounds);
 
 /* counters.c: decodes, encodes or stores a packet of profile counters or pipes, `rounds` times. C_PEERS nodes take turns as its
  * sender. */
