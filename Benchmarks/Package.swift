@@ -36,6 +36,11 @@ let package = Package(
             swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
         ),
         .executableTarget(
+            name: "message-benchmark",
+            dependencies: ["Measuring"] + products("BINWire", "BINMessages", "BINTransport"),
+            swiftSettings: [.swiftLanguageMode(.v6)]
+        ),
+        .executableTarget(
             name: "replica-benchmark",
             dependencies: ["CReference", "Measuring"] + products("BINWire", "BINMessages", "BINReplica", "BINRelay"),
             swiftSettings: [.swiftLanguageMode(.v6), .enableExperimentalFeature("Lifetimes")]
@@ -61,11 +66,34 @@ let package = Package(
 )
 
 // Only 'make benchmark' sets this, because swift-protobuf takes minutes to build.
-if Context.environment["BENCHMARK_PROTOBUF"] != nil {
+let hasProtobuf = Context.environment["BENCHMARK_PROTOBUF"] != nil
+// gRPC takes much longer still.
+let hasGRPC = Context.environment["BENCHMARK_GRPC"] != nil
+
+if hasProtobuf || hasGRPC {
     package.dependencies.append(.package(url: "https://github.com/apple/swift-protobuf", from: "1.30.0"))
+}
+if hasProtobuf {
     package.targets.append(
         .executableTarget(
             name: "protobuf-benchmark",
             dependencies: ["Measuring", .product(name: "SwiftProtobuf", package: "swift-protobuf")]
                 + products("BINMessages")))
+}
+if hasGRPC {
+    package.dependencies += [
+        .package(url: "https://github.com/grpc/grpc-swift-2", from: "2.4.0"),
+        .package(url: "https://github.com/grpc/grpc-swift-nio-transport", from: "2.9.0"),
+        .package(url: "https://github.com/grpc/grpc-swift-protobuf", from: "2.4.0"),
+    ]
+    package.targets.append(
+        .executableTarget(
+            name: "grpc-peer",
+            dependencies: [
+                .product(name: "GRPCCore", package: "grpc-swift-2"),
+                .product(name: "GRPCNIOTransportHTTP2Posix", package: "grpc-swift-nio-transport"),
+                .product(name: "GRPCProtobuf", package: "grpc-swift-protobuf"),
+                .product(name: "SwiftProtobuf", package: "swift-protobuf"),
+            ],
+            exclude: ["tariff.proto"]))
 }

@@ -3,6 +3,7 @@ import BINTransport
 import BINWire
 import CReference
 import Logging
+import Measuring
 import NIOCore
 
 #if canImport(Darwin)

@@ -4,17 +4,20 @@
     import Glibc
 #endif
 
-/// Runs this program again as a child process, and reads the numbers that it prints.
-struct ChildProcess {
-    struct Failure: Error, CustomStringConvertible {
-        let description: String
+/// Runs a program as a child process, and reads the numbers that it prints.
+package struct ChildProcess {
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
+
+        package init(description: String) { self.description = description }
     }
 
     private let role: String
     private var process: pid_t = 0
     private let output: UnsafeMutablePointer<FILE>
 
-    init(_ role: String, _ numbers: UInt64...) throws {
+    /// Starts `program` with the arguments `child`, `role` and `numbers`. By default, starts this program again.
+    package init(_ role: String, _ numbers: UInt64..., program: String = CommandLine.arguments[0]) throws {
         self.role = role
         var ends: [CInt] = [-1, -1]
         guard pipe(&ends) == 0, let file = fdopen(ends[0], "r") else { throw Failure(description: "no pipe") }
@@ -25,7 +28,7 @@ struct ChildProcess {
         posix_spawn_file_actions_adddup2(&actions, ends[1], 1)
         posix_spawn_file_actions_addclose(&actions, ends[0])
         posix_spawn_file_actions_addclose(&actions, ends[1])
-        let words = [CommandLine.arguments[0], "child", role] + numbers.map { "\($0)" }
+        let words = [program, "child", role] + numbers.map { "\($0)" }
         var arguments: [UnsafeMutablePointer<CChar>?] = words.map { strdup($0) }
         arguments.append(nil)
         defer { for argument in arguments { free(argument) } }
@@ -35,7 +38,7 @@ struct ChildProcess {
     }
 
     /// Reads the next line of the output, which must have `count` numbers.
-    func numbers(_ count: Int) throws -> [Double] {
+    package func numbers(_ count: Int) throws -> [Double] {
         var line = [CChar](repeating: 0, count: 512)
         guard fgets(&line, CInt(line.count), output) != nil else {
             throw Failure(description: "\(role) ended without output")
@@ -48,10 +51,18 @@ struct ChildProcess {
 
     /// Waits until the process ends. Returns its processor time in seconds.
     @discardableResult
-    func finish() throws -> Double {
+    package func finish() throws -> Double { try wait(expecting: 0) }
+
+    /// Ends a process that would run on. Returns its processor time in seconds.
+    package func stop() throws -> Double {
+        kill(process, SIGKILL)
+        return try wait(expecting: SIGKILL)
+    }
+
+    private func wait(expecting expected: CInt) throws -> Double {
         var status: CInt = 0
         var usage = rusage()
-        guard wait4(process, &status, 0, &usage) == process, status == 0 else {
+        guard wait4(process, &status, 0, &usage) == process, status == expected else {
             throw Failure(description: "\(role) ended with status \(status)")
         }
         fclose(output)

@@ -1,0 +1,12 @@
+import BINTransport
+
+/// A way to configure the sender.
+struct Variant: Sendable {
+    /// The first variant is the default sender, with which the others are compared.
+    static let all = [
+        Variant(name: "default") { _ in }
+    ]
+
+    let name: String
+    let configure: @Sendable (inout PacketSender) -> Void
+}
