@@ -4,7 +4,8 @@ import BINTransport
 struct Variant: Sendable {
     /// The first variant is the default sender, with which the others are compared.
     static let all = [
-        Variant(name: "default") { _ in }
+        Variant(name: "default") { _ in },
+        Variant(name: "acknowledged") { $0.acknowledged = true },
     ]
 
     let name: String
