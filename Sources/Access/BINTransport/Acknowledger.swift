@@ -37,6 +37,8 @@ final class Acknowledger: BatchTap {
         stream?.isAcknowledged == true ? stream?.progress : nil
     }
 
+    var isBusy: Bool { stream.map(\.progress).map { $0.delivered < $0.queued } ?? false }
+
     // MARK: Received packets
 
     func inspect(_ batch: inout InboundPackets) {

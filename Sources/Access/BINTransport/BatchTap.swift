@@ -5,8 +5,13 @@ protocol BatchTap: AnyObject {
 
     /// Learns that the rest of the batch had this number of packets, with those in envelopes.
     func passed(_ packets: Int)
+
+    /// Whether the connection is in use although nothing arrives.
+    var isBusy: Bool { get }
 }
 
 extension BatchTap {
     func passed(_ packets: Int) {}
+
+    var isBusy: Bool { false }
 }

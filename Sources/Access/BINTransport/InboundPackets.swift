@@ -19,13 +19,24 @@ public struct InboundPackets: Sendable {
     /// Nil unless the listener acknowledges.
     var receipt: ReceivedStream.Receipt?
 
+    /// The place of a packet. The consumer reads the header again, which is faster than getting it from another thread.
     @usableFromInline
     struct Entry: Sendable {
-        @usableFromInline
-        var header: PacketHeader
         /// The offset of the packet in `buffer`; -1 if the packet is in `gathered`.
         @usableFromInline
-        var start: Int
+        let start: Int32
+        @usableFromInline
+        let length: UInt32
+        @usableFromInline
+        let framing: Framing
+        /// Whether the name of the capability is as long as that of envelopes.
+        let mayBeEnvelope: Bool
+
+        @inline(__always)
+        init(header: PacketHeader, start: Int) {
+            (self.start, length) = (Int32(truncatingIfNeeded: start), UInt32(truncatingIfNeeded: header.length))
+            (framing, mayBeEnvelope) = (header.framing, header.capability.length == "ext-deflate".utf8.count)
+        }
     }
 
     init(connection: PacketConnection, buffer: ByteBuffer, gathered: [UInt8] = [], entries: [Entry]) {
@@ -40,16 +51,15 @@ public struct InboundPackets: Sendable {
     @inlinable
     public var count: Int { entries.count }
 
-    public var byteCount: Int { entries.reduce(0) { $0 + $1.header.length } }
+    public var byteCount: Int { entries.reduce(0) { $0 + Int($1.length) } }
 
     /// The total size of the packets, and whether any of them is an envelope. One pass over the entries finds both.
     var survey: (bytes: Int, hasEnvelope: Bool) {
-        let nameLength = UInt32(Envelope.capability.utf8.count)
         var bytes = 0
         var candidates = 0
         for entry in entries {
-            bytes &+= entry.header.length
-            if entry.header.capability.length == nameLength { candidates &+= 1 }
+            bytes &+= Int(entry.length)
+            if entry.mayBeEnvelope { candidates &+= 1 }
         }
         return (bytes, candidates > 0 && (0..<count).contains { withPacket(at: $0) { Envelope.isEnvelope($1, $0) } })
     }
@@ -80,7 +90,7 @@ public struct InboundPackets: Sendable {
         receipt.finish(first: count < self.count ? count : receipt.numbers.count)
     }
 
-    public func header(at index: Int) -> PacketHeader { entries[index].header }
+    public func header(at index: Int) -> PacketHeader { withPacket(at: index) { $1 } }
 
     /// Calls `body` with each packet, in order.
     @inlinable
@@ -100,9 +110,18 @@ public struct InboundPackets: Sendable {
     func withBytes<Result, E: Error>(
         of entry: Entry, in buffer: ByteBuffer, _ body: (RawSpan, PacketHeader) throws(E) -> Result
     ) throws(E) -> Result {
-        if entry.start < 0 { return try body(gathered.span.bytes, entry.header) }
-        let bytes = buffer.readableBytesSpan
-        return try body(bytes.extracting(entry.start..<(entry.start + entry.header.length)), entry.header)
+        if entry.start < 0 { return try body(gathered.span.bytes, Self.header(of: gathered.span.bytes, entry.framing)) }
+        let start = Int(entry.start)
+        let packet = buffer.readableBytesSpan.extracting(start..<(start + Int(entry.length)))
+        return try body(packet, Self.header(of: packet, entry.framing))
+    }
+
+    @inlinable @inline(__always)
+    static func header(of packet: RawSpan, _ framing: Framing) -> PacketHeader {
+        guard let header = try? PacketHeader(parsing: packet, framing: framing, maximumLength: .max) else {
+            preconditionFailure("a batch has only packets whose headers were checked")
+        }
+        return header
     }
 
     /// Returns a copy of one packet.

@@ -184,8 +184,8 @@ final class PacketReadHandler: ChannelDuplexHandler {
     private func watchIdle() {
         guard let context else { return }
         idleTimer.start(on: context.eventLoop) {
-            // While reading is paused, the connection only seems idle.
-            if self.isPaused { return self.watchIdle() }
+            // While reading is paused or the consumer lags behind, the connection only seems idle.
+            if self.isPaused || self.tap?.isBusy == true { return self.watchIdle() }
             self.logger.info("closing an idle connection")
             self.closing.set(.idle)
             self.context?.close(promise: nil)
@@ -231,6 +231,7 @@ extension StreamSplitter {
                 if frame.chunkOffset == nil { gathered = self.bytes(of: frame, in: bytes).array }
                 if entries.isEmpty { entries.reserveCapacity(bytes.byteCount / frame.header.length + 1) }
                 entries.append(.init(header: frame.header, start: frame.chunkOffset ?? -1))
+                skipWholePackets(in: bytes, at: &position) { entries.append(.init(header: $0, start: $1)) }
             }
         } catch {
             refusal = error

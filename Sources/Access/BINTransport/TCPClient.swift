@@ -80,13 +80,9 @@ public final class TCPClient: Service {
     public let counters: TransportCounters
     let configuration: Configuration
     let outbox: Outbox
-    private let security: StreamSecurity
-    /// The id of the acknowledged stream.
-    private let stream = (0..<StreamControl.streamSize).map { _ in UInt8.random(in: .min ... .max) }
     private let ownsInbox: Bool
     private let eventLoopGroup: any EventLoopGroup
-    private let intake: PacketIntake
-    private let logger: Logger
+    private let connector: Connector
     /// Set when no further packets are accepted.
     private let stop = StopSignal()
     /// Set when no further packets are sent.
@@ -115,15 +111,13 @@ public final class TCPClient: Service {
         self.packets = inbox ?? PacketInbox()
         self.ownsInbox = inbox == nil
         self.eventLoopGroup = eventLoopGroup
-        self.security = try StreamSecurity(client: endpoint, configuration)
         self.counters = TransportCounters(transport: endpoint.transport == .bins ? "tls" : "tcp")
-        var logger = configuration.logger
-        logger[metadataKey: "peer"] = "\(endpoint)"
-        self.logger = logger
         self.outbox = Outbox(configuration, events: events, counters: counters)
-        self.intake = PacketIntake(
-            inbox: packets, limits: configuration.limits, counters: counters, logger: configuration.logger)
+        self.connector = try Connector(
+            to: endpoint, configuration, outbox: outbox, inbox: packets, events: events, counters: counters)
     }
+
+    private var logger: Logger { connector.logger }
 
     /// Queues one packet or, without pacing, several that follow each other. If the queue is full, waits or drops the oldest
     /// packets, as ``Configuration/overflow`` says.
@@ -255,9 +249,12 @@ public final class TCPClient: Service {
         while hasWork {
             let closing = CloseReasonBox()
             do {
-                let channel = try await connect(closing, from: abandoned)
+                let channel = try await connector.connect(on: eventLoopGroup, from: abandoned, closing) { channel in
+                    self.current.withLock { $0 = (channel, closing) }
+                    if !self.hasWork { throw CancellationError() }
+                }
                 let (local, began) = (channel.localAddress, ContinuousClock.now)
-                if !configuration.acknowledged { noteConnected(channel) }
+                if !configuration.acknowledged { connector.noteConnected(channel) }
                 try? await channel.closeFuture.get()
                 failure = try noteEnd(closing)
                 if stop.isSet { loss = loss ?? failure }
@@ -287,12 +284,6 @@ public final class TCPClient: Service {
         return (failure, loss)
     }
 
-    private func noteConnected(_ channel: any Channel) {
-        counters.add(.connectionsOpened)
-        logger.info("connected", metadata: ["local": "\(channel.localAddress?.logName ?? "unknown")"])
-        events.post(.connected(local: channel.localAddress, remote: channel.remoteAddress))
-    }
-
     /// Reports the end of a connection. Returns a sentence if it may have lost packets.
     private func noteEnd(_ closing: CloseReasonBox) throws(Unacknowledged) -> String? {
         if configuration.acknowledged, !closing.wasAcknowledged.load(ordering: .relaxed), closing.value != .tls {
@@ -311,73 +302,10 @@ public final class TCPClient: Service {
         return loss
     }
 
-    /// - Parameter abandoned: the local address to use again. Connecting from it ends the former connection at the peer,
-    ///   so that none of its bytes can arrive after newer ones.
-    private func connect(_ closing: CloseReasonBox, from abandoned: SocketAddress?) async throws -> any Channel {
-        let bootstrap = ClientBootstrap(group: eventLoopGroup)
-            .connectTimeout(TimeAmount(configuration.connectTimeout))
-            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .channelOption(.allowRemoteHalfClosure, value: true)
-            .channelOption(.maxMessagesPerRead, value: 4)
-            .channelOption(.recvAllocator, value: PooledReadAllocator())
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try channel.closeOnExec()
-                    self.current.withLock { $0 = (channel, closing) }
-                    if !self.hasWork { throw CancellationError() }
-                    try self.security.addHandlers(to: channel)
-                    try channel.pipeline.syncOperations.addHandler(ConnectedHandler { try self.set(up: $0, closing) })
-                }
-            }
-        if let local = abandoned ?? configuration.localAddress {
-            return try await bootstrap.bind(to: local).connect(host: endpoint.host, port: endpoint.port).get()
-        }
-        return try await bootstrap.connect(host: endpoint.host, port: endpoint.port).get()
-    }
-
-    /// Adds the handlers that need the addresses of an established connection.
-    private func set(up channel: any Channel, _ closing: CloseReasonBox) throws {
-        guard let remote = channel.remoteAddress, let local = channel.localAddress else {
-            throw ChannelError.inappropriateOperationForState
-        }
-        let connection = PacketConnection(transport: endpoint.transport, remote: remote, local: local, stream: channel)
-        {
-            [outbox] packet throws(SendError) in
-            _ = try await outbox.send(packet, unpaced: false)
-        } close: {
-            channel.pipeline.fireUserInboundEventTriggered(PacketWriteHandler.Ending())
-        }
-        let opener =
-            configuration.acknowledged
-            ? StreamOpener(
-                channel, outbox: outbox, timeout: configuration.connectTimeout, closing: closing, logger: logger) : nil
-        let writer = PacketWriteHandler(
-            outbox: outbox, configuration: configuration, awaitsHandshake: endpoint.transport == .bins,
-            watch: PeerWatch(channel, writeTimeout: configuration.writeTimeout, logger: logger), opener: opener,
-            closing: closing)
-        opener?.onAck = { isFirst in
-            if isFirst {
-                closing.wasAcknowledged.store(true, ordering: .relaxed)
-                self.noteConnected(channel)
-            }
-            writer.proceed()
-        }
-        try security.addIdentityHandler(to: channel, for: connection)
-        try channel.pipeline.syncOperations.addHandlers([
-            writer,
-            PacketReadHandler(
-                intake: intake, connection: connection, framing: configuration.framing, registry: nil, tap: opener,
-                closing: closing, logger: logger),
-            ErrorHandler.closing(closing) { [logger] in logger.info("connection broke", metadata: ["reason": "\($0)"])
-            },
-        ])
-        opener?.open(stream: stream)
-    }
-
     /// Uses a channel of the caller in the place of a socket, until it is closed. Fuzz targets call this instead of ``run()``.
     package func use(_ channel: any Channel) throws {
         let closing = CloseReasonBox()
-        try set(up: channel, closing)
+        try connector.set(up: channel, closing)
         channel.closeFuture.whenComplete { _ in
             do { _ = try self.noteEnd(closing) } catch { self.outbox.detached() }
         }

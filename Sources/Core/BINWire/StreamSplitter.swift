@@ -81,6 +81,25 @@ public struct StreamSplitter: Sendable {
         return try nextSlowly(in: chunk, at: &position)
     }
 
+    /// Passes the header and the offset of each further packet that is whole in the chunk to `body`. This is faster than
+    /// ``next(in:at:)``, which goes on after it. It does nothing for the framing of 2.2.
+    @inlinable @inline(__always)
+    package mutating func skipWholePackets(
+        in chunk: RawSpan, at position: inout Int, _ body: (PacketHeader, Int) -> Void
+    ) {
+        guard carry.isEmpty, failure == nil, framing == .v2_3 else { return }
+        var start = position
+        let maximumLength = maximumLength
+        while let header = try? PacketHeader(
+            parsing: chunk.extracting(start..<chunk.byteCount), framing: .v2_3, maximumLength: maximumLength)
+        {
+            body(header, start)
+            start &+= header.length
+        }
+        streamOffset += UInt64(start - position)
+        position = start
+    }
+
     @usableFromInline
     mutating func nextSlowly(in chunk: RawSpan, at position: inout Int) throws(WireError) -> Frame? {
         if let failure { throw failure }
