@@ -136,7 +136,7 @@ benchmark: release ## measure against plain C, and compare the ratios with those
 	if command -v valgrind >/dev/null; then ./Benchmarks/instructions $$built/contact-benchmark $$built/counter-benchmark $$built/_agent-work; \
 	else echo "counting instructions needs valgrind"; fi; \
 	$$built/contact-benchmark; $$built/counter-benchmark; $$built/bin-benchmarks $$tool; $$built/replica-benchmark; \
-	$$built/console-benchmark; $$built/library-benchmark; $$built/protobuf-benchmark; \
+	$$built/console-benchmark; $$built/library-benchmark; $$built/protobuf-benchmark; $$built/message-benchmark; \
 	if command -v tshark >/dev/null; then ./Benchmarks/tshark $$tool; else echo "comparing with tshark needs tshark"; fi; \
 	./Benchmarks/event-clients $$tool; ./Benchmarks/mirror $$tool; ./Benchmarks/questions $$tool; \
 	if command -v redis-server >/dev/null; then $$built/gossip-benchmark; \

@@ -1044,6 +1044,9 @@ BIN.fields = {
   {"holder", "integer", "holder", "node for which this node voted, 0 for none"},
   {"nonce", "text", "nonce", "time, number of the packet and number of the process run"},
   {"box", "bytes", "box", "the encrypted packet, followed by its authentication tag"},
+  {"stream", "text", "stream", "random id of the sender's stream"},
+  {"confirmed", "value64", "confirmed", "number in the latest ACK that the sender has got, or 0"},
+  {"delivered", "value64", "delivered", "the consumer has handled all packets up to this number"},
   {"size", "integer", "size", "number of bytes in the chunk"},
   {"marker", "integer", "marker", "101010101, before the content of a chunk"},
 }
@@ -1674,6 +1677,8 @@ L[272] = {integer("generation", "unixTime"), count("flagCount", 4095),
   records("flags", "flagCount", L[270], "plain", "flags_list"), count("memberCount", 10922),
   records("members", "memberCount", L[271])}
 L[273] = {fixed("nonce", 24, "opaque"), rest("box", "opaque")}
+L[274] = {fixed("stream", 16, "opaque"), value64("confirmed")}
+L[275] = {value64("delivered")}
 end
 
 -- Messages: type (nil for a sync chunk), version, framing, name, layouts with the releases of each, fields.
@@ -1940,6 +1945,9 @@ message(8, 1, "2.3", "LEASE_REQ", {{"GS-A", {}}}, L[268])
 message(9, 1, "2.3", "LEASE_ANSWER", {{"GS-A", {}}}, L[269])
 message(10, 1, "2.3", "MEMORY", {{"GS-A", {}}}, L[272])
 message(11, 1, "2.3", "SEALED", {{"GS-A", {}}}, L[273])
+capability("ext-ack", "trailer")
+message(1, 1, "2.3", "OPEN", {{"AK-A", {}}}, L[274])
+message(2, 1, "2.3", "ACK", {{"AK-A", {}}}, L[275])
 end
 -- END tables
 

@@ -2,6 +2,7 @@ import BINConformance
 import BINMessages
 import BINTransport
 import BINWire
+import NIOCore
 import Synchronization
 import Testing
 
