@@ -189,7 +189,7 @@ let checks = [
     tests("Services/BINWebTests", ["BINWeb", "opensips-bin"]),
     tests("Services/CopyTests", ["BINServices"]),
     tests("Services/DeprecatedTests", ["BINHTTP"]),
-    tests("Services/TutorialTests", ["BINWeb", "BINMirror"]),
+    tests("Services/TutorialTests", ["BINWeb", "BINMirror", "BINToolkit"]),
     tests("Tools/CommandLineTests", ["opensips-bin", "bin-dev"]),
     tests("Tools/BINConformanceTests", ["BINConformance", "BINNode"]),
     .target(

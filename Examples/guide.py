@@ -86,13 +86,15 @@ def exchange(consumer: list[str], producer: str, transport: str, lines: int) -> 
 
 
 def check_commands(tool: str, schema: Path) -> None:
-    """Converts the JSON of the guide with the generated schema, and filters it with the one that the guide spells out."""
+    """Converts the guide's JSON with the generated schema, and filters it with the one written by hand."""
     guide = (ROOT / "Guides/packets.md").read_text()
     line, written = re.findall(r"echo '(.*?)'", guide, re.DOTALL)[0], PACKAGE / "written.json"
     written.write_text(re.findall(r"^```json\n(.*?)^```", guide, re.MULTILINE | re.DOTALL)[0])
-    capture = subprocess.check_output([tool, "convert", "--schema", str(schema), "-", "--pcap", "-"], input=line.encode())
+    convert = [tool, "convert", "--schema", str(schema), "-", "--pcap", "-"]
+    capture = subprocess.check_output(convert, input=line.encode())
     for condition, count in ((re.findall(r"--filter '(.*?)'", guide)[0], 1), ("price>1.5", 0)):
-        shown = subprocess.check_output([tool, "inspect", "--schema", str(written), "--filter", condition, "-"], input=capture)
+        inspect = [tool, "inspect", "--schema", str(written), "--filter", condition, "-"]
+        shown = subprocess.check_output(inspect, input=capture)
         expect(f"packets with {condition}", len(shown.splitlines()), count)
 
 
@@ -142,7 +144,8 @@ def check_server(tree: Path) -> None:
             try:
                 assert member.stdout
                 expect("the member prints its contact", any("alice" in line for line in member.stdout), True)
-                for (old, words, new), wanted in zip(questions, ("alice@192.0.2.1", '"count":12', '"gw1"'), strict=True):
+                answers = ("alice@192.0.2.1", '"count":12', '"gw1"')
+                for (old, words, new), wanted in zip(questions, answers, strict=True):
                     while wanted not in ask(old if is_old else new, *words.split()):
                         time.sleep(0.2)
             finally:

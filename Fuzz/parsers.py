@@ -18,8 +18,9 @@ ROOT = Path(__file__).resolve().parent.parent
 PARSERS = {
     "framing and fields": """BINWire/PacketHeader BINWire/FieldCursor BINWire/Framing BINWire/StreamSplitter
         BINWire/Routing BINWire/Checksum""",
-    "receive path and acknowledgements": """BINTransport/PacketReadHandler BINTransport/PacketIntake BINTransport/Acknowledger
-        BINTransport/ReceivedStream BINTransport/StreamPosition BINTransport/StreamOpener BINWire/StreamControl""",
+    "receive path and acknowledgements": """BINTransport/PacketReadHandler BINTransport/PacketIntake
+        BINTransport/Acknowledger BINTransport/ReceivedStream BINTransport/StreamPosition BINTransport/StreamOpener
+        BINWire/StreamControl""",
     "envelopes": "BINWire/Compression/",
     "addresses and request targets": """BINWire/BINEndpoint BINWire/HostAndPort BINWire/IPAddress BINWire/IPEndpoint
         BINWire/RequestTarget""",

@@ -45,8 +45,7 @@ final class AcceptQueue: ChannelDuplexHandler {
         }
         let ends = Dictionary(grouping: earlier) { ObjectIdentifier($0.eventLoop) }.values.map { others in
             others[0].eventLoop.flatSubmit {
-                let ended = others.filter { TCPState($0)?.isEstablished == false }
-                return .andAllComplete(ended.map(\.closeFuture), on: others[0].eventLoop)
+                .andAllComplete(others.filter(\.hasEnded).map(\.closeFuture), on: others[0].eventLoop)
             }
         }
         EventLoopFuture.andAllComplete(ends, on: context.eventLoop).assumeIsolated().whenComplete { _ in

@@ -5,8 +5,6 @@ import NIOCore
 
 /// The kernel's view of a TCP socket.
 struct TCPState {
-    /// Whether neither side has closed or reset the connection.
-    let isEstablished: Bool
     /// Whether the peer's host has acknowledged all bytes that were written, and has not reset the connection.
     let isSettled: Bool
     let acknowledgedBytes: UInt64
@@ -21,8 +19,7 @@ struct TCPState {
         guard let info = channel.socketOption(TCP_INFO, at: CInt(IPPROTO_TCP), size: 148) else { return nil }
         let (state, retransmits, probes) = (info[0], info[2], info[3])
         let (segmentsInFlight, unsentBytes): (UInt32, UInt32) = (info.integer(at: 24), info.integer(at: 144))
-        isEstablished = state == TCP_ESTABLISHED
-        isSettled = (isEstablished || state == TCP_CLOSE_WAIT) && segmentsInFlight == 0 && unsentBytes == 0
+        isSettled = (state == TCP_ESTABLISHED || state == TCP_CLOSE_WAIT) && segmentsInFlight == 0 && unsentBytes == 0
         acknowledgedBytes = info.integer(at: 120)
         isUnanswered = retransmits >= 2 || probes >= 2
         waitingConnections = Int(segmentsInFlight)
@@ -30,6 +27,11 @@ struct TCPState {
 }
 
 extension Channel {
+    /// Whether either side has closed or reset a TCP connection. Its last bytes may still be unread.
+    var hasEnded: Bool {
+        socketOption(TCP_INFO, at: CInt(IPPROTO_TCP), size: 1).map { $0[0] != TCP_ESTABLISHED } ?? false
+    }
+
     /// The number of datagrams that the kernel has dropped for this socket. It wraps around.
     var droppedDatagrams: UInt32? {
         // SO_MEMINFO, whose ninth number is SK_MEMINFO_DROPS.

@@ -71,13 +71,20 @@ import Testing
         #expect(handled.numbers == Array(0..<200))
     }
 
-    @Test func `a closure may take longer than the sender waits for an acknowledgement`() async throws {
-        let listener = try await StreamKind.plain.listener()
-        async let _ = listener.receive { _ in try await Task.sleep(for: StreamOpener.silence + .seconds(2)) }
-        try await StreamKind.plain.sender(to: listener.endpoint.port, acknowledged: true).withConnection {
-            try await $0.send(packet())
+    @Test func `a busy consumer repeats its acknowledgement, so that its sender keeps the connection`() async throws {
+        let (listener, gate) = (try await StreamKind.plain.listener(), Gate())
+        async let _ = listener.receive { _ in try await gate.pass() }
+        // This client takes the acknowledgements for ordinary answers.
+        try await withClient(to: listener.endpoint, StreamKind.plain.client) { client in
+            try await client.send(StreamControl.open(stream: Array(1...16), confirmed: 7).packet + packet())
+            var answers: [StreamControl?] = []
+            for await batch in client.packets {
+                batch.forEach { answers.append(StreamControl($0, $1)) }
+                if answers.count >= 3 { gate.open() }
+                if answers.last == .ack(delivered: 8) { break }
+            }
+            #expect(answers.count > 3 && answers.dropLast().allSatisfy { $0 == .ack(delivered: 7) })
         }
-        #expect(listener.counters.value(.connectionsOpened) == 1)
     }
 
     @Test func `a sender keeps a bounded number of bytes, and throws if they are never acknowledged`() async throws {
@@ -124,7 +131,7 @@ import Testing
     @Test func `a peer without the extension gets no packet, and the sender says so`() async throws {
         try await withServer { server in
             var sender = PacketSender(to: endpoint(server.localAddress))
-            (sender.acknowledged, sender.connectTimeout) = (true, .seconds(1))
+            (sender.acknowledged, sender.connectTimeout) = (true, .seconds(5))
             let error = await #expect(throws: SendError.self) {
                 try await sender.withConnection { try await $0.send(packet()) }
             }

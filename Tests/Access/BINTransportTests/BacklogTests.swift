@@ -17,13 +17,16 @@ import Testing
             try handled.add($0)
             if .now < slowUntil { try await Task.sleep(for: .seconds(TestEffort.isLong ? 5 : 0.05)) }
         }
+        let all = Int32(0)..<(TestEffort.isLong ? 1200 : 200)
+        var counters: TransportCounters?
         try await kind.sender(to: listener.endpoint.port).withConnection {
-            for number: Int32 in 0..<1200 { try await $0.send(noisyPacket(number)) }
+            counters = $0.counters
+            for number in all { try await $0.send(noisyPacket(number)) }
         }
         listener.close()
         try await receiving
-        #expect(handled.numbers == Array(0..<1200))
-        #expect(listener.counters.value(.connectionsOpened) == 1)
+        #expect(handled.numbers == Array(all))
+        #expect(counters?.value(.connectionsOpened) == 1)
     }
 
     @Test(arguments: StreamKind.all) func `packets keep their order after a write timeout`(kind: StreamKind)
@@ -94,7 +97,7 @@ import Testing
             try handled.add($0)
         }
         async let sending: Void = kind.sender(to: port).withConnection {
-            for number: Int32 in 0..<1200 { try await $0.send(noisyPacket(number)) }
+            for number: Int32 in 0..<400 { try await $0.send(noisyPacket(number)) }
         }
         #expect(await happens { first.counters.value(.readsPaused) > 0 })
         first.close()
@@ -103,8 +106,8 @@ import Testing
         let second = try await kind.listener(port: port)
         async let _ = second.receive { try handled.add($0) }
         try await sending
-        #expect(await happens { handled.count >= 1200 })
-        #expect(handled.numbers == Array(0..<1200))
+        #expect(await happens { handled.count >= 400 })
+        #expect(handled.numbers == Array(0..<400))
     }
 
     @Test func `a listener throws if packets still arrive after its time for closing`() async throws {

@@ -87,6 +87,14 @@ import Testing
         }
     }
 
+    @Test func `MeterReadings delivers each reading`() async throws {
+        let listener = try await PacketListener(on: "tcp:127.0.0.1:0")
+        async let total = addReadings(from: listener)
+        try await sendReadings([0.25, 1.5], to: "\(listener.endpoint)")
+        listener.close()
+        #expect(try await total == 1.75)
+    }
+
     @Test func `PacketSenders hears of the registrations of a server`() async throws {
         try await TestCluster.run(release: Self.release) { servers in
             let (senders, sender) = AsyncStream.makeStream(of: Int32.self)

@@ -21,6 +21,7 @@ import Testing
         ("Access/BINTransport/BINTransport.docc/BINTransport.md", "PacketCopies"),
         ("Services/BINWeb/BINWeb.docc/BINWeb.md", "RegistrationSite"),
         ("Core/BINWire/BINWire.docc/BINWire.md", "PacketCounter"),
+        ("Library/BINToolkit/BINToolkit.docc/BINToolkit.md", "MeterReadings"),
         ("Library/OpenSIPSBIN/OpenSIPSBIN.docc/OpenSIPSBIN.md", "Publisher"),
     ]
 

@@ -23,7 +23,9 @@ import Testing
         #expect(try await send.end() == 0, "\(send.errors)")
         #expect(send.errors.contains("100 packets sent"))
         #expect(try await second.interrupt() == 0)
-        let users = (first.lines + second.lines).compactMap { $0.split(separator: " ").first { $0.hasPrefix("u") } }
+        let users = (first.lines + second.lines).compactMap {
+            $0.split(separator: " ").first { $0.hasPrefix("u") && $0.count < 4 }
+        }
         #expect(users == (1...50).flatMap { ["u\($0)", "u\($0)"] })
     }
 

@@ -91,10 +91,14 @@ struct ListenCommand: AsyncParsableCommand {
                 service: packets, successTerminationBehavior: .cancelGroup)
         ]
         services += listeners.map { .init(service: $0, successTerminationBehavior: .ignore) }
-        try await ServiceGroup(
+        let group = ServiceGroup(
             configuration: .init(
-                services: services, gracefulShutdownSignals: [.sigint, .sigterm], logger: limits.log.quietLogger)
-        ).run()
+                services: services, gracefulShutdownSignals: [.sigint, .sigterm], logger: limits.log.quietLogger))
+        do {
+            try await group.run()
+        } catch let end as ServiceGroupError where end.errorCode == .serviceFinishedUnexpectedly {
+            // The output has ended, for example after --count. The listeners were cancelled, because further packets are of no use.
+        }
         func total(_ metric: TransportMetric) -> Int { listeners.reduce(0) { $0 + $1.counters.value(metric) } }
         let counts = [
             (total(.connectionsOpened), "connections"), (total(.packetsRefused), "refused"),
