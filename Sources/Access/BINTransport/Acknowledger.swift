@@ -57,6 +57,7 @@ final class Acknowledger: BatchTap {
         let connection = batch.connection
         guard batch.withPacket(at: 0, { StreamControl.isControl($1, $0) }) else {
             stream = ReceivedStream(isAcknowledged: false, host: connection.host)
+            channel.closeFuture.whenComplete { [stream] _ in stream?.setBeforeLastPacket(nil) }
             return
         }
         guard !isClosing, case .open(let id, let confirmed) = batch.withPacket(at: 0, { StreamControl($0, $1) }) else {
@@ -130,7 +131,13 @@ final class Acknowledger: BatchTap {
     private static func lags(_ delivered: UInt64, behind queued: UInt64) -> Bool { delivered + 1 < queued }
 
     private func setResetsAtClose(_ resets: Bool) {
-        if exchange(&resetsAtClose, with: resets) != resets { channel.setResetsAtClose(resets) }
+        guard exchange(&resetsAtClose, with: resets) != resets else { return }
+        channel.setResetsAtClose(resets)
+        stream?.setBeforeLastPacket(nil)
+        guard resets else { return }
+        // A program that exits inside its last packet has lost nothing, and the next tick would come too late.
+        let bound = NIOLoopBound(self, eventLoop: channel.eventLoop)
+        stream?.setBeforeLastPacket { try? await bound.eventLoop.submit { bound.value.setResetsAtClose(false) }.get() }
     }
 
     // MARK: Closing

@@ -85,6 +85,7 @@ public struct PacketListener: Service {
             defer { if batch.receipt?.stream.isAcknowledged != true { unhandled = batch.count - started } }
             while started < batch.count, !Task.isCancelled {
                 started += 1
+                if started == batch.count { await batch.receipt?.stream.willBeginLastPacket() }
                 try await body(batch.bytes(at: started - 1), batch.connection)
                 batch.acknowledge(first: started)
             }

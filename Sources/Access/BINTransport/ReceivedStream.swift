@@ -9,6 +9,7 @@ final class ReceivedStream: Sendable {
     private struct State {
         var position = StreamPosition()
         var connection: (id: UInt64, tell: @Sendable (Request) -> Void)?
+        var beforeLastPacket: (@Sendable () async -> Void)?
     }
 
     /// Whether the sender has asked for acknowledgements.
@@ -34,6 +35,14 @@ final class ReceivedStream: Sendable {
     func detach(_ id: UInt64) { state.withLock { if $0.connection?.id == id { $0.connection = nil } } }
 
     var isAttached: Bool { state.withLock { $0.connection != nil } }
+
+    /// Sets the work that must be done before the consumer begins the last queued packet.
+    func setBeforeLastPacket(_ work: (@Sendable () async -> Void)?) { state.withLock { $0.beforeLastPacket = work } }
+
+    /// Call this before the consumer begins the last packet of a batch.
+    nonisolated(nonsending) func willBeginLastPacket() async {
+        await state.withLock { $0.position.delivered + 1 >= $0.position.queued ? $0.beforeLastPacket : nil }?()
+    }
 
     /// The place of one batch in its stream.
     struct Receipt: Sendable {

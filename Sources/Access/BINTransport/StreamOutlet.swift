@@ -39,6 +39,9 @@ final class StreamOutlet: PacketOutlet {
         // After a loss, waiting for the receiver's return would only delay the error.
         if client.firstLoss.withLock({ $0 }) != nil, !client.isConnected { client.abort() } else { client.shutdown() }
         var (report, last) = await (watching, failure)
+        if let cause = report.failure, sender.acknowledged, report.lost > 0 {
+            report.failure = "\(report.lost) of the packets were not acknowledged: \(cause)"
+        }
         report.failure = report.failure ?? last
         report.sent = sender.acknowledged ? deliveredCount : counters.value(.packetsSent)
         return report

@@ -213,6 +213,16 @@ import Testing
         #expect(events.withLock { $0 }.contains(.disconnected(.broken, writtenThrough: 1000, confirmedThrough: 0)))
     }
 
+    @Test func `a lagging consumer that exits inside its last packet has lost nothing`() async throws {
+        let consumer = ConsumerProcess()
+        try await consumer.start(pause: 20_000)
+        try await StreamKind.plain.sender(to: consumer.endpoint.port).withConnection { connection in
+            try await connection.send(((0..<30) + [Int32.max]).map { packet(sequence: $0) })
+            #expect(await happens { connection.counters.value(.connectionsClosed) == 1 })
+        }
+        #expect(consumer.runs[0].count == 31)
+    }
+
     @Test(arguments: StreamKind.all) func `closing one connection is no loss, even with a backlog`(kind: StreamKind)
         async throws
     {

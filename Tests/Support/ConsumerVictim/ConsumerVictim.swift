@@ -6,7 +6,7 @@ import Logging
 /// A consumer for tests that kill it.
 ///
 /// `ConsumerVictim PORT FILE PAUSE` appends -1 to the file when it listens, and then the second integer of each packet. After
-/// each packet, it sleeps for PAUSE microseconds.
+/// each packet, it sleeps for PAUSE microseconds. It exits inside a packet whose integer is the highest.
 @main
 struct ConsumerVictim {
     static func main() async throws {
@@ -24,6 +24,7 @@ struct ConsumerVictim {
         try await listener.receive { packet in
             let start = try PacketHeader(datagram: packet.span.bytes, framing: .v2_3).bodyOffset + 4
             guard write(file, Array(packet[start..<(start + 4)]), 4) == 4 else { exit(1) }
+            if packet[start..<(start + 4)] == [0xFF, 0xFF, 0xFF, 0x7F] { _exit(0) }
             if pause > 0 { try await Task.sleep(for: .microseconds(pause)) }
         }
     }

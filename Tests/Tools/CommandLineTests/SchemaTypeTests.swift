@@ -63,6 +63,49 @@ import Testing
         }
     }
 
+    private struct Band: CustomFields {
+        static let canGrow = true
+        var (hour, currency) = (8, "USD")
+
+        mutating func fields(_ coder: inout FieldCoder) {
+            coder.field("hour", &hour)
+            coder.since(version: 2)
+            coder.field("currency", &currency)
+        }
+    }
+
+    private struct Shelf: CustomFields {
+        var bands = [Band()]
+
+        mutating func fields(_ coder: inout FieldCoder) { coder.field("shelved", &bands) }
+    }
+
+    private struct Bands: CustomMessage {
+        static let capability = "acme-bands"
+        var (one, optional, list) = (Band(), Optional(Band()), [Band(), Band()])
+        var (nested, named, shelves) = ([[Band()]], ["a": Band()], [Shelf()])
+
+        mutating func fields(_ coder: inout FieldCoder) {
+            coder.field("one", &one)
+            coder.field("optional", &optional)
+            coder.field("list", &list)
+            coder.field("nested", &nested)
+            coder.field("named", &named)
+            coder.field("shelves", &shelves)
+        }
+    }
+
+    @Test func `a growing struct has the right schema in each container`() async throws {
+        try Schema(Bands.self).json.write(toFile: schema[1], atomically: true, encoding: .utf8)
+        let packet = try Bands().packet()
+        let path = try await record(count: 1) {
+            try await PacketSender(to: $0).withConnection { try await $0.send(packet) }
+        }
+        let shown = try await Tool.run(["inspect", "--json", "--verify", path] + schema).output
+        #expect(shown.ranges(of: #""hour":8,"currency":"USD""#).count == 7, "\(shown)")
+        #expect(try await convert(shown, schema).bytes == packet)
+    }
+
     @Test func `filters compare by type`() async throws {
         let path = try await capture([SampleRating()] + (1...8).map(SampleRating.init))
         let counts = [

@@ -321,7 +321,10 @@ public struct FieldCoder: ~Copyable {
     /// Replaces the declaration of one element by that of its list.
     @usableFromInline
     mutating func endList(_ name: StaticString) {
-        guard work == .listing, let element = declarations.popLast() else { return }
+        guard work == .listing else { return }
+        // The lists of plain fields have an older declaration, which cannot express a growing struct.
+        if declarations.last?.form == .growing { return declareContainer(name, .list) }
+        guard let element = declarations.popLast() else { return }
         declare("\(name)Count", .count(limit: SchemaLimits.elements))
         switch element.shape {
         case .integer: declare(element.name, .integers, element.meaning)
