@@ -47,6 +47,8 @@ private struct ListenerModel {
         var configuration = TCPServer.Configuration()
         (configuration.acknowledges, configuration.detectsFraming) = (true, true)
         (configuration.limits.unreadPackets, configuration.logger.logLevel) = (20, .critical)
+        // Each step of an input can leave a connection open.
+        configuration.limits.connectionsPerAddress = 400
         let inbox = inbox
         acceptor = try attempt { try Acceptor(on: BINEndpoint(host: "127.0.0.1"), configuration, inbox: inbox) }
     }
