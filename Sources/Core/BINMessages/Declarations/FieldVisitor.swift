@@ -35,7 +35,7 @@ public protocol FieldVisitor: ~Copyable, ~Escapable {
     ) throws(WireError)
 
     /// Visits a group of fields after their size in bytes, a 32-bit integer. Only users' messages have such groups. By
-    /// default, this visits the fields between ``beginGroup(_:)`` and ``endGroup()``.
+    /// default, this visits the fields between `beginGroup` and `endGroup`.
     mutating func sized<Group: FieldGroup>(
         _ field: FieldLabel, _ value: inout Group, in layout: Group.Layout
     ) throws(WireError)
