@@ -11,6 +11,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -103,7 +104,7 @@ def check_member() -> None:
     with subprocess.Popen(["./stand-in"], stdout=subprocess.PIPE, text=True) as servers:
         try:
             assert servers.stdout
-            command = ["stdbuf", "-oL", "./member", servers.stdout.readline().strip(), "bin:127.0.0.10:0"]
+            command = ["stdbuf", "-oL", "./member", servers.stdout.readline().strip(), "bin:127.0.2.10:5591"]
             with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as member:
                 try:
                     assert member.stdout
@@ -127,6 +128,11 @@ def ask(request: str, *parameters: str) -> str:
         reply.unlink()
 
 
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def check_server(tree: Path) -> None:
     """Runs the last section of the guide as it is printed, with a built checkout of OpenSIPS."""
     section = (ROOT / "Guides/packets.md").read_text().split("## Talk to a real server")[1]
@@ -140,6 +146,9 @@ def check_server(tree: Path) -> None:
     questions = re.findall(r"-x mi (\S+)(.*?) +# from 4.0 on: (\S+)", section)
     arguments = re.findall(r"\.build/debug/member (.*)", section)[0].split()
     with subprocess.Popen([tree / "opensips", "-F", "-f", script], stderr=subprocess.DEVNULL) as server:
+        while not is_listening(5555):
+            expect("the server's exit status", server.poll(), None)
+            time.sleep(0.2)
         with subprocess.Popen(["stdbuf", "-oL", "./member", *arguments], stdout=subprocess.PIPE, text=True) as member:
             try:
                 assert member.stdout
