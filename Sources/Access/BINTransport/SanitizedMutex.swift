@@ -1,16 +1,21 @@
 #if THREAD_SANITIZER
     import NIOConcurrencyHelpers
 
-    /// Replaces the mutex of `Synchronization` in this module under the thread sanitizer (`make sanitize`). On Linux,
+    /// Replaces the mutex of `Synchronization` in this module and its tests under the thread sanitizer (`make sanitize`). On Linux,
     /// the sanitizer does not recognise that mutex and reports false races.
-    struct Mutex<Value>: @unchecked Sendable {
+    final class Mutex<Value: ~Copyable>: @unchecked Sendable {
         // Safe: the value is only accessed under the lock.
-        private let box: NIOLockedValueBox<Value>
+        private var value: Value
+        private let lock = NIOLock()
 
-        init(_ value: sending Value) { box = NIOLockedValueBox(value) }
+        init(_ value: consuming sending Value) { self.value = value }
 
-        func withLock<Result>(_ body: (inout Value) throws -> Result) rethrows -> Result {
-            try box.withLockedValue(body)
+        func withLock<Result: ~Copyable, Failure: Error>(
+            _ body: (inout Value) throws(Failure) -> Result
+        ) throws(Failure) -> Result {
+            lock.lock()
+            defer { lock.unlock() }
+            return try body(&value)
         }
     }
 #endif
