@@ -24,7 +24,8 @@ final class AcceptQueue: ChannelDuplexHandler {
         (self.inbox, self.limits, self.onCutOff) = (inbox, limits, onCutOff)
     }
 
-    /// SwiftNIO reads an ended connection completely, even if the inbox is full. Only accepting no further ones limits that.
+    /// Pauses accepting while the inbox holds twice its limit. SwiftNIO reads an ended connection completely, even if the
+    /// inbox is full, so many short connections could otherwise fill the memory.
     func read(context: ChannelHandlerContext) {
         guard inbox.unreadBytes / 2 > inbox.maximumUnreadBytes else { return context.read() }
         guard !exchange(&isReadDeferred, with: true) else { return }

@@ -3,7 +3,7 @@ protocol BatchTap: AnyObject {
     /// Removes the packets that concern only the connection.
     func inspect(_ batch: inout InboundPackets)
 
-    /// Learns that the rest of the batch had this number of packets, with those in envelopes.
+    /// Called with the number of packets that the inbox was given. An envelope counts as the packets in it.
     func passed(_ packets: Int)
 
     /// Whether the connection is in use although nothing arrives.

@@ -1,12 +1,12 @@
 import NIOCore
 
-/// The way in which an accepted connection is to end. Each way sends the queued answers first.
+/// The way in which an accepted connection is to end.
 enum CloseRequest: Sendable {
-    /// Stops reading at once.
+    /// Stops reading at once, and sends the queued answers.
     case afterAnswers
-    /// Reads what the peer has written.
+    /// Sends the queued answers, and reads the packets that the peer has written.
     case afterPackets
-    /// Stops reading at once, and the consumer leaves the queued packets.
+    /// The consumer has stopped. If that loses packets, the connection is reset; otherwise it ends like `afterAnswers`.
     case abandoning
 }
 

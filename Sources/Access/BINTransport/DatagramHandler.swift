@@ -80,7 +80,7 @@ final class DatagramHandler: ChannelDuplexHandler {
             }
         }
 
-        /// Reads the datagrams that have arrived, regardless of the limits. A sender that goes on cannot prolong that.
+        /// Reads the datagrams that have arrived, even if the inbox is full. Stops after about one receive buffer.
         func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
             var bytes = 0
             // The kernel grants twice the requested buffer, and charges each datagram with some hundred further bytes.
@@ -169,7 +169,7 @@ final class DatagramHandler: ChannelDuplexHandler {
         let count = Int(total &- exchange(&dropped, with: total))
         if count > 0 {
             let lost = counters.add(.packetsLost, count, reason: "receive_buffer")
-            // One line for each doubling.
+            // Logs only when the number has doubled, so that a flood cannot fill the log.
             if lost.leadingZeroBitCount < (lost - count).leadingZeroBitCount {
                 configuration.logger.warning(
                     "the system has dropped datagrams, because they were not read in time",

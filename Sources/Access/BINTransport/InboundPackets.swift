@@ -72,7 +72,7 @@ public struct InboundPackets: Sendable {
         return part
     }
 
-    /// The host in whose turn the inbox passes the batch on.
+    /// The host under which the inbox queues the batch.
     var host: IPAddress { receipt?.stream.host ?? connection.host }
 
     /// The batch as the consumer gets it: without envelopes, and without packets that it has got before. Nil if none is left.

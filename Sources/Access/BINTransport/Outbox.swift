@@ -21,7 +21,7 @@ final class Outbox: Sendable {
         var stopped = false
         /// A loss that the next caller must learn of.
         var interruption: String?
-        /// When the peer last took a packet.
+        /// The time at which the peer last acknowledged bytes or packets.
         var lastProgress = NIODeadline.distantPast
         var lastWrite: NIODeadline?
         /// Whether the queue must be written without waiting for further packets.
@@ -269,8 +269,8 @@ final class Outbox: Sendable {
 
     func noteProgress() { state.withLock { $0.lastProgress = .now() } }
 
-    /// Takes an ACK. Returns false if the peer cannot have meant it (AK-7).
-    /// - Parameter resumes: whether it is the first on its connection, whose first packet it determines.
+    /// Takes an ACK. Returns false if its number has fallen, or covers a packet that was never sent (AK-7).
+    /// - Parameter resumes: whether this is the first ACK of a connection. Sending then resumes after `number`.
     func acknowledge(through number: UInt64, resumes: Bool) -> Bool {
         let effects = state.withLock { state -> Effects? in
             guard (state.queue.confirmedThrough...state.queue.begunThrough).contains(number) else { return nil }
@@ -292,7 +292,7 @@ final class Outbox: Sendable {
         case chunks([ByteBuffer], EnvelopePermission)
         /// Few bytes are queued. The caller must try again at this time, unless it is woken earlier.
         case later(NIODeadline)
-        /// The queue is empty, and the next packet wakes the caller. Or too much is unconfirmed, until the next ACK.
+        /// The queue is empty, or too many packets are unconfirmed. The next packet or ACK wakes the caller.
         case nothing
         /// The queue is empty, and accepts no further packets.
         case end

@@ -77,7 +77,7 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     private func wake() {
         if phase == .opening, outbox.isStopped, outbox.isEmpty { context?.channel.close(promise: nil) }
         pump()
-        // The time for the end counts from the peer's latest progress.
+        // The drain timeout counts from the peer's latest progress, so the watch must report it promptly.
         if opener == nil, phase == .writing, outbox.isStopped { watch.hurry() }
     }
 
@@ -86,7 +86,7 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case ChannelEvent.inputClosed = event {
             peerHasClosed = true
-            // A listener that closes in order still reads what is under way.
+            // A listener that closes in order goes on reading, so the written bytes can still arrive.
             if opener == nil, phase == .writing || phase == .ending { end() } else { context.close(promise: nil) }
         } else if event is Ending {
             closing.set(.shutdown)
@@ -124,7 +124,8 @@ final class PacketWriteHandler: ChannelDuplexHandler {
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         if mode == .all, exchange(&phase, with: .ended) != .ended {
             isSettled = watch.isSettled
-            // Bytes that the system still holds could arrive after those of the next connection. A shutdown has none.
+            // Bytes that the system still holds could arrive after those of the next connection.
+            // After a shutdown, no connection follows.
             if hasWritten, !isSettled, closing.value != .shutdown { context.channel.reset() }
         }
         context.close(mode: mode, promise: promise)

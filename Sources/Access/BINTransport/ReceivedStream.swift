@@ -14,7 +14,7 @@ final class ReceivedStream: Sendable {
 
     /// Whether the sender has asked for acknowledgements.
     let isAcknowledged: Bool
-    /// The host in whose turn the inbox passes the packets on. It stays the same if the sender gets another address.
+    /// The host under which the inbox queues the packets. It never changes, because another queue could reorder them.
     let host: IPAddress
     private let state = Mutex(State())
 

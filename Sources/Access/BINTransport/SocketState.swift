@@ -1,7 +1,7 @@
 import LibC
 import NIOCore
 
-// What Linux tells about a socket of SwiftNIO. Use this file only on the event loop of the channel.
+// This file reads and sets options of SwiftNIO's sockets. Call its functions only on the event loop of the channel.
 
 /// The kernel's view of a TCP socket.
 struct TCPState {
@@ -38,7 +38,7 @@ extension Channel {
         socketOption(55, at: SOL_SOCKET, size: 36)?.integer(at: 32)
     }
 
-    /// Says whether closing the socket resets the connection, also if the process is killed. A reset drops the bytes that
+    /// Sets whether closing the socket resets the connection, also if the process is killed. A reset drops the bytes that
     /// the system still holds, and tells the peer that the connection has not ended in order.
     func setResetsAtClose(_ resets: Bool) {
         var option = linger(l_onoff: resets ? 1 : 0, l_linger: 0)
