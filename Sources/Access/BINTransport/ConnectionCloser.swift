@@ -23,13 +23,14 @@ final class ConnectionCloser: ChannelDuplexHandler {
     private let timeout: TimeAmount
     private let onCutOff: () -> Void
     private var isClosing = false
+    private var readsToEnd = false
     private var hasRead = false
 
     private static let period = TimeAmount.milliseconds(20)
     /// The time without a byte after which a peer that does not close has nothing more to send.
     private static let silence = TimeAmount.milliseconds(500)
 
-    /// - Parameter onCutOff: called if the time is over while packets still arrive.
+    /// - Parameter onCutOff: called if the connection ends inside a packet, or the time is over while packets still arrive.
     init(
         writer: AnswerWriter, reader: PacketReadHandler, acknowledger: Acknowledger?, timeout: Duration,
         onCutOff: @escaping () -> Void
@@ -45,6 +46,7 @@ final class ConnectionCloser: ChannelDuplexHandler {
 
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         acknowledger?.prepareToClose()
+        if mode == .all, readsToEnd, reader.pendingBytes > 0 { onCutOff() }
         context.close(mode: mode, promise: promise)
     }
 
@@ -64,6 +66,7 @@ final class ConnectionCloser: ChannelDuplexHandler {
         if let progress = acknowledger?.acknowledgedProgress {
             return awaitConsumer(channel, at: progress.delivered, until: deadline)
         }
+        readsToEnd = true
         channel.writeAndFlush(ByteBuffer()).whenSuccess { channel.close(mode: .output, promise: nil) }
         awaitEnd(channel, silentSince: channel.eventLoop.now, until: deadline)
     }

@@ -189,8 +189,9 @@ public final class TCPClient: Service {
 
     /// Refuses further packets. ``run()`` sends the queue, connecting first if necessary, and then ends. Wait for it.
     public func shutdown() {
-        outbox.stop()
+        // A stopped outbox ends the connection at once. That end must not look like a break, which leads to a new connection.
         stop.set()
+        outbox.stop()
         if isRunning.load(ordering: .sequentiallyConsistent) { limitDraining() }
     }
 

@@ -110,8 +110,11 @@ import Testing
         #expect(handled.numbers == Array(0..<400))
     }
 
-    @Test func `a listener throws if packets still arrive after its time for closing`() async throws {
-        let listener = try await StreamKind.plain.listener { $0.drainTimeout = .milliseconds(200) }
+    @Test(arguments: [false, true])
+    func `a listener throws if a packet is incomplete at the end of its closing`(packetTimesOut: Bool) async throws {
+        let listener = try await StreamKind.plain.listener {
+            $0.drainTimeout = packetTimesOut ? .seconds(600) : .milliseconds(200)
+        }
         let receiving = Task { try await listener.receive { _ in } }
         let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
         try await peer.channel.setOption(.allowRemoteHalfClosure, value: true).get()
