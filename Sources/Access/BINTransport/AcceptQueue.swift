@@ -14,14 +14,21 @@ final class AcceptQueue: ChannelDuplexHandler {
 
     private let inbox: PacketInbox
     private let limits: TransportLimits
+    private let timeout: TimeAmount
     private let onCutOff: () -> Void
     private var connections: [IPAddress: [any Channel]] = [:]
     private var isClosing = false
     private var isReadDeferred = false
 
-    /// - Parameter onCutOff: called if the listener is closed while connections still wait.
-    init(inbox: PacketInbox, limits: TransportLimits, onCutOff: @escaping () -> Void) {
+    /// How often a closing listener accepts connections. Peers that keep connecting must not keep it open.
+    private static let closingRounds = 1000
+
+    /// - Parameters:
+    ///   - timeout: how long the closing waits for accepted connections to begin, which takes long on a busy machine.
+    ///   - onCutOff: called if the listener is closed while connections still wait.
+    init(inbox: PacketInbox, limits: TransportLimits, timeout: Duration, onCutOff: @escaping () -> Void) {
         (self.inbox, self.limits, self.onCutOff) = (inbox, limits, onCutOff)
+        self.timeout = TimeAmount(max(timeout, .seconds(1)))
     }
 
     /// Pauses accepting while the inbox holds twice its limit. SwiftNIO reads an ended connection completely, even if the
@@ -56,20 +63,20 @@ final class AcceptQueue: ChannelDuplexHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         guard event is Closing else { return context.fireUserInboundEventTriggered(event) }
-        if !exchange(&isClosing, with: true) { closeWhenEmpty(context, by: context.eventLoop.now + .seconds(1)) }
+        if !exchange(&isClosing, with: true) { closeWhenEmpty(context, by: context.eventLoop.now + timeout) }
     }
 
-    private func closeWhenEmpty(_ context: ChannelHandlerContext, by deadline: NIODeadline) {
+    private func closeWhenEmpty(_ context: ChannelHandlerContext, by deadline: NIODeadline, round: Int = 0) {
         guard context.channel.isActive else { return }
         let isWaiting = TCPState(context.channel)?.waitingConnections ?? 0 > 0
         let isEmpty = !isWaiting && connections.values.joined().allSatisfy(\.isActive)
-        guard !isEmpty, context.eventLoop.now < deadline else {
+        guard !isEmpty, context.eventLoop.now < deadline, round < Self.closingRounds else {
             if !isEmpty { onCutOff() }
             return context.close(promise: nil)
         }
         if isWaiting { read(context: context) }
         context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(1)) {
-            self.closeWhenEmpty(context, by: deadline)
+            self.closeWhenEmpty(context, by: deadline, round: round + (isWaiting ? 1 : 0))
         }
     }
 }

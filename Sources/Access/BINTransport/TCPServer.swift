@@ -85,7 +85,10 @@ public final class TCPServer: Service {
                     try channel.closeOnExec()
                     try channel.throttleAccepts(acceptor.intake.counters, configuration.logger)
                     try channel.pipeline.syncOperations.addHandler(
-                        AcceptQueue(inbox: acceptor.intake.inbox, limits: configuration.limits) {
+                        AcceptQueue(
+                            inbox: acceptor.intake.inbox, limits: configuration.limits,
+                            timeout: configuration.drainTimeout
+                        ) {
                             acceptor.registry.hasCutOff.store(true, ordering: .relaxed)
                         })
                 }

@@ -111,13 +111,13 @@ import Testing
     }
 
     @Test(arguments: [false, true])
-    func `a listener throws if a packet is incomplete at the end of its closing`(packetTimesOut: Bool) async throws {
+    func `a listener throws if a packet is incomplete at the end of its closing`(peerCloses: Bool) async throws {
         let listener = try await StreamKind.plain.listener {
-            $0.drainTimeout = packetTimesOut ? .seconds(600) : .milliseconds(200)
+            if !peerCloses { $0.drainTimeout = .milliseconds(200) }
         }
         let receiving = Task { try await listener.receive { _ in } }
         let peer = try await RawPeer(to: SocketAddress(ipAddress: "127.0.0.1", port: listener.endpoint.port))
-        try await peer.channel.setOption(.allowRemoteHalfClosure, value: true).get()
+        try await peer.channel.setOption(.allowRemoteHalfClosure, value: !peerCloses).get()
         try await peer.write(packet() + packet().prefix(20))
         #expect(await happens { listener.counters.value(.packetsReceived) == 1 })
         listener.close()
