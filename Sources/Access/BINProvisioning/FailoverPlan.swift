@@ -98,7 +98,7 @@ package struct FailoverPlan: Sendable {
         member.flags = tags.map { tag in
             var flag = FlagConfiguration(tag.name, preferred: tag.preference, policy: tag.policy)
             flag.voters = voters(of: tag)
-            (flag.followsVoters, flag.heedsCandidates) = (true, true)
+            (flag.followsVoters, flag.heedsCandidates, flag.admitsLoneOwner) = (true, true, true)
             return flag
         }
         member.groups = sites.filter { $0.nodes.contains(node.id) }.map(\.name)

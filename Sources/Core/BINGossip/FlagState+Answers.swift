@@ -102,7 +102,7 @@ extension FlagState {
         }
         requests[index].grants.insert(voter)
         let request = requests[index]
-        guard isGranted(request) else { return }
+        guard isGranted(request), !awaitsObjection(to: request, at: now) else { return }
         let until = request.sentAt.adding(timing.ownership)
         // A first lease must last until the answers to the next requests.
         guard until > now.nanoseconds.adding(heldFence == nil ? timing.renewal + timing.step : 0) else {

@@ -48,7 +48,7 @@ extension FlagState {
 
     private var nextRequest: Int64 {
         let canAsk = isVoter && !isReady || heldFence != nil || (isCandidate && rank(node) != nil)
-        return Swift.min(isLent && canAsk ? askAt : .max, heldUntil ?? .max)
+        return Swift.min(isLent && canAsk ? askAt : .max, expiry ?? .max)
     }
 
     /// Requests, renews or ends the lease, as far as this is due.
@@ -56,6 +56,7 @@ extension FlagState {
         expire(at: now, &random)
         poll(at: now)
         guard nextRequest <= now.nanoseconds else { return }
+        if isAlone, now.nanoseconds >= silentUntil { isReady = true }
         if isVoter, !isReady {
             learn(at: now)
         } else if let heldFence {
@@ -68,9 +69,11 @@ extension FlagState {
         } else if let vote, vote.holder != node, vote.until > now.nanoseconds {
             failures = 0
             askAt = vote.until.adding(turn(&random))
+        } else if let lastOwner, lastOwner.until > now.nanoseconds {
+            askAt = lastOwner.until.adding(turn(&random))
         } else if let fence = nextFence(at: now, generation: generation) {
             candidacyStart = now.nanoseconds
-            ask(.acquire, fence, at: now)
+            if isAlone { takeAlone(fence, at: now) } else { ask(.acquire, fence, at: now) }
         } else {
             askAt = .max
         }
@@ -87,10 +90,10 @@ extension FlagState {
     /// Ends the ownership if its time is over. Must come before everything else that happens at a time, because a late
     /// answer could otherwise revive a lease after another node has owned the flag.
     mutating func expire(at now: Instant, _ random: inout SeededRandom) {
-        guard let heldUntil, let fence = heldFence, heldUntil <= now.nanoseconds else { return }
+        guard let expiry, let fence = heldFence, expiry <= now.nanoseconds else { return }
         let hasAsked = request.map { $0.sentAt.adding(2 * timing.renewal) > now.nanoseconds } ?? false
         noteSetback(!isLent ? .outside : hasAsked && requests.count > 2 ? missingVotes : .paused)
-        end(.leaseExpired)
+        end(.leaseExpired, at: now)
         if isLent { returnPromises(fence, at: now) }
         askAt = now.nanoseconds.adding(pause(&random))
     }
@@ -111,7 +114,7 @@ extension FlagState {
         _ reason: FlagLossReason, for successor: Int32?, at now: Instant, random: inout SeededRandom
     ) {
         guard let fence = heldFence ?? request?.fence else { return }
-        if heldFence != nil { end(reason) }
+        if heldFence != nil { end(reason, at: now) }
         guard isLent else { return }
         returnPromises(fence, at: now)
         if let successor { effects.append(.offer(to: successor, fence: fence)) }
@@ -121,7 +124,10 @@ extension FlagState {
 
     /// Returns how long this node waits after the flag became free. Preferred nodes wait for a shorter time.
     func turn(_ random: inout SeededRandom) -> Int64 {
-        timing.step / 2 + Int64(rank(node) ?? 0) * timing.step + Int64(random.below(Int(timing.step / 2) + 1))
+        // The last owner has failed, or leaves the flag to the others.
+        let skipped = configuration.admitsLoneOwner && lastOwner.map { precedes($0.node, node) } == true ? 1 : 0
+        return timing.step / 2 + Int64((rank(node) ?? 0) - skipped) * timing.step
+            + Int64(random.below(Int(timing.step / 2) + 1))
     }
 
     /// Returns how long this node waits after a request without a majority. Candidates that competed fail at about the
@@ -132,7 +138,8 @@ extension FlagState {
         return timing.step / 4 + Int64(rank(node) ?? 0) * timing.step + Int64(random.below(Int(spread) + 1))
     }
 
-    private mutating func end(_ reason: FlagLossReason) {
+    private mutating func end(_ reason: FlagLossReason, at now: Instant) {
+        lastOwner = (node, heldFence ?? 0, now.nanoseconds)
         (heldFence, heldUntil, bestSince, requests) = (nil, nil, nil, [])
         effects.append(.lost(reason))
     }
@@ -151,7 +158,7 @@ extension FlagState {
         free(fence, of: node, at: now)
     }
 
-    private mutating func ask(_ purpose: GossipMessage.LeasePurpose, _ fence: UInt64, at now: Instant) {
+    mutating func ask(_ purpose: GossipMessage.LeasePurpose, _ fence: UInt64, at now: Instant) {
         let sequence = takeSequence()
         requests.removeAll { $0.sentAt.adding(timing.ownership) <= now.nanoseconds }
         requests.append(Request(sequence: sequence, fence: fence, sentAt: now.nanoseconds))
@@ -183,6 +190,7 @@ extension FlagState {
             guard (fence, sequence) > renewal else { return nil }
             renewal = (fence, sequence)
         }
+        watchForLoneOwner(purpose, fence, of: other, at: now, &random)
         switch purpose {
         case .ask: return isVoter ? (isReady ? .granted : .notReady) : nil
         case .acquire, .renew:
@@ -225,6 +233,8 @@ extension FlagState {
     ) -> GossipMessage.LeaseOutcome {
         guard isReady else { return .notReady }
         guard rank(other) != nil, FlagState.isPlausible(fence, at: now) else { return .refused }
+        // Otherwise a preferred node that never gets a majority could keep this one from its turn.
+        if isAlone, isCandidate, purpose == .acquire { return .refused }
         if let vote {
             guard vote.holder == other || vote.until <= now.nanoseconds else { return .refused }
             // A late renewal of an earlier lease. If it took the place of the present promise, a late release of that lease

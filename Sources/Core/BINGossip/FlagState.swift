@@ -13,7 +13,7 @@ package struct FlagState: Sendable {
 
     /// The fencing number under which this node owns the flag; nil if this node does not own it.
     package internal(set) var heldFence: UInt64?
-    /// When this node's ownership ends, by this node's clock in nanoseconds; nil if it does not expire.
+    /// When this node's lease ends, by this node's clock in nanoseconds; nil without a lease.
     var heldUntil: Int64?
     /// Since when this node has met the conditions for taking the flag (GS-29), in nanoseconds; nil if it does not meet
     /// them.
@@ -44,6 +44,13 @@ package struct FlagState: Sendable {
     /// The number of the latest request. It starts at a random number, because answers to an earlier process run can
     /// still arrive.
     var sequence: Int32
+
+    /// Whether this node owns the flag without a majority, by order of an operator (GS-65).
+    var isAlone = false
+    /// The node that has owned the flag last, and the time until which it may still do so, in nanoseconds.
+    var lastOwner: (node: Int32, fence: UInt64, until: Int64)?
+    /// When a majority has granted a request that was not used, because a lone owner might still object (GS-66).
+    var grantedAt: Int64?
 
     /// The lease on the flag that this node granted last.
     var vote: Vote?
@@ -118,6 +125,9 @@ package struct FlagState: Sendable {
 
     var request: Request? { requests.last }
 
+    /// When this node's ownership ends without a renewal; nil if it does not.
+    var expiry: Int64? { isAlone ? nil : heldUntil }
+
     /// Whether this node answers requests. While voters change, others may need a node that its own list has lost (GS-55).
     var isVoter: Bool { isLent && (configuration.followsVoters || configuration.electors.contains(node)) }
 
@@ -132,7 +142,7 @@ package struct FlagState: Sendable {
 
     /// Returns the fencing number if this node owns the flag at this time, otherwise nil.
     package func owned(at now: Instant) -> UInt64? {
-        if let heldUntil, heldUntil <= now.nanoseconds { return nil }
+        if let expiry, expiry <= now.nanoseconds { return nil }
         return heldFence
     }
 

@@ -180,6 +180,8 @@ public struct FlagConfiguration: Hashable, Sendable {
     package var followsVoters = false
     /// Whether only candidates take the flag with ``Policy/available``, too.
     package var heedsCandidates = false
+    /// Whether an operator can let a node own the flag without a majority (GS-65).
+    package var admitsLoneOwner = false
 
     public init(_ name: WireName, preferred: [Int32], policy: Policy = .available) {
         self.name = name

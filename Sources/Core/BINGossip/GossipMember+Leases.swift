@@ -94,6 +94,19 @@ extension GossipMember {
     /// Whether this node takes the flag if no other node owns it.
     public func isCandidate(for flag: WireName) -> Bool { index(of: flag).map { flags[$0].isCandidate } ?? false }
 
+    /// Sets whether this node takes and keeps a flag without a majority (GS-65).
+    package mutating func setAlone(_ isAlone: Bool, for flag: WireName, at now: Instant) {
+        self.now = now
+        guard !hasLeft, let index = index(of: flag) else { return }
+        withLease(index) { $0.setAlone(isAlone, at: now, random: &$1) }
+        finish()
+    }
+
+    /// Returns whether a majority has granted this node's lease on a flag, or another node owns the flag.
+    package func isDecided(_ flag: WireName, at now: Instant) -> Bool {
+        index(of: flag).map { flags[$0].isDecided(at: now) } ?? true
+    }
+
     /// Returns the quorums that a lease on a flag needs now, the configured one first.
     package func quorums(of flag: WireName) -> [Quorum] {
         guard let index = index(of: flag), flags[index].isLent else { return [] }
@@ -107,7 +120,7 @@ extension GossipMember {
     /// lease always has a whole one left.
     package func remainingLease(on flag: WireName, at now: Instant) -> Duration? {
         guard let index = index(of: flag), flags[index].owned(at: now) != nil else { return nil }
-        return flags[index].heldUntil.map { .nanoseconds($0 - now.nanoseconds) } ?? configuration.timing.lease
+        return flags[index].expiry.map { .nanoseconds($0 - now.nanoseconds) } ?? configuration.timing.lease
     }
 
     package func setback(of flag: WireName) -> LeaseSetback? { index(of: flag).flatMap { flags[$0].setback } }

@@ -10,7 +10,7 @@ extension LeaseWorld {
     mutating func runWithChanges() -> [String] {
         isForgetful = random.below(4) == 0
         hasLostDisk = isForgetful
-        configuration.followsVoters = true
+        (configuration.followsVoters, configuration.admitsLoneOwner) = (true, true)
         configuration.preferred = Array((1...Int32(7)).shuffled(using: &random).prefix(5))
         for id: Int32 in [1, 2] where !configuration.preferred.contains(id) { configuration.preferred.append(id) }
         nodes = (0..<7).map { _ in Node(isAbsent: true, clockRate: 0.95 + Double(random.below(101)) / 1000) }
