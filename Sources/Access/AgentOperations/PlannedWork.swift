@@ -1,7 +1,7 @@
 package import BINFormats
 import ManagementProtocol
 
-/// The drains, silences and the pause that operators have ordered (AG-26).
+/// The drains, silences, lone owners and the pause that operators have ordered (AG-26).
 ///
 /// Each agent keeps all of them, and merges those of the others. Of two orders about one subject, the later one counts.
 package struct PlannedWork: Equatable, Sendable {
@@ -10,6 +10,8 @@ package struct PlannedWork: Equatable, Sendable {
         case drain(Int32)
         /// The agents move no tags.
         case pause
+        /// A server owns its tags without a majority of the voters.
+        case alone(Int32)
         /// The findings of a rule raise no alarm: those at one node, or all.
         case silence(rule: String, node: Int32?)
     }
@@ -130,6 +132,7 @@ extension PlannedWork.Order {
             switch subject {
             case .drain(let node): ("drain", nil, node)
             case .pause: ("pause", nil, nil)
+            case .alone(let node): ("alone", nil, node)
             case .silence(let rule, let node): ("silence", rule, node)
             }
         return [
@@ -144,6 +147,7 @@ extension PlannedWork.Order {
         switch (object.text(of: "kind"), node) {
         case ("drain", let node?): subject = .drain(node)
         case ("pause", _): subject = .pause
+        case ("alone", let node?): subject = .alone(node)
         case ("silence", _): subject = .silence(rule: object.text(of: "rule").prefix(bytes: 40), node: node)
         default: return nil
         }
@@ -159,6 +163,7 @@ extension PlannedWork.Order {
         switch subject {
         case .drain(let node): "node \(node) is drained"
         case .pause: "failover is paused"
+        case .alone(let node): "node \(node) owns its tags without a majority"
         case .silence(let rule, let node): "the rule \(rule) is silenced" + (node.map { " on node \($0)" } ?? "")
         }
     }

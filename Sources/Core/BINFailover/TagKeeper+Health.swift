@@ -6,6 +6,8 @@ package import BINMessages
 package struct PeerView: Hashable, Sendable {
     /// Whether another server could take the tag, and is sound.
     package var hasAlternative = false
+    /// Whether no such server has its data.
+    package var lacksSyncedAlternative = false
     /// Whether all other servers say that they do not have the tag.
     package var isIdle = false
     /// Whether any node has asked for a lease on the tag.
@@ -17,16 +19,39 @@ package struct PeerView: Hashable, Sendable {
 }
 
 extension TagKeeper {
-    package var failedChecks: [ServerHealth.Check] { health.failed }
+    /// The checks of the server and of its addresses that fail, with their causes.
+    package var failedChecks: [(check: ServerHealth.Check, cause: String)] {
+        health.failures + tags.flatMap(\.failedChecks)
+    }
 
     /// Call this with the result of each check.
-    package mutating func checked(_ check: ServerHealth.Check, passed: Bool, at now: Instant) {
-        health.note(check, passed: passed, at: now)
+    /// - Parameter tag: the tag whose address was checked; nil for a check of the whole server.
+    package mutating func checked(
+        _ check: ServerHealth.Check, of tag: WireName? = nil, _ outcome: ServerHealth.Outcome, at now: Instant
+    ) {
+        if tag == nil { health.note(check, outcome, lease: timing.lease, at: now) }
+        if let index = tag.flatMap(index(of:)) {
+            tags[index].health.note(check, outcome, lease: timing.lease, at: now)
+            if check == .sip, outcome == .passed { tags[index].silence = nil }
+        }
         tick(at: now)
     }
 
+    mutating func judgeHealth(at now: Instant) {
+        health.judge(lease: timing.lease, at: now)
+        for index in tags.indices {
+            tags[index].health.judge(lease: timing.lease, at: now)
+            tags[index].failedUntil = tags[index].failedUntil.filter { $0.value > now }
+            // Only the host of an address can probe it. So the failure outlasts the address, or the tag would return at once.
+            if let failure = tags[index].health.failures.first(where: { $0.check == .sip }) {
+                tags[index].silence = Silence(cause: failure.cause, until: now.advanced(by: timing.lease * 15))
+            }
+            if tags[index].silence.map({ $0.until <= now }) == true { tags[index].silence = nil }
+        }
+    }
+
     /// The work that depends on a tag.
-    package enum Work: Sendable { case command, trunks }
+    package enum Work: Sendable { case address, command, trunks }
 
     /// Call this when the work of a tag has failed repeatedly, and when it then succeeds.
     package mutating func setWork(_ work: Work = .command, of tag: WireName, hasFailed: Bool, at now: Instant) {
@@ -54,12 +79,29 @@ extension TagKeeper {
             tags.map { tag in
                 let state: TagReport.State =
                     tag.isStuck ? .stuck : tag.isActive.map { $0 ? .active : .backup } ?? .unknown
-                return (tag.name, TagReport.Entry(state: state, isSound: health.isSound && tag.failedUntil.isEmpty))
+                let isSound = health.isSound && tag.health.isSound && tag.silence == nil && tag.failedUntil.isEmpty
+                return (tag.name, TagReport.Entry(state: state, isSound: isSound))
             })
     }
 
-    /// Whether the server leaves a tag to a sound one. If no server is sound, the owner keeps the tag.
-    func yields(_ index: Int) -> Bool {
-        (!health.failed.isEmpty || !tags[index].failedUntil.isEmpty) && tags[index].peers.hasAlternative
+    /// Returns why the server leaves a tag to a sound one, as a phrase after "because". If no server is sound, the owner
+    /// keeps the tag.
+    func reasonToYield(_ index: Int) -> String? {
+        let tag = tags[index]
+        guard tag.peers.hasAlternative else { return nil }
+        if let failure = (tag.failedChecks + health.failures).first { return failure.cause }
+        if tag.hasFailed(.trunks) { return "all trunks of its server fail" }
+        if tag.hasFailed(.address) { return "it cannot add the address" }
+        return tag.hasFailed(.command) ? "its command 'started' fails" : nil
+    }
+
+    func yields(_ index: Int) -> Bool { reasonToYield(index) != nil }
+}
+
+extension TagKeeper.Tag {
+    package var hasLink: Bool { !health.failures.contains { $0.check == .link } }
+
+    fileprivate var failedChecks: [(check: ServerHealth.Check, cause: String)] {
+        health.failures.filter { $0.check != .sip } + (silence.map { [(.sip, $0.cause)] } ?? [])
     }
 }

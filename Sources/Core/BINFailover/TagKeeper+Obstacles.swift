@@ -14,15 +14,11 @@ extension TagKeeper {
         case .unknown: return "its server has not answered yet"
         case .silent: return "its server does not answer"
         case .down: return "its server does not run"
-        case .unsynced: return "its server waits for a sync"
+        case .unsynced: if !canOwn(index) { return "its server waits for a sync" }
         }
         if tag.lookalike != nil { return "its server has no tag of this name" }
         if tag.reservedUntil != nil { return "the tag was moved to another node" }
-        if yields(index) {
-            if health.failed.contains(.sip) { return "its server does not answer SIP requests" }
-            if !health.failed.isEmpty { return "its check fails" }
-            return tag.failedUntil[.trunks] == nil ? "its command 'started' fails" : "all trunks of its server fail"
-        }
+        if let reason = reasonToYield(index) { return reason }
         guard !mayAdopt(index) else { return nil }
         return tag.votersReadyAt == nil
             ? "it adopts the tag, and so waits for the node of each server that may have it"

@@ -8,16 +8,19 @@ extension TagKeeper {
     /// Whether the tag must be active on the server.
     func isWanted(_ index: Int) -> Bool { tags[index].lease != nil && tags[index].handover == nil }
 
-    /// Whether the node may compete for leases.
-    var canOwnTags: Bool { readiness == .ready && !isDrained && !isStopping }
+    /// Whether the node may compete for a lease. A server without its data is better than none.
+    func canOwn(_ index: Int) -> Bool {
+        let isNeeded = answers && hasAwaitedSync && tags[index].peers.lacksSyncedAlternative
+        return (readiness == .ready || isNeeded) && !isDrained && !isStopping
+    }
 
     func isCandidate(_ index: Int) -> Bool {
         let tag = tags[index]
         guard !isPaused else {
-            let returns = tag.awaitsReturn && (tag.peers.isIdle || tag.lease != nil) && canOwnTags
+            let returns = tag.awaitsReturn && (tag.peers.isIdle || tag.lease != nil) && canOwn(index)
             return answers && !isStopping && (tag.isActive == true || returns) && mayAdopt(index)
         }
-        return canOwnTags && tag.reservedUntil == nil && tag.lookalike == nil && !yields(index) && mayAdopt(index)
+        return canOwn(index) && tag.reservedUntil == nil && tag.lookalike == nil && !yields(index) && mayAdopt(index)
     }
 
     mutating func offer(_ index: Int) {
@@ -36,14 +39,14 @@ extension TagKeeper {
         for index in tags.indices { offer(index) }
     }
 
-    /// Whether the server may keep the tags that it has.
-    private var canKeepTags: Bool {
+    /// Whether the server may keep a tag that it has.
+    private func canKeep(_ index: Int) -> Bool {
         guard !isDrained, !isStopping else { return false }
         switch readiness {
         // The pings of a server whose data became incomplete are still better than none.
         case .ready, .unsynced: return true
         // A long management command delays all others (FO-7).
-        case .silent: return health.answersSIP
+        case .silent: return health.answersSIP || tags[index].health.answersSIP
         case .unknown, .down: return false
         }
     }
@@ -75,13 +78,13 @@ extension TagKeeper {
     }
 
     mutating func update(at now: Instant) {
-        health.judge(grace: timing.lease * 6 / 10, at: now)
+        judgeHealth(at: now)
+        hasAwaitedSync = unsyncedSince.map { $0.advanced(by: timing.lease) <= now } ?? false
         for index in tags.indices {
             if tags[index].reservedUntil.map({ $0 <= now }) == true { tags[index].reservedUntil = nil }
-            tags[index].failedUntil = tags[index].failedUntil.filter { $0.value > now }
             continueAdoption(index, at: now)
             if tags[index].isOffered != isCandidate(index) { offer(index) }
-            if isWanted(index), !isPaused, !canKeepTags || yields(index) { handOver(index, to: nil, at: now) }
+            if isWanted(index), !isPaused, !canKeep(index) || yields(index) { handOver(index, to: nil, at: now) }
             guard tags[index].adoption == nil else { continue }
             if followsServer(index) {
                 follow(index, at: now)

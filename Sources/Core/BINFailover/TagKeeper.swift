@@ -22,7 +22,9 @@ public struct TagKeeper: Sendable {
     private let node: Int32
     let timing: Timing
     private var answeredAt: Instant?
-    private var unsyncedSince: Instant?
+    var unsyncedSince: Instant?
+    /// Whether the server has waited for its sync for as long as a tag without an owner can wait (FO-6).
+    var hasAwaitedSync = false
     var health = ServerHealth()
 
     public struct Timing: Hashable, Sendable {
@@ -32,8 +34,8 @@ public struct TagKeeper: Sendable {
         public var handover: Duration
         /// The interval between two requests to give up a tag. It rises to ten times this value.
         public var fenceInterval = Duration.milliseconds(100)
-        /// How long a server without synced data is passed over. Afterwards it can have tags, because its data may never
-        /// be complete.
+        /// How long a server without synced data is passed over for another one. Afterwards it can have tags, because
+        /// its data may never be complete.
         public var syncPatience = Duration.seconds(30)
         /// How long a hand-over waits for the end of the work that depends on a tag (``TagKeeper/workEnded(_:at:)``).
         public var work = Duration.zero
@@ -75,6 +77,10 @@ public struct TagKeeper: Sendable {
         package internal(set) var isStuck = false
         /// The tag of the server that this name resembles, if the server does not have this one.
         package internal(set) var lookalike: String?
+        /// The checks of the tag's address.
+        var health = ServerHealth()
+        /// The latest failure of the SIP probe at that address, as long as it counts.
+        var silence: Silence?
         /// Until when each kind of work of the tag counts as failed on this server.
         var failedUntil: [Work: Instant] = [:]
         /// How often the server has left the tag to another one because of its trunks, since they last worked.
@@ -93,11 +99,16 @@ public struct TagKeeper: Sendable {
         /// Whether the server had the tag before its first lease, and has kept it since.
         package internal(set) var hasAdoptedWork = false
 
-        /// Whether the server leaves the tag to others, because its command has failed.
-        package var hasFailedCommand: Bool { failedUntil[.command] != nil }
+        /// Returns whether the server leaves the tag to others, because some work has failed.
+        package func hasFailed(_ work: Work) -> Bool { failedUntil[work] != nil }
 
         /// Whether the tag is left as it is, because no node has had a lease on it yet.
         package var isBeingAdopted: Bool { adoption != nil }
+    }
+
+    struct Silence: Hashable, Sendable {
+        var cause: String
+        var until: Instant
     }
 
     struct Handover: Hashable, Sendable {
@@ -212,7 +223,9 @@ public struct TagKeeper: Sendable {
     /// - Parameter isDown: whether the host refused the connection, so that no server can be running.
     public mutating func serverSilent(isDown: Bool, at now: Instant) {
         if isDown {
-            for index in tags.indices { (tags[index].isActive, tags[index].isStuck) = (nil, false) }
+            for index in tags.indices {
+                (tags[index].isActive, tags[index].isStuck, tags[index].silence) = (nil, false, nil)
+            }
             unsyncedSince = nil
             setReadiness(.down)
         } else if answeredAt.map({ $0.advanced(by: timing.silence) <= now }) ?? true {
@@ -247,7 +260,7 @@ public struct TagKeeper: Sendable {
     public mutating func move(_ tag: WireName, to successor: Int32, at now: Instant) {
         guard let index = index(of: tag), !isPaused else { return }
         tags[index].reservedUntil = successor == node ? nil : now.advanced(by: timing.reservation)
-        if successor == node { tags[index].failedUntil = [:] }
+        if successor == node { (tags[index].failedUntil, tags[index].silence) = ([:], nil) }
         offer(index)
         if successor != node, tags[index].lease != nil { handOver(index, to: successor, at: now) }
         update(at: now)
@@ -272,7 +285,7 @@ public struct TagKeeper: Sendable {
     /// Whether the server answers, but the state of a tag is unknown. The caller should then look at the server at once.
     public var isWaiting: Bool { answers && tags.contains { $0.isActive == nil } }
 
-    var answers: Bool {
+    package var answers: Bool {
         switch readiness {
         case .ready, .unsynced: true
         case .unknown, .silent, .down: false

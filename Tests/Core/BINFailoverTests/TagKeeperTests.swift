@@ -247,12 +247,52 @@ extension Bench {
     @Test(arguments: ServerHealth.Check.allCases)
     func `a failing server keeps its tag until another one is sound`(check: ServerHealth.Check) {
         var bench = Bench.active()
-        _ = bench.act { $0.checked(check, passed: false, at: $1) }
+        _ = bench.act { $0.checked(check, .failed("it fails"), at: $1) }
         #expect(bench.see { $0.hasAlternative = true } == [], "the others may not have noticed yet")
         #expect(bench.keeper.report["vip"]?.isSound == false)
         _ = bench.see { $0.hasAlternative = false }
         #expect(bench.look(after: 5000) == [])
         #expect(bench.see { $0.hasAlternative = true } == leaving)
+    }
+
+    @Test func `a server that was silent at the address of a tag stays away after it has lost the address`() {
+        var bench = Bench.active()
+        _ =
+            bench.see { $0.hasAlternative = true }
+            + bench.act { $0.checked(.sip, of: "vip", .failed("silence"), at: $1) }
+        #expect(bench.look(after: 1200) == leaving)
+        _ = bench.act { $0.checked(.sip, of: "vip", .unknown, at: $1) } + bench.look(after: 29_000)
+        #expect(bench.keeper.obstacle(to: "vip") == "silence")
+        #expect(bench.look(after: 1000).contains(.setCandidate("vip", true)))
+    }
+
+    @Test func `an owner that answers again keeps its tag`() {
+        var bench = Bench.active()
+        _ = bench.act { $0.checked(.sip, of: "vip", .failed("silence"), at: $1) } + bench.look(after: 5000)
+        _ = bench.act { $0.checked(.sip, of: "vip", .passed, at: $1) }
+        #expect(bench.see { $0.hasAlternative = true } == [])
+    }
+
+    @Test func `one short loss of the carrier moves nothing, but a second one does`() {
+        var bench = Bench.active()
+        _ = bench.see { $0.hasAlternative = true } + bench.act { $0.checked(.link, of: "vip", .failed("lost"), at: $1) }
+        #expect(
+            bench.look(after: 300) + bench.act { $0.checked(.link, of: "vip", .passed, at: $1) }
+                + bench.look(after: 1000) == [])
+        #expect(bench.act { $0.checked(.link, of: "vip", .failed("lost"), at: $1) } == leaving)
+    }
+
+    @Test func `the interface of one tag does not concern another tag`() {
+        var keeper = TagKeeper(1, tags: ["east", "west"], TagKeeper.Timing(lease: .seconds(2)))
+        keeper.checked(.link, of: "east", .failed("no carrier"), at: Bench().now)
+        #expect(keeper.report["east"]?.isSound == false && keeper.report["west"]?.isSound == true)
+    }
+
+    @Test(arguments: [false, true]) func `a server without its data waits only for one that has them`(isNeeded: Bool) {
+        var bench = Bench()
+        _ = bench.see { $0.lacksSyncedAlternative = isNeeded }
+        #expect(!bench.look(unsynced: ["usrloc"]).contains(.setCandidate("vip", true)))
+        #expect(bench.look(after: 2000, unsynced: ["usrloc"]).contains(.setCandidate("vip", true)) == isNeeded)
     }
 
     @Test func `failed work moves the tag, and an order brings it back`() {
@@ -278,13 +318,13 @@ extension Bench {
 
     @Test func `a server that answers SIP keeps its tag while management is busy`() {
         var bench = Bench.active()
-        _ = bench.act { $0.checked(.sip, passed: true, at: $1) }
+        _ = bench.act { $0.checked(.sip, .passed, at: $1) }
         bench.milliseconds += 3000
         #expect(
             bench.act { $0.serverSilent(isDown: false, at: $1) } == [
                 .readinessChanged(.silent), .setCandidate("vip", false),
             ])
-        #expect(bench.act { $0.checked(.sip, passed: false, at: $1) }.contains(.giveUp("vip", for: nil)))
+        #expect(bench.act { $0.checked(.sip, .failed("it fails"), at: $1) }.contains(.giveUp("vip", for: nil)))
     }
 
     @Test func `a tag that the server keeps is reported until it is given up`() {

@@ -112,8 +112,10 @@ extension [Finding] {
         #expect(findings.names == ["critical missing-address"])
         #expect(findings.first?.place == Finding.Place(node: 1, tag: "vip"))
         #expect(findings.first?.remedy.contains("Activate the tag on node 2") == true)
-        pair.observer.note(movedTags: ["vip"])
+        pair.observer.note(movedTags: ["vip": nil])
         #expect(pair.look().first?.commands == [], "the agents would undo an activation")
+        pair.observer.note(movedTags: ["vip": IPAddress(192, 0, 2, 50)])
+        #expect(pair.look().first?.remedy.hasPrefix("The agents keep this address") == true)
         pair.hosts[1]?.tags = ["vip/1": false]
         pair.hosts[2]?.tags = ["vip/1": true]
         #expect(pair.look().isEmpty)

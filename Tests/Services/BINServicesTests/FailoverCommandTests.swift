@@ -1,4 +1,5 @@
 import ArgumentParser
+import BINFailover
 import BINMessages
 import BINNode
 import BINProvisioning
@@ -22,7 +23,7 @@ private actor Holder: TagHolder {
 
     func remainingLease(on tag: WireName) -> Duration? { lease }
     func hasAdoptedWork(of tag: WireName) -> Bool { adopts }
-    func setWork(of tag: WireName, failure: FailedCommand?) { failures.append(failure) }
+    func setWork(_ work: TagKeeper.Work, of tag: WireName, failure: FailedCommand?) { failures.append(failure) }
     func workEnded(_ tag: WireName) { ends.append(tag) }
     func expire() { lease = nil }
 }
@@ -118,6 +119,18 @@ private actor Holder: TagHolder {
         #expect(await happens { lines().last == "ended vip 9" }, "when the process stops, the work of the tag ends")
         running.cancel()
         await running.value
+    }
+
+    @Test func `the stop command learns how long the leases of a crashed process last`() async throws {
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let note = try #require(LeaseNote(in: folder.path))
+        let running = Task { await note.keep(every: .milliseconds(10)) { .seconds(600) } }
+        #expect(await happens { (Duration.seconds(500) ... .seconds(600)).contains(note.rest) })
+        running.cancel()
+        await running.value
+        #expect(note.rest == .zero)
     }
 
     @Test func `systemd hears that the process works, and nothing while it hangs`() async throws {

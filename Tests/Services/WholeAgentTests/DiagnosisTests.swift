@@ -40,7 +40,7 @@ import Testing
             let servers = await site.servers.mapValues(\.model)
             func moveAddress(to holder: Int32) {
                 for id in servers.keys {
-                    site.network.host(id).furtherAddresses = id == holder ? [SimulatedServer.floatingAddress] : []
+                    site.network.host(id).interface.addresses = id == holder ? [SimulatedServer.floatingAddress] : []
                 }
             }
             func takeovers() async throws -> [String] {

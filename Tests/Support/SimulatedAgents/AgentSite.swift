@@ -100,10 +100,13 @@ actor AgentSite {
         let server = try SimulatedServer(id, options, folder: folder)
         servers[id] = (server, network.host(id).launch { try? await server.node.run() })
         network.host(id).management = server.result
+        network.host(id).interface.runsServer = true
     }
 
     func killServer(_ id: Int32) async {
         network.host(id).management = nil
+        network.host(id).interface.runsServer = false
+        network.host(id).interface.unreadBytes = [:]
         await servers.removeValue(forKey: id)?.process.kill()
     }
 

@@ -12,8 +12,8 @@ package final class SimulatedHost: @unchecked Sendable {
     package let tap: Tap
     /// Answers at each management address; nil while no server runs.
     package var management: Management?
-    /// The floating addresses that the host has at present. No packet goes there.
-    package var furtherAddresses: [IPAddress] = []
+    /// The interface at which phones reach the host. The packets of servers and agents use another one.
+    package let interface: PhoneInterface
     /// Whether programs may read the traffic.
     package var allowsCapture = true
     /// The TCP ports at which a firewall refuses the new connections of other hosts.
@@ -29,6 +29,7 @@ package final class SimulatedHost: @unchecked Sendable {
         self.address = address
         self.site = site
         tap = Tap()
+        interface = PhoneInterface(on: site.router)
     }
 
     func freePort() -> UInt16 {

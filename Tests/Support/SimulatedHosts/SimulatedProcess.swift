@@ -12,7 +12,7 @@ package import Scheduling
 package final class SimulatedProcess: @unchecked Sendable {
     let host: SimulatedHost
     var task: Task<Void, Never>?
-    private(set) var isAlive = true
+    package private(set) var isAlive = true
     private var sockets: [SimulatedSocket] = []
     private var ports: [SimulatedPort] = []
     /// The jobs that wait while the process is suspended; nil while it runs.
@@ -23,6 +23,8 @@ package final class SimulatedProcess: @unchecked Sendable {
         self.host = host
         time = host.site.time
     }
+
+    package var interface: PhoneInterface { host.interface }
 
     /// Cancels the program, and waits for its end.
     package func stop() async {
@@ -109,7 +111,7 @@ extension SimulatedProcess: Network {
 
 extension SimulatedProcess: LocalMachine {
     package var addresses: [IPAddress: AddressState] {
-        Dictionary(([host.address] + host.furtherAddresses).map { ($0, .announced) }) { $1 }
+        Dictionary(([host.address] + host.interface.addresses).map { ($0, .announced) }) { $1 }
             .merging([IPAddress(127, 0, 0, 1): .hidden]) { $1 }
     }
 
@@ -125,6 +127,8 @@ extension SimulatedProcess: LocalMachine {
     package func idleTime(of socket: SocketTable.Socket) -> Duration? {
         host.sockets.first { $0.local == socket.local && $0.remote == socket.remote }?.idleTime
     }
+
+    package func waitingBytes(at endpoint: IPEndpoint) -> Int64? { host.interface.unreadBytes[endpoint.address] ?? 0 }
 
     package func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
         guard host.allowsCapture else { throw .liveCapture(interface: "any", reason: "no permission") }

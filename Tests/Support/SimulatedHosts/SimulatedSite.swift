@@ -6,6 +6,7 @@ import Scheduling
 /// Hosts on one network, whose programs run in virtual time.
 package final class SimulatedSite: @unchecked Sendable {
     let time = VirtualTime()
+    package let router = PhoneRouter()
     private let start: TimePoint
     /// The wall clock at the start, in seconds.
     private let firstUnixTime: Int64

@@ -39,7 +39,8 @@ public struct DiagnosticRule: Sendable {
             .differentAoRFormat, .differentSettings, .wrongSetting, .unusableSocket, .foreignDialogSocket,
             .syncDropsCalls, .prematureAoRRemoval, .foreignChanges, .lostUpdates, .wrongKey, .silentAgent,
             .missingLoopbackNode, .failedCommand, .failedCheck, .tagActiveNowhere, .tagActiveTwice, .missingAddress,
-            .duplicateAddress, .callsCountedTwice, .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer,
+            .contestedAddress, .duplicateAddress, .unreachableAddress, .unprobedServer, .callsCountedTwice,
+            .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer,
             .notSynced, .emptySeed, .differentData, .differentRows, .unregisteredTrunks, .failoverStopped,
             .healingStopped, .mirrorStopped, .scriptStateStopped, .storageFailure, .failedNotification,
         ] + fileRules

@@ -1,4 +1,4 @@
-/// A failure of the command that starts the work of a tag.
+/// A failure of the command that starts the work of a tag, or of adding its address.
 package struct FailedCommand: Hashable, Sendable {
     /// The way in which the command has ended.
     package let reason: String

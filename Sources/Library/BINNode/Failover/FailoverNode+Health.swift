@@ -1,4 +1,4 @@
-import BINFailover
+package import BINFailover
 import BINGossip
 package import BINMessages
 import BINWire
@@ -9,22 +9,69 @@ import Scheduling
 
 extension FailoverNode {
     /// The reasons why the server should not have tags, apart from its ``readiness``, as sentences.
-    package var problems: [String] { failedChecks + planProblems }
+    package var problems: [String] { failedChecks.map(\.cause) + planProblems }
 
-    package var failedChecks: [String] {
-        keeper.failedChecks.map {
-            $0 == .sip
-                ? "the server does not answer SIP requests" : configuration.causeOfFailedCheck() ?? "the check fails"
+    private var failedChecks: [TagFault] {
+        var known: Set<TagFault> = []
+        return keeper.failedChecks.map { TagFault($0.check == .link ? .link : .check, $0.cause) }
+            .filter { known.insert($0).inserted }
+    }
+
+    package var faults: [TagFault] {
+        let ofTags = configuration.tags.flatMap { tag in
+            (addressFaults[tag] ?? []) + [probeFaults[tag], reachFaults[tag]].compactMap(\.self)
+        }
+        return failedChecks + [probeFaults[nil]].compactMap(\.self) + ofTags
+    }
+
+    /// The work that fails at present, or for which the server still leaves its tag to others.
+    package var failedWork: [(work: TagKeeper.Work, tag: WireName, failure: FailedCommand, isOwner: Bool)] {
+        keeper.tags.flatMap { tag in
+            [TagKeeper.Work.address, .command].compactMap { work in
+                guard let failure = workFailures[tag.name]?[work],
+                    failure.isAdopted ? tag.hasAdoptedWork : tag.hasFailed(work)
+                else { return nil }
+                return (work, tag.name, failure, tag.lease != nil)
+            }
         }
     }
 
-    /// The commands that fail at present, or for which the server still leaves their tag to others.
-    package var failedCommands: [(tag: WireName, failure: FailedCommand, isOwner: Bool)] {
-        keeper.tags.compactMap { tag in
-            guard let failure = commandFailures[tag.name], failure.isAdopted ? tag.hasAdoptedWork : tag.hasFailedCommand
-            else { return nil }
-            return (tag.name, failure, tag.lease != nil)
+    /// Returns the state that the address of a tag must have now, and the voters that this node hears.
+    package func wish(forAddressOf tag: WireName) async -> (wish: AddressKeeper.Wish, voters: Set<Int32>) {
+        let voters = await gossip.voters(heardFor: tag)
+        // A process that was suspended must not announce the address of the next owner.
+        await checkLeases()
+        return (hasBegun ? keeper.wish(forAddressOf: tag) : .asItIs, voters)
+    }
+
+    /// Call this after each review of the address of a tag.
+    /// - Parameter isHeld: whether the host has the address for the tag.
+    package func noteAddress(of tag: WireName, isHeld: Bool, link: ServerHealth.Outcome, _ faults: [TagFault]) {
+        if isHeld { heldAddresses.insert(tag) } else { heldAddresses.remove(tag) }
+        addressFaults[tag] = faults
+        act { $0.checked(.link, of: tag, link, at: $1) }
+    }
+
+    var serverAnswers: Bool { keeper.answers }
+
+    /// Returns the other node that has a tag, if nothing known speaks against reaching its address from here.
+    func soundOwner(of tag: WireName) async -> Int32? {
+        guard keeper.tags.first(where: { $0.name == tag })?.hasLink == true,
+            let owner = await gossip.owner(of: tag)?.node,
+            owner != configuration.server, let entry = await gossip.tagReport(of: owner)?[tag]
+        else { return nil }
+        return entry.isActive && entry.isSound ? owner : nil
+    }
+
+    func noteReach(of tag: WireName, _ fault: TagFault?) { reachFaults[tag] = fault }
+
+    /// Call this after each probe.
+    func noteProbe(of tag: WireName?, _ outcome: ServerHealth.Outcome, _ fault: TagFault?) {
+        if let fault, exchange(&probeFaults[tag], with: fault) != fault, fault.kind != .noSocket {
+            configuration.logger.warning("\(fault.cause)")
         }
+        probeFaults[tag] = fault
+        act { $0.checked(.sip, of: tag, outcome, at: $1) }
     }
 
     /// The tags that the plan probably misspells, as sentences.
@@ -36,32 +83,11 @@ extension FailoverNode {
         }
     }
 
-    func probeSIP() async {
-        guard let sip = configuration.sip else { return }
-        var (counts, failures) = (sip.isCertain, 0)
-        while !Task.isCancelled {
-            let next = TimePoint.now + configuration.lease / 4
-            let passed = await SIPProbe(server: sip.address).isAnswered(within: configuration.lease / 2)
-            counts = counts || passed
-            if counts {
-                act { $0.checked(.sip, passed: passed, at: $1) }
-            } else if keeper.readiness == .ready {
-                failures += 1
-                if failures == 3 {
-                    configuration.logger.warning(
-                        "no SIP answer from \(sip.address), so stuck SIP workers go unnoticed: set 'sip' to its address"
-                    )
-                }
-            }
-            try? await Task.wait(until: failures < 3 || counts ? next : next + .seconds(10))
-        }
-    }
-
     func runChecks() async {
         while let check = configuration.check, !Task.isCancelled {
             let next = TimePoint.now + configuration.lease / 4
             let passed = await check()
-            act { $0.checked(.command, passed: passed, at: $1) }
+            act { $0.checked(.command, passed ? .passed : .failed("the check fails"), at: $1) }
             try? await Task.wait(until: next)
         }
     }
@@ -72,7 +98,7 @@ extension FailoverNode {
         {
             try? await gossip.set(TagReport.key, to: report)
         }
-        for (tag, peers) in await gossip.peerViews() { act { $0.see(peers, of: tag, at: $1) } }
+        for (tag, peers) in await gossip.peerViews(isAlone: isAlone) { act { $0.see(peers, of: tag, at: $1) } }
         let current = problems
         for problem in current where !loggedProblems.contains(problem) { configuration.logger.warning("\(problem)") }
         if current.isEmpty, !loggedProblems.isEmpty {

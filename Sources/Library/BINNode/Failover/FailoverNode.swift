@@ -39,8 +39,12 @@ public actor FailoverNode: Service {
         package var adopts = false
         /// Returns whether an operator has paused failover (FO-15).
         package var isPaused: @Sendable () -> Bool = { false }
-        /// Returns why ``check`` fails, as a sentence; nil if that is unknown.
-        package var causeOfFailedCheck: @Sendable () -> String? = { nil }
+        /// Returns whether an operator has ordered this node to own its tags alone (FO-18).
+        package var isAlone: @Sendable () -> Bool = { false }
+        /// Ends that order, because the majority has returned.
+        package var endAlone: @Sendable () -> Void = {}
+        /// The floating addresses of the tags that this server can have.
+        package var addresses: [WireName: IPAddress] = [:]
         /// The file that keeps drained servers over a restart of all nodes.
         package var orderFile: String?
         /// The file that lists trunks while they are switched off and on.
@@ -59,8 +63,8 @@ public actor FailoverNode: Service {
     /// The member of the OpenSIPS cluster that makes the server give up a tag. Servers obey only other members.
     public nonisolated let cluster: ClusterNode
 
-    let configuration: Configuration
-    let server: any ServerManagement
+    nonisolated let configuration: Configuration
+    nonisolated let server: any ServerManagement
     let clock = NodeClock()
     private let hub = NodeEvents<FailoverEvent>()
     private let gossipEvents: AsyncStream<GossipNodeEvent>
@@ -80,9 +84,17 @@ public actor FailoverNode: Service {
     var reasons = TagReasons()
     /// The trunks that are not registered, for each tag of this server that has any, as a phrase.
     var trunkFaults: [WireName: String] = [:]
-    /// The latest failure of the command of each tag.
-    var commandFailures: [WireName: FailedCommand] = [:]
-    private var hasBegun = false
+    /// The latest failures of the work of each tag.
+    var workFailures: [WireName: [TagKeeper.Work: FailedCommand]] = [:]
+    /// The faults of the addresses, apart from failed checks.
+    var addressFaults: [WireName: [TagFault]] = [:]
+    /// The same for the probes. Those of the server's own address have no tag.
+    var probeFaults: [WireName?: TagFault] = [:]
+    var reachFaults: [WireName: TagFault] = [:]
+    /// The tags whose addresses this host has for them.
+    var heldAddresses: Set<WireName> = []
+    private(set) var hasBegun = false
+    private(set) var isAlone = false
     private var syncAskedAt: Instant?
     private var lastFailure: ManagementError?
     /// For each tag of this server, the more preferred server that could have it, and since when.
@@ -121,10 +133,10 @@ public actor FailoverNode: Service {
     /// Call this when the work that depended on a tag has ended after ``FailoverEvent/ended(_:fence:)``.
     public func workEnded(_ tag: WireName) { act { $0.workEnded(tag, at: $1) } }
 
-    /// Call this when the command of a tag has failed repeatedly, and with nil when it succeeds.
-    package func setWork(of tag: WireName, failure: FailedCommand?) {
-        commandFailures[tag] = failure
-        act { $0.setWork(.command, of: tag, hasFailed: failure.map { !$0.isAdopted } ?? false, at: $1) }
+    /// Call this when some work of a tag has failed repeatedly, and with nil when it succeeds.
+    package func setWork(_ work: TagKeeper.Work, of tag: WireName, failure: FailedCommand?) {
+        workFailures[tag, default: [:]][work] = failure
+        act { $0.setWork(work, of: tag, hasFailed: failure.map { !$0.isAdopted } ?? false, at: $1) }
     }
 
     /// Returns whether the work of a tag was adopted. Waits until the server has said whether it has the tag.
@@ -159,7 +171,7 @@ public actor FailoverNode: Service {
             group.addTask { await self.followOrders() }
             group.addTask { await self.watchServer() }
             group.addTask { await self.keepTime() }
-            group.addTask { await self.probeSIP() }
+            if let sip = configuration.sip { group.addTask { await ServerProber(self, own: sip).run() } }
             group.addTask { await self.runChecks() }
             group.addTask { await self.keepTrunks() }
             try? await gracefulShutdown()
@@ -206,6 +218,7 @@ public actor FailoverNode: Service {
         while !Task.isCancelled {
             act { $0.setPaused(configuration.isPaused(), at: $1) }
             act { $0.tick(at: $1) }
+            await followLoneOrder()
             await checkLeases()
             await exchangeReports()
             await announceReasons()
@@ -216,13 +229,21 @@ public actor FailoverNode: Service {
 
     /// Ends the work of each tag whose lease has ended. Events are not enough for that, because they wait until the
     /// memory file is written.
-    private func checkLeases() async {
+    func checkLeases() async {
         for tag in keeper.tags {
             guard let lease = tag.lease, await gossip.owns(tag.name) != lease else { continue }
             act { keeper, now in
                 if keeper.tags.first(where: { $0.name == tag.name })?.lease == lease { keeper.lost(tag.name, at: now) }
             }
         }
+    }
+
+    private func followLoneOrder() async {
+        let isOrdered = configuration.isAlone()
+        if exchange(&isAlone, with: isOrdered) != isOrdered { await gossip.setAlone(isOrdered) }
+        guard isOrdered, await gossip.hasRegainedMajority else { return }
+        configuration.logger.notice("the majority has returned, so this node no longer owns its tags alone")
+        configuration.endAlone()
     }
 
     private func handBack() async {

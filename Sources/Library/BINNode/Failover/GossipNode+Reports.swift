@@ -10,25 +10,48 @@ extension GossipNode {
 
     package func wasRequested(_ tag: WireName) -> Bool { member.wasRequested(tag) }
 
-    func peerViews() -> [(WireName, PeerView)] {
-        let flags = configuration.member.flags.filter { !$0.isOfPrograms }
-        let others = Set(flags.flatMap(\.preferred)).subtracting([configuration.member.node]).filter(isAlive)
+    /// - Parameter isAlone: whether the operator has ordered this node to do without the others.
+    func peerViews(isAlone: Bool) -> [(WireName, PeerView)] {
+        let others = Set(tagFlags.flatMap(\.preferred)).subtracting([configuration.member.node]).filter(isAlive)
         let reports = Dictionary(uniqueKeysWithValues: others.compactMap { id in tagReport(of: id).map { (id, $0) } })
-        return flags.map { flag in
+        return tagFlags.map { flag in
             let servers = flag.preferred.filter { $0 != configuration.member.node }
-            var view = PeerView()
-            view.hasAlternative = servers.contains {
-                others.contains($0)
-                    && value(FailoverNode.serverKey, of: $0) == Array(TagKeeper.Readiness.ready.word.utf8)
-                    && value(GossipKey.unavailable(flag.name), of: $0) == nil
+            let readiness = servers.filter {
+                others.contains($0) && value(GossipKey.unavailable(flag.name), of: $0) == nil
                     && reports[$0]?[flag.name]?.isSound != false
-            }
-            view.isIdle = servers.allSatisfy { reports[$0]?[flag.name]?.state == .backup }
+            }.compactMap { value(FailoverNode.serverKey, of: $0) }
+            var view = PeerView()
+            view.lacksSyncedAlternative = !readiness.contains(Array(TagKeeper.Readiness.ready.word.utf8))
+            view.hasAlternative =
+                !view.lacksSyncedAlternative || readiness.contains(Array(TagKeeper.Readiness.unsynced([]).word.utf8))
+            view.isIdle = servers.allSatisfy { reports[$0]?[flag.name]?.state ?? (isAlone ? .backup : nil) == .backup }
             view.wasRequested = member.wasRequested(flag.name)
-            let voters = flag.electors.count { $0 == configuration.member.node || isAlive($0) }
-            view.lacksMajority = flag.policy == .quorum && voters < flag.majority
+            view.lacksMajority = !isAlone && lacksMajority(for: flag)
             return (flag.name, view)
         }
+    }
+
+    func voters(heardFor tag: WireName) -> Set<Int32> {
+        Set(
+            (tagFlags.first { $0.name == tag }?.electors ?? []).filter {
+                $0 == configuration.member.node || isAlive($0)
+            })
+    }
+
+    func setAlone(_ isAlone: Bool) {
+        for flag in tagFlags { act { member, now in member.setAlone(isAlone, for: flag.name, at: now) } }
+    }
+
+    /// Whether a majority decides again about each tag that this node can have.
+    var hasRegainedMajority: Bool {
+        tagFlags.filter { $0.preferred.contains(configuration.member.node) }
+            .allSatisfy { !lacksMajority(for: $0) && member.isDecided($0.name, at: clock.now) }
+    }
+
+    private var tagFlags: [FlagConfiguration] { configuration.member.flags.filter { !$0.isOfPrograms } }
+
+    private func lacksMajority(for flag: FlagConfiguration) -> Bool {
+        flag.policy == .quorum && flag.electors.count { $0 == configuration.member.node || isAlive($0) } < flag.majority
     }
 
     private func isAlive(_ node: Int32) -> Bool { member.isAlive(node) }

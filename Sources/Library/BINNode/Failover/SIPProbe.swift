@@ -2,6 +2,12 @@ import BINTransport
 package import BINWire
 import NIOCore
 import NIOPosix
+import Scheduling
+
+/// A network whose SIP servers are simulated.
+package protocol SIPNetwork: Sendable {
+    func answersSIP(at server: HostAndPort, within timeout: Duration) async -> Bool
+}
 
 /// An OPTIONS request over UDP. Any response shows that a SIP worker of the server runs its script.
 package struct SIPProbe: Sendable {
@@ -22,6 +28,9 @@ package struct SIPProbe: Sendable {
 
     /// Sends the request, repeats it after half of the time, and returns whether a response came.
     package func isAnswered(within timeout: Duration) async -> Bool {
+        if let network = Current.runtime as? any SIPNetwork {
+            return await network.answersSIP(at: server, within: timeout)
+        }
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: Bool.self)
         let limit = loop.scheduleTask(in: TimeAmount(timeout)) { answer.succeed(false) }

@@ -32,7 +32,7 @@ extension ClusterDoctor {
 
     package func note(_ sockets: RecordSockets) { evidence.state.act { $0.observer.note(sockets) } }
 
-    package func note(movedTags: Set<String>) { evidence.state.act { $0.observer.note(movedTags: movedTags) } }
+    package func note(movedTags: [String: IPAddress?]) { evidence.state.act { $0.observer.note(movedTags: movedTags) } }
 
     /// Replaces the nodes whose records of a kind are compared with those of another one.
     package func note(compared nodes: Set<Int32>, _ kind: ClusterRecord.Kind) {

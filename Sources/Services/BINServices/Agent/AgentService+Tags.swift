@@ -22,6 +22,11 @@ extension AgentService {
     /// Why this host cannot take the address of a tag, as a sentence.
     package var missingInterface: String? { (plan ?? settings.failover.common).missingInterface }
 
+    /// The tags that the agents move, each with its floating address if the agents also move that.
+    var movedTags: [String: IPAddress?] {
+        Dictionary((plan ?? settings.failover.common).tags.map { ("\($0.name)", $0.address?.address) }) { $1 }
+    }
+
     func failoverService(of node: Int32) -> FailoverService {
         var service = FailoverService(node: node)
         // Without a memory, each start would leave the tags unguarded.
@@ -71,7 +76,7 @@ extension AgentService {
         guard let plan = seat.plan else { return [] }
         let planner = model.operations.planner
         var pausable = failoverService(of: seat.node)
-        pausable.isPaused = { planner.isPaused }
+        pausable.planner = planner
         let service = pausable
         model.parts.act { $0.tags = plan.tags }
         for tag in plan.tags { await gossip.setCandidate(false, for: tag.name) }

@@ -199,7 +199,7 @@ package struct AgentService: Sendable {
         logs.connect(others.pass)
         output.complain("beside node \(own.node) of cluster \(live.doctor.id)")
         if !settings.failover.isEmpty {
-            doctor.note(movedTags: Set((plan ?? settings.failover.common).tags.map { "\($0.name)" }))
+            doctor.note(movedTags: movedTags)
         }
         var services: [any Service] = live.jobs(
             completing: AgentDiagnosis(own, others, parts: model.parts, model.operations).complete, report: report)

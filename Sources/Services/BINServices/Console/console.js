@@ -204,6 +204,7 @@ const isDrained = node => presentView()?.planned?.some(order => order.kind === "
 function showPlanned() {
   const orders = presentView()?.planned ?? [];
   const statement = ({ kind, node, rule }) => kind === "drain" ? `Maintenance: ${nodeTitle(node)} is drained`
+    : kind === "alone" ? `Emergency: ${nodeTitle(node)} owns its tags without a majority`
     : kind === "pause" ? "Failover is paused" : `The rule ${rule} is silenced` + (node === null ? "" : ` on ${nodeTitle(node)}`);
   id("planned").hidden = !orders.length;
   id("stale").classList.toggle("expected", orders.some(order => order.kind === "drain") && !findings.some(f => f.severity !== "notice"));

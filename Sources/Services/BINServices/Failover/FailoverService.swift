@@ -1,3 +1,4 @@
+import AgentOperations
 import BINFailover
 import BINGossip
 import BINMessages
@@ -28,8 +29,8 @@ package struct FailoverService: Sendable {
     /// Gives the cluster member its certificates and its logger.
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
     package var logger = Logger(label: "bin.failover")
-    /// Returns whether an operator has paused failover.
-    var isPaused: @Sendable () -> Bool = { false }
+    /// The orders of operators, which only agents have.
+    var planner: Planner?
 
     package init(node: Int32) { self.node = node }
 
@@ -112,21 +113,25 @@ package struct FailoverService: Sendable {
         configuration.workLimit = PlanCommands.longestWork
         configuration.logger = logger
         configuration.sip = server.sip
-        if plan.check != nil || plan.tags.contains(where: { $0.address != nil }) {
-            configuration.check = { await commands.check() }
-            configuration.causeOfFailedCheck = { plan.missingInterface }
-        }
+        configuration.addresses = commands.addresses.mapValues(\.address)
+        if plan.check != nil { configuration.check = { await commands.check() } }
         if plan.lastResort != nil { configuration.lastResortLimit = PlanCommands.longestEnd }
         configuration.adopts = adopts
-        configuration.isPaused = isPaused
+        if let planner {
+            configuration.isPaused = { planner.isPaused }
+            configuration.isAlone = { [node] in planner.order(for: .alone(node)) != nil }
+            configuration.endAlone = { [node] in planner.revoke(.alone(node)) }
+        }
         configuration.orderFile = stateFile(plan, at: path, own).map { $0 + ".orders" }
         configuration.trunkFile = stateFile(plan, at: path, own).map { $0 + ".trunks" }
         let client = server.client
         let failover = FailoverNode(configuration, gossip: gossip, cluster: cluster, server: client)
         let (comparison, events) = (PlanComparison(plan: plan, node: node, client: client), failover.events())
         if running == nil { services.append(listening(cluster)) }
+        var work = TagCommands(commands, events: failover.events(), holder: failover)
+        work.addresses = TagAddresses(commands, of: failover)
         services += [
-            TagCommands(commands, events: failover.events(), holder: failover),
+            work,
             Job.once { try await comparison.report(to: output) },
             Job.once { for await event in events { output.show(EventReport(event)) } },
         ]

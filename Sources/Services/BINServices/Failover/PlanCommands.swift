@@ -1,3 +1,4 @@
+import BINFailover
 import BINFormats
 import BINManagement
 package import BINMessages
@@ -22,65 +23,69 @@ package struct PlanCommands: Sendable {
     /// The maximum duration of the work of a tag after the server has lost the tag.
     package static let longestWork = longestEnd + .seconds(1)
 
-    /// Adds the address of a tag, and runs its command `started`. Returns the reason for a failure, which it also reports.
+    /// The floating addresses of the tags that this node can have.
+    var addresses: [WireName: TagAddress] {
+        plan.tags.filter { $0.preference.contains(node) }.reduce(into: [:]) { $0[$1.name] = $1.address }
+    }
+
+    /// Runs the command `started` of a tag. Returns the reason for a failure, which it also reports.
     /// - Parameter lease: returns the rest of the lease; nil after its end.
     func start(_ tag: FailoverPlan.Tag, fence: UInt64, lease: @escaping @Sendable () async -> Duration?) async
         -> String?
     {
-        if let address = tag.address, let failure = await change(address, of: tag.name, adds: true) { return failure }
-        async let announced: Void = announce(tag, lease: lease)
         let failure = await tag.started.map { command($0, tag.name, fence) }?.run(whileLeased: lease)
         if let failure, await lease() != nil { report(failure, of: tag.started ?? "", tag.name) }
-        if failure == nil { await announced }
         return failure
     }
 
-    private func change(_ address: TagAddress, of tag: WireName, adds: Bool) async -> String? {
-        var reason = "it is the fixed address of this host"
-        if (try? plan.node(node))?.gossip.address != address.address {
-            do {
-                try await BlockingWork.run { _ in
-                    try adds ? InterfaceAddress(address).add() : InterfaceAddress(address).remove()
-                }
-                return nil
-            } catch {
-                reason = "\(error)" + ((error as? SystemError)?.code == EPERM ? "; this needs CAP_NET_ADMIN" : "")
-            }
+    /// Adds, removes or announces an address. Returns a failure as a sentence.
+    func perform(_ action: AddressKeeper.Action, on address: TagAddress) async -> String? {
+        let failure = "cannot \(action) the address \(address) on \(address.interface)"
+        guard (try? plan.node(node))?.gossip.address != address.address else {
+            return "\(failure): it is the fixed address of this host"
         }
-        let failure = "cannot \(adds ? "add" : "remove") the address \(address) on \(address.interface): \(reason)"
+        do throws(SystemError) {
+            let host = Current.interfaces
+            try await BlockingWork.run { _ throws(SystemError) in try host.perform(action, on: address) }
+            return nil
+        } catch {
+            let right = action == .announce ? "CAP_NET_RAW" : "CAP_NET_ADMIN"
+            return "\(failure): \(error)" + (error.code == EPERM ? "; this needs \(right)" : "")
+        }
+    }
+
+    func removeAddress(of tag: WireName) async {
+        guard let address = plan.tags.first(where: { $0.name == tag })?.address,
+            let failure = await perform(.remove, on: address)
+        else { return }
         printer.complain("error: \(tag): \(failure)")
-        return failure
     }
 
-    /// Announces the address three times, because a packet can be lost, and a former owner may still have answered.
-    private func announce(_ tag: FailoverPlan.Tag, lease: @Sendable () async -> Duration?) async {
-        guard let address = tag.address else { return }
-        for pause in [0, 1, 1] {
-            guard (try? await Task.wait(for: .seconds(pause))) != nil, await lease() != nil else { return }
-            do { try await BlockingWork.run { _ in try InterfaceAddress(address).announce() } } catch {
-                return printer.complain(
-                    "warning: \(tag.name): cannot announce \(address) on \(address.interface): \(error)")
-            }
-        }
-    }
-
-    /// Removes the address of a tag, and runs its command `ended`.
+    /// Runs the command `ended` of a tag.
     package func end(_ tag: FailoverPlan.Tag, fence: UInt64) async {
-        if let address = tag.address { _ = await change(address, of: tag.name, adds: false) }
         guard let text = tag.ended else { return }
         let failure = await command(text, tag.name, fence).run(within: Self.longestEnd)
         // The first `ended` often finds nothing to end.
         if let failure, fence > 0 { report(failure, of: text, tag.name) }
     }
 
-    /// Runs the commands `ended` of all tags at the same time.
+    /// Ends the work of all tags at the same time, after the process that did it has ended.
     func endAll() async {
-        await withDiscardingTaskGroup { tasks in for tag in plan.tags { tasks.addTask { await end(tag, fence: 0) } } }
+        let leaseEnd = TimePoint.now + min(LeaseNote()?.rest ?? .zero, plan.lease)
+        await withDiscardingTaskGroup { tasks in
+            for tag in plan.tags {
+                tasks.addTask {
+                    // The command `ended` follows the address, and needs the rest of the lease for itself.
+                    if tag.address != nil, tag.ended == nil { try? await Task.wait(until: leaseEnd) }
+                    await removeAddress(of: tag.name)
+                    await end(tag, fence: 0)
+                }
+            }
+        }
     }
 
-    /// Returns whether the host has the interfaces of the addresses, and the command `check` succeeds.
+    /// Returns whether the command `check` succeeds.
     package func check() async -> Bool {
-        guard plan.missingInterface == nil else { return false }
         guard let text = plan.check else { return true }
         return await command(text, "", 0).run(within: plan.lease, isQuiet: true) == nil
     }

@@ -1,4 +1,4 @@
-import BINFailover
+package import BINFailover
 package import BINMessages
 package import BINNode
 import BINProvisioning
@@ -13,7 +13,7 @@ package protocol TagHolder: Sendable {
     func remainingLease(on tag: WireName) async -> Duration?
     /// Returns whether the work of a tag began before this process, and goes on.
     func hasAdoptedWork(of tag: WireName) async -> Bool
-    func setWork(of tag: WireName, failure: FailedCommand?) async
+    func setWork(_ work: TagKeeper.Work, of tag: WireName, failure: FailedCommand?) async
     /// Called after the command `ended`. The next server waits for it.
     func workEnded(_ tag: WireName) async
 }
@@ -22,11 +22,12 @@ extension FailoverNode: TagHolder {
     package func remainingLease(on tag: WireName) async -> Duration? { await gossip.remainingLease(on: tag) }
 }
 
-/// Runs the commands of each tag: `started` while this server has the tag, then `ended`.
+/// Runs the commands of each tag: `started` while this server has the tag and its address, then `ended`.
 package struct TagCommands: Service {
     private let commands: PlanCommands
     private let events: AsyncStream<FailoverEvent>
     private let holder: any TagHolder
+    var addresses: TagAddresses?
 
     package init(_ commands: PlanCommands, events: AsyncStream<FailoverEvent>, holder: any TagHolder) {
         (self.commands, self.events, self.holder) = (commands, events, holder)
@@ -36,6 +37,18 @@ package struct TagCommands: Service {
     private static let attempts = 3
 
     package func run() async {
+        // If another process has the ports of this one, it also does the work, and this process ends within the pause.
+        guard (try? await Task.wait(for: .seconds(1))) != nil else { return }
+        await withDiscardingTaskGroup { group in
+            group.addTask { [addresses] in await addresses?.run() }
+            await followEvents()
+            group.cancelAll()
+        }
+        // The service group expects each service to run until its turn to stop.
+        try? await gracefulShutdown()
+    }
+
+    private func followEvents() async {
         await withDiscardingTaskGroup { group in
             var steps: [WireName: AsyncStream<UInt64?>.Continuation] = [:]
             for tag in commands.plan.tags where tag.hasWork {
@@ -57,20 +70,17 @@ package struct TagCommands: Service {
             }
             for step in steps.values { step.finish() }
         }
-        // The service group expects each service to run until its turn to stop.
-        try? await gracefulShutdown()
     }
 
     /// Runs the commands of one tag, one after the other.
     private func follow(_ changes: AsyncStream<UInt64?>, _ tag: FailoverPlan.Tag) async {
-        // An earlier run may have crashed, and left its work behind. If another process has the ports of this one, it also
-        // does the work, and this process ends within the pause.
-        guard (try? await Task.wait(for: .seconds(1))) != nil else { return }
+        // An earlier run may have crashed, and left its work behind.
         var fence = await holder.hasAdoptedWork(of: tag.name) ? TagKeeper.adoptedWork : nil
         if fence == nil { await commands.end(tag, fence: 0) }
         var work: Task<Void, Never>?
         for await change in changes {
             work?.cancel()
+            await addresses?.review(tag.name)
             await work?.value
             work = nil
             if let change {
@@ -93,15 +103,19 @@ package struct TagCommands: Service {
         var failures = 0
         var isAdopted = isAdopted
         while !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil {
+            guard await addresses?.review(tag.name) != false else {
+                try? await Task.wait(for: .milliseconds(200))
+                continue
+            }
             let begin = TimePoint.now
             let failure = await commands.start(tag, fence: fence) { await holder.remainingLease(on: tag.name) }
             guard !Task.isCancelled, await holder.remainingLease(on: tag.name) != nil else { return }
             let hasLasted = TimePoint.now - begin > .seconds(60)
-            guard let failure else { return await holder.setWork(of: tag.name, failure: nil) }
+            guard let failure else { return await holder.setWork(.command, of: tag.name, failure: nil) }
             isAdopted = isAdopted && !hasLasted
             failures = hasLasted ? 1 : failures + 1
             if failures >= Self.attempts {
-                await holder.setWork(of: tag.name, failure: FailedCommand(failure, isAdopted: isAdopted))
+                await holder.setWork(.command, of: tag.name, failure: FailedCommand(failure, isAdopted: isAdopted))
             }
             try? await Task.wait(for: failures < Self.attempts ? .milliseconds(500) : .seconds(10))
         }

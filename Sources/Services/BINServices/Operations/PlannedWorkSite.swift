@@ -13,10 +13,10 @@ import BINWire
 import ManagementProtocol
 import NIOHTTP1
 
-/// The routes with which operators drain a host, silence a rule, and pause failover.
+/// The routes with which operators drain a host, silence a rule, pause failover, and let a server work alone.
 ///
 /// `GET /v1/planned` lists the orders. `PUT` gives one, and `DELETE` ends it, at `/v1/planned/drain/NODE`,
-/// `/v1/planned/silence/RULE` and `/v1/planned/pause`.
+/// `/v1/planned/silence/RULE`, `/v1/planned/alone/NODE` and `/v1/planned/pause`.
 struct PlannedWorkSite: Sendable {
     let model: AgentConsole
 
@@ -47,6 +47,7 @@ struct PlannedWorkSite: Sendable {
         case .PUT:
             let (reason, seconds) = try terms(of: request, subject)
             if case .drain(let node) = subject, !isForced { try checkDrain(of: node, view) }
+            if case .alone(let node) = subject { try LoneOrder(for: node, planner, view).check(reason, seconds) }
             if subject == .pause {
                 if request.value("needed") == "true", !isPauseNeeded(view) {
                     return ["order": .null, "unconfirmed": []]
@@ -92,6 +93,7 @@ struct PlannedWorkSite: Sendable {
         switch (words.first, words.count) {
         case ("pause", 1): return .pause
         case ("drain", 2): return .drain(try node(words[1]))
+        case ("alone", 2): return .alone(try node(words[1]))
         case ("silence", 2):
             guard DiagnosticRule.named(words[1]) != nil else {
                 let hint = words[1].nearest(in: DiagnosticRule.all.map(\.name)).map { "did you mean \($0)?" }

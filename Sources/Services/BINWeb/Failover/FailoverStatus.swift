@@ -53,9 +53,9 @@ struct FailoverStatus: Sendable {
         if case let readiness = await node.readiness, readiness != .ready { ownProblems.append(readiness.sentence) }
         ownProblems += await node.problems
         planProblems = await node.planProblems
-        ownFailures = await node.failedChecks.map(TagFailure.check)
-        ownFailures += await node.failedCommands.map { tag, failure, isOwner in
-            .command("\(tag)", reason: failure.reason, failure.isAdopted ? .adopted : isOwner ? .owner : .backup)
+        ownFailures = await node.faults.map(TagFailure.fault)
+        ownFailures += await node.failedWork.map { work, tag, failure, isOwner in
+            .work(work, of: "\(tag)", reason: failure.reason, failure.isAdopted ? .adopted : isOwner ? .owner : .backup)
         }
     }
 
@@ -158,7 +158,9 @@ struct FailoverStatus: Sendable {
             obstacle(for: $0) == nil
         }.sorted()
         return notes
-            + unsound.map { "server \($0) fails its SIP probe, its check, the command 'started' or its trunks" }
+            + unsound.map {
+                "server \($0) fails its SIP probe, its check, its address, the command 'started' or its trunks"
+            }
     }
 
     /// A sentence if the nodes have different plans.

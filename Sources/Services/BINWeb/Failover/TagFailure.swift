@@ -1,6 +1,8 @@
+package import BINFailover
+
 /// A part of failover that is known to fail, as one node sees it.
 package enum TagFailure: Hashable, Sendable {
-    /// The relation between the node and a tag whose command has failed there.
+    /// The relation between the node and a tag whose work has failed there.
     package enum CommandState: Hashable, Sendable {
         case owner
         /// The server had the tag before its first lease, so the work of the command may be in place.
@@ -10,10 +12,9 @@ package enum TagFailure: Hashable, Sendable {
 
     /// No node has a lease on a tag, and no known server has it. The causes are sentences.
     case noOwner(String, hasMajority: Bool, causes: [String])
-    /// The command `started` of a tag has failed on this node.
-    case command(String, reason: String, CommandState)
-    /// The SIP probe or the command `check` of this node fails, as a sentence.
-    case check(String)
+    /// Adding the address of a tag, or its command `started`, has failed on this node.
+    case work(TagKeeper.Work, of: String, reason: String, CommandState)
+    case fault(TagFault)
     /// The plan does not fit the server or the other nodes, as a sentence.
     case plan(String)
 }

@@ -5,7 +5,7 @@ import BINWire
 
 extension FuzzProperty {
     /// Whatever happens to leases, to the server and to its answers: a keeper activates a tag only with a lease. When the
-    /// server answers again, the tag is soon active if the node has the lease, and inactive otherwise.
+    /// server answers again, the tag is soon active if the node has the lease, and inactive otherwise. So is its address.
     static let failover = FuzzProperty(
         "failover", largestInput: 400,
         inputs: PlainInputs(examples: [
@@ -14,7 +14,10 @@ extension FuzzProperty {
         ])
     ) { input throws(Violation) in
         var bench = FailoverBench(adopts: input.array.first.map { $0 >= 128 } ?? false)
-        for byte in input.array { try bench.step(byte) }
+        for byte in input.array {
+            try bench.step(byte)
+            try bench.reviewAddress(disturbedBy: byte)
+        }
         try bench.settle()
         let bytes = input.array
         try require(TagReport(TagReport(bytes).value) == TagReport(bytes), "a report changed when it was repeated")
@@ -38,6 +41,10 @@ private struct FailoverBench {
     /// The lease of the node, by its fencing number.
     private var lease: UInt64?
     private var fence: UInt64 = 0
+    private var address = AddressKeeper()
+    private var interface = InterfaceState()
+    private var neighbours = NeighbourWatch()
+    private var probes = ProbeHistory()
 
     init(adopts: Bool) { if adopts { keeper.adopt("vip") } }
 
@@ -73,7 +80,8 @@ private struct FailoverBench {
             (peers.hasAlternative, peers.isIdle) = (byte & 16 != 0, byte & 32 != 0)
             peers.lacksMajority = byte & 64 != 0
             try act { $0.see(peers, of: "vip", at: $1) }
-            try act { $0.checked(byte & 32 == 0 ? .sip : .command, passed: byte & 64 != 0, at: $1) }
+            let outcome: ServerHealth.Outcome = byte & 64 != 0 ? .passed : .failed("it fails")
+            try act { $0.checked(byte & 32 == 0 ? .sip : .link, of: byte & 16 == 0 ? "vip" : nil, outcome, at: $1) }
             try act { $0.setWork(of: "vip", hasFailed: byte & 128 != 0, at: $1) }
         default: try act { $0.tick(at: $1) }
         }
@@ -89,8 +97,32 @@ private struct FailoverBench {
             milliseconds += 50
             while activations > 0 { try answerActivation() }
             try look()
+            try reviewAddress(disturbedBy: 0)
         }
+        try require((interface.address == .usable) == (lease != nil), "the address does not follow the lease")
         try require(isActive == (lease != nil), "active: \(isActive), lease: \(lease.map { "\($0)" } ?? "none")")
+    }
+
+    mutating func reviewAddress(disturbedBy byte: UInt8) throws(Violation) {
+        if byte % 5 == 1 { interface.address = [.absent, .usable, .duplicate][Int(byte % 3)] }
+        interface.hasCarrier = byte % 7 != 1
+        if byte % 11 == 1 {
+            interface.received += 1
+            _ = neighbours.needsNeighbours(of: interface, isOwner: true, at: now)
+            try require(!neighbours.isCutOff, "an interface that receives packets counts as cut off")
+        } else if neighbours.needsNeighbours(of: interface, isOwner: lease != nil, at: now) {
+            let asked = neighbours.take([.init(IPAddress(ipv4: UInt32(byte)), isReachable: byte & 1 == 0)], at: now)
+            try require(asked.count <= 4, "too many neighbours are asked")
+        }
+        let socket = HostAndPort("192.0.2.50", Int(byte >> 6))
+        let failed = probes.take([(socket, byte & 3 == 0 ? .answered : .silent)])
+        try require(failed == nil || probes.isProven(socket), "a socket fails although it has never answered")
+        guard let action = address.review(keeper.wish(forAddressOf: "vip"), interface, voters: [], at: now) else {
+            return
+        }
+        try require(action == .remove || lease != nil || keeper.isPaused, "the address is claimed without a lease")
+        if action != .announce { interface.address = action == .add ? .usable : .absent }
+        _ = address.performed(action, at: now)
     }
 
     private mutating func look() throws(Violation) {

@@ -219,7 +219,7 @@ public struct LiveClusterObserver: Sendable {
     package mutating func note(_ sockets: RecordSockets) { live.recordSockets = sockets }
 
     /// Records the sharing tags that agents move.
-    package mutating func note(movedTags: Set<String>) { live.movedTags = movedTags }
+    package mutating func note(movedTags: [String: IPAddress?]) { live.movedTags = movedTags }
 
     /// Adds what a server has told about its memory, lists and settings. A repeated examination is ignored.
     package mutating func note(_ examination: ServerExamination, of id: Int32, at time: CaptureTime) {

@@ -88,8 +88,8 @@ public struct LiveObservations: Sendable {
     var recordSockets = RecordSockets()
     /// The result of the latest comparison, by node id.
     var socketlessPhones: [Int32: SocketlessPhones] = [:]
-    /// The sharing tags that agents move, without their cluster.
-    var movedTags: Set<String> = []
+    /// The sharing tags that agents move, without their cluster, each with the floating address that they keep for it.
+    var movedTags: [String: IPAddress?] = [:]
     /// The servers that call all their links Down. That was sudden if the link to their own agent fell together with the others.
     var allLinksDown: [Int32: (since: CaptureTime, wasSudden: Bool)] = [:]
 }

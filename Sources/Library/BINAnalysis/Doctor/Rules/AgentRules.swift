@@ -40,8 +40,8 @@ extension DiagnosticRule {
     package static let failedCommand = DiagnosticRule(
         "failed-command", consequences: ["missing-address"],
         explanation: """
-            A host cannot add the address of a sharing tag, or the command `started` of the tag has failed there. The agent \
-            tries three times, and then leaves the tag to another server for five minutes. If none can take it, the agent keeps the tag, and tries every ten seconds.
+            A host cannot add, remove or announce the address of a sharing tag, or the command `started` of the tag has failed there. The agent \
+            tries three times, and then leaves the tag to another server for five minutes. If none can take it, the agent keeps the tag, and goes on trying.
 
             The work of the command is missing on that host, such as the floating address.
 
@@ -53,11 +53,12 @@ extension DiagnosticRule {
     package static let failedCheck = DiagnosticRule(
         "failed-check",
         explanation: """
-            A server does not answer the SIP probes of its agent, or the command `check` of the failover fails.
+            A server does not answer the SIP probes of its agent, the interface of a floating address has lost its network, \
+            or the command `check` of the failover fails.
 
             Its sharing tags move to a server that passes these checks, and none moves to it.
 
-            Look at the server's log and its routing script, or run the command by hand.
+            Look at the server's log and its routing script, check the interface, or run the command by hand.
             """
     ) { _ in [] }
 

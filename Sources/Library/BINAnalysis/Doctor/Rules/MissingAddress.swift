@@ -66,10 +66,12 @@ extension DiagnosticRule {
             effect: "It cannot send pings and probes from there, so it ends live calls, and marks gateways as failed. "
                 + "Phones behind NAT get no pings.",
             evidence: lacking.evidence(in: cluster), remedy: restoration)
-        if cluster.live.movedTags.contains(tag(in: name)) {
+        if cluster.isKeptByAgents(lacking) {
+            (finding.remedy, finding.commands) = (keptRemedy, [ObservedCluster.failoverStatus])
+        } else if cluster.live.movedTags.keys.contains(tag(in: name)) {
             finding.remedy =
-                "The agents move this tag, so its commands 'started' and 'ended' must add and remove the address, and "
-                + "nothing else may move it. Correct them, or add the address to the host of \(cluster.name(owner))."
+                "The agents move this tag, but not the address. Name it as 'address' of the tag, or correct the commands "
+                + "'started' and 'ended'. Nothing else may move it."
         } else if holders.count == 1, let holder = holders.first {
             let remedy = cluster.remedy(forOwnerOf: name, holder: holder)
             finding.remedy =
@@ -85,6 +87,9 @@ extension DiagnosticRule {
         }
         return finding
     }
+
+    private static let keptRemedy =
+        "The agents keep this address on the host that has its tag, and nowhere else. This shows what hinders them:"
 
     private static let restoration =
         "Add the address to the host that shall serve it, or find out why keepalived or its like has not."
@@ -113,12 +118,13 @@ extension DiagnosticRule {
     ) -> [Finding] {
         let unheld = addresses.filter(\.holders.isEmpty)
         guard !unheld.isEmpty, cluster.knowsAllHosts else { return [] }
+        let isKept = cluster.isKeptByAgents(unheld)
         return [
             Finding(
-                "missing-address", isAnyHeld ? .warning : .critical, Finding.Place(), since: nil,
+                "missing-address", isAnyHeld && !isKept ? .warning : .critical, Finding.Place(), since: nil,
                 summary: "The servers listen at \(unheld.phrase), which no host has.",
                 effect: "Phones and callers that send there reach no server.", evidence: unheld.evidence(in: cluster),
-                remedy: restoration)
+                remedy: isKept ? keptRemedy : restoration, commands: isKept ? [ObservedCluster.failoverStatus] : [])
         ]
     }
 
@@ -138,15 +144,20 @@ extension DiagnosticRule {
         guard !shared.isEmpty else { return [] }
         let holders = Set(shared.flatMap(\.holders))
         let owners = holders.filter { cluster.live.servers[$0]?.tags.values.contains(true) == true }
+        let isKept = cluster.isKeptByAgents(shared)
         return [
             Finding(
                 "duplicate-address", .warning, Finding.Place(), since: nil,
                 summary: "The hosts of \(cluster.names(holders)) each have \(shared.phrase).",
                 effect: "Requests reach either host, and transactions fail whenever a router changes its choice.",
                 evidence: shared.evidence(in: cluster),
-                remedy: "Let VRRP pass between the hosts, or keep the address only on "
-                    + (owners.count == 1 ? "\(cluster.names(owners)), which has the sharing tag. " : "one of them. ")
-                    + "Removing it from a host ends the TCP connections and transactions that it has there.")
+                remedy: isKept
+                    ? keptRemedy
+                    : "Let VRRP pass between the hosts, or keep the address only on "
+                        + (owners.count == 1
+                            ? "\(cluster.names(owners)), which has the sharing tag. " : "one of them. ")
+                        + "Removing it from a host ends the TCP connections and transactions that it has there.",
+                commands: isKept ? [ObservedCluster.failoverStatus] : [])
         ]
     }
 }
@@ -154,7 +165,7 @@ extension DiagnosticRule {
 extension ObservedCluster {
     /// Returns the floating addresses that the owner of a tag needs, and that its host lacks.
     ///
-    /// No setting connects a tag with an address, and some tags belong to one host. So this takes evidence.
+    /// No setting of a server connects a tag with an address, and some tags belong to one host. So this takes evidence.
     /// - Parameter name: the tag with its cluster.
     fileprivate func addresses(
         lackedBy owner: Int32, of name: String, among addresses: [FloatingAddress]
@@ -162,6 +173,7 @@ extension ObservedCluster {
         let tag = DiagnosticRule.tag(in: name)
         let own = addresses.filter { $0.states[owner] != nil }
         let lacking = own.filter { $0.states[owner] == .missing }
+        if case let named?? = live.movedTags[tag] { return lacking.filter { $0.address == named } }
         let isOnlyTag = live.tagStates.count == 1
         let used = live.recordSockets.uses.filter { $1.tags.contains(tag) }.keys.compactMap(NodeSockets.address)
         let needed = lacking.filter {

@@ -43,14 +43,15 @@ extension Finding {
     /// The rules whose findings leave a backup able to take over. A takeover may even be their remedy.
     private static let harmlessToTakeovers: Set<String> = [
         "missing-address", "duplicate-address", "tag-active-nowhere", "tag-active-twice", "unregistered-trunks",
-        "full-pipe",
+        "full-pipe", "contested-address",
         "healing-stopped", "mirror-stopped", "silent-agent", "storage-failure", "failed-notification",
     ]
 
     /// The rules whose findings concern only the server that they name.
     private static let ofOneServer: Set<String> = [
         "blocked-workers", "out-of-memory", "failed-command", "failed-check", "unusable-socket", "node-down",
-        "silent-server", "restart-loop", "script-state-stopped", "not-synced", "missing-loopback-node",
+        "silent-server", "unprobed-server", "restart-loop", "script-state-stopped", "not-synced",
+        "missing-loopback-node",
     ]
 
     /// Any other fault counts, because the node that a difference names need not be the one that is wrong.

@@ -114,7 +114,7 @@ extension AgentRoute {
         Self(.GET, "/v1/keys", .keys, "listKeys", "The fingerprints of the keys of all agents", gives: .json("Object")),
         Self(.POST, "/v1/notify", .notify, "testNotification", "Run the command of notify with a test", gives: .text),
         Self(
-            .GET, "/v1/planned", .planned, "listOrders", "The drains, the silences and the pause",
+            .GET, "/v1/planned", .planned, "listOrders", "The orders of operators",
             gives: .json("Object")),
         Self(
             .PUT, "/v1/planned/drain/{node}", .planned, "drain", "Drain a host", terms + [force], gives: .json("Order")),
@@ -130,6 +130,11 @@ extension AgentRoute {
             .PUT, "/v1/planned/pause", .planned, "pause", "Pause failover",
             terms + [flag("needed", "Only if a tag would have no owner without this agent.")], gives: .json("Order")),
         Self(.DELETE, "/v1/planned/pause", .planned, "endPause", "End the pause", [force], gives: .json("Order")),
+        Self(
+            .PUT, "/v1/planned/alone/{node}", .planned, "ownAlone", "Let this server own its tags without a majority",
+            terms,
+            gives: .json("Order")),
+        Self(.DELETE, "/v1/planned/alone/{node}", .planned, "endAlone", "End that order", gives: .json("Order")),
     ]
 
     private static let healing = [

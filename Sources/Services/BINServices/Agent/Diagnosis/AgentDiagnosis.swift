@@ -56,7 +56,8 @@ final class AgentDiagnosis: Sendable {
         }
         picture.findings += failures.map(\.finding)
         others.complete(&picture, of: cluster)
-        picture.blindSpots += parts.blindSpots(besides: Set(failures.map(\.duty)))
+        picture.blindSpots += parts.blindSpots(
+            besides: Set(failures.filter { $0.finding.severity > .notice }.map(\.duty)))
         picture.takeovers = cluster.takeovers(in: picture)
         planned.apply(to: &picture, RootCauses(in: cluster))
     }

@@ -21,12 +21,12 @@ struct DutyReview {
     private let time: CaptureTime
 
     /// The seconds in which a server or an agent restarts, and gets its links back.
-    private static let restartTime = 30.0
+    static let restartTime = 30.0
     /// The seconds after which a failure counts that no restart explains.
-    private static let shortTime = 5.0
+    static let shortTime = 5.0
     /// The time for which a refused packet counts. An agent tries a silent peer every few seconds.
     private static let refusalMemory = Duration.seconds(30)
-    private static let check = "opensips-bin agent check"
+    static let check = "opensips-bin agent check"
 
     init(of own: LocalServer, beside others: PeerAgents, _ parts: AgentConsole.Parts, at time: CaptureTime) {
         self.own = own
@@ -34,6 +34,8 @@ struct DutyReview {
         self.parts = parts
         self.time = time
     }
+
+    private var failover: [DutyFailure] { FailoverReview(of: own.node, parts, at: time).failures }
 
     var failures: [DutyFailure] { peers + witnesses + loopback + failover + healing + mirror + scriptState }
 
@@ -131,69 +133,6 @@ struct DutyReview {
                 effect: "The agent cannot heal its server, or take a sharing tag from it.", evidence: "\(obstacle)",
                 remedy: "This prints the next step on that host:", commands: [Self.check])
         }
-    }
-
-    private var failover: [DutyFailure] {
-        func stopped(_ reason: String, after delay: Double) -> DutyFailure {
-            failure(
-                .failover, .failoverStopped, after: delay,
-                "The agent of \(node) cannot move sharing tags reliably: \(reason).",
-                effect: "Its server may not take over after a failure.", evidence: reason,
-                remedy:
-                    "Give all agents the same lines for 'tags' and 'failover'. This prints the next step on that host:",
-                commands: [Self.check])
-        }
-        let obstacle = parts.tagObstacle.map { stopped($0, after: Self.restartTime) }
-        return [obstacle].compactMap(\.self)
-            + parts.tagFailures.map { tagFailure in
-                switch tagFailure {
-                case .noOwner(let tag, let hasMajority, let causes): ownerless(tag, hasMajority: hasMajority, causes)
-                case .command(let tag, let reason, let state): failedCommand(of: tag, reason, state)
-                case .check(let sentence):
-                    failure(
-                        .failover, .failedCheck, .critical, after: Self.shortTime, "On \(node), \(sentence).",
-                        effect: "The server may not serve phones, and gets no sharing tag while another one is sound.",
-                        evidence: sentence, remedy: "Look at the log and the routing script of that server.")
-                case .plan(let sentence): stopped(sentence, after: Self.restartTime)
-                }
-            }
-    }
-
-    private func ownerless(_ tag: String, hasMajority: Bool, _ causes: [String]) -> DutyFailure {
-        failure(
-            .failover, .tagActiveNowhere, .critical, at: Finding.Place(node: hasMajority ? nil : own.node, tag: tag),
-            after: 0,
-            hasMajority
-                ? "The sharing tag \(tag) has no owner, because no server takes it."
-                : "The sharing tag \(tag) has no known owner, because the agent of \(node) sees no majority of the voters.",
-            effect: DiagnosticRule.idleDuties,
-            evidence: causes.isEmpty ? "no agent has a lease" : causes.joined(separator: "; "),
-            remedy: (hasMajority ? "" : "Start the missing agents, or fix the network between them. ")
-                + "The agents would undo an activation by hand. This shows the voters and their reasons:",
-            commands: [ObservedCluster.failoverStatus])
-    }
-
-    private func failedCommand(of tag: String, _ reason: String, _ state: TagFailure.CommandState) -> DutyFailure {
-        let effect =
-            switch state {
-            case .owner: "The server has the tag, but the work of the command is missing, such as the floating address."
-            case .adopted: "None if the work of the command was in place before. Otherwise it is missing."
-            case .backup: "The tag has moved on. A takeover by this server will probably fail."
-            }
-        let settings = parts.tags.first { "\($0.name)" == tag }
-        let work =
-            settings?.address == nil
-            ? "The command 'started'"
-            : settings?.started == nil ? "Adding the address" : "The address or the command 'started'"
-        return failure(
-            .failover, .failedCommand, state == .owner ? .critical : .warning,
-            at: Finding.Place(node: own.node, tag: tag), after: 0,
-            "\(work) of the tag \(tag) fails on \(node).",
-            effect: effect, evidence: "on \(node), it has ended with: \(reason)",
-            remedy: settings?.started == nil
-                ? "Correct 'address' and 'interface' of the tag on that host. The journal has each attempt:"
-                : "Correct the command, which must also succeed if its work is in place. The journal has its output:",
-            commands: ["journalctl -u opensips-bin --since -10min"])
     }
 
     private var healing: [DutyFailure] {

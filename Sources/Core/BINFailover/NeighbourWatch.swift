@@ -1,0 +1,60 @@
+package import BINMessages
+package import BINWire
+
+/// Finds out that an interface is cut off although it has a carrier, as that of a virtual machine always has (FO-17). This is
+/// a state machine without sockets or clocks.
+///
+/// The interface is cut off if it receives nothing, and the neighbours that it knew answer no longer. Some drivers update
+/// their counters only every few seconds, so a counter that stands still is only the reason to ask.
+package struct NeighbourWatch: Sendable {
+    package struct Neighbour: Hashable, Sendable {
+        package let address: IPAddress
+        /// Whether it has answered since it was last asked.
+        package let isReachable: Bool
+
+        package init(_ address: IPAddress, isReachable: Bool) {
+            (self.address, self.isReachable) = (address, isReachable)
+        }
+    }
+
+    package private(set) var isCutOff = false
+    private var latest: (received: UInt64, time: Instant)?
+    private var asked: [IPAddress] = []
+    private var askedAt: Instant?
+
+    /// The time for which an interface may be silent, and the time between two looks at its neighbours.
+    private static let patience = Duration.milliseconds(450)
+    /// The time in which a neighbour answers. Linux repeats a lost request after a second.
+    private static let timeout = Duration.milliseconds(1350)
+    private static let mostAsked = 4
+
+    package init() {}
+
+    /// Returns whether the caller must pass the neighbours of the interface to ``take(_:at:)``.
+    /// - Parameter isOwner: only an owner begins to ask. The neighbours of a backup may be just that owner.
+    package mutating func needsNeighbours(of interface: InterfaceState?, isOwner: Bool, at now: Instant) -> Bool {
+        guard let interface, interface.hasCarrier, isOwner || isCutOff else {
+            self = NeighbourWatch()
+            return false
+        }
+        guard let latest, latest.received == interface.received else {
+            (latest, asked, isCutOff) = ((interface.received, now), [], false)
+            return false
+        }
+        return latest.time.advanced(by: Self.patience) <= now
+    }
+
+    /// Returns the neighbours that the caller must ask.
+    /// - Parameter neighbours: those whose hardware addresses the system knows, the most recently used one first.
+    package mutating func take(_ neighbours: [Neighbour], at now: Instant) -> [IPAddress] {
+        latest?.time = now
+        if neighbours.contains(where: { $0.isReachable && asked.contains($0.address) }) {
+            (asked, isCutOff) = ([], false)
+            return []
+        }
+        if asked.isEmpty { askedAt = now }
+        isCutOff = askedAt.map { $0.advanced(by: Self.timeout) <= now } ?? false
+        asked = Array((asked + neighbours.map(\.address).filter { !asked.contains($0) }).prefix(Self.mostAsked))
+        return asked
+    }
+}

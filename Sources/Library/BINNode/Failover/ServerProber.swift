@@ -1,0 +1,186 @@
+import BINFailover
+import BINManagement
+import BINMessages
+import BINWire
+import Scheduling
+
+/// Sends the SIP probes of a ``FailoverNode`` (FO-10). Each UDP socket of a server has workers of its own, so the owner of a tag
+/// also asks the sockets at its address. The other servers ask them over the network, as phones do.
+struct ServerProber: Sendable {
+    private struct Sockets: Equatable {
+        /// The UDP sockets of the server; nil if it does not list them.
+        var listed: [IPEndpoint]?
+        var hostAddresses: Set<IPAddress> = []
+    }
+
+    private typealias Replies = [(socket: HostAndPort, reply: ProbeHistory.Reply)]
+
+    private let node: FailoverNode
+    private let own: (address: HostAndPort, isCertain: Bool)
+    private let sockets = Published(Sockets())
+
+    /// The largest number of sockets that are probed at one address.
+    private static let limit = 4
+    /// The time between two probes of a socket that has never answered.
+    private static let longPause = Duration.seconds(10)
+
+    init(_ node: FailoverNode, own: (address: HostAndPort, isCertain: Bool)) { (self.node, self.own) = (node, own) }
+
+    private var lease: Duration { node.configuration.lease }
+
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { try? await listSockets() }
+            group.addTask { try? await probeServer() }
+            for (tag, address) in node.configuration.addresses {
+                group.addTask { try? await probe(address, of: tag) }
+                group.addTask { try? await probeOwner(of: tag, at: address) }
+            }
+        }
+    }
+
+    /// A server starts its workers one after the other, so the list is read often at first.
+    private func listSockets() async throws {
+        guard let client = node.server as? ManagementClient else { return }
+        var (pause, next) = (lease / 4, TimePoint.now)
+        while true {
+            if await !node.serverAnswers {
+                (pause, next) = (lease / 4, .now)
+            } else if next <= .now {
+                if let listed = try? await client.udpSockets(within: lease / 2) {
+                    let addresses = await BlockingWork.run { [machine = Current.machine] _ in
+                        Set(machine.addresses.keys)
+                    }
+                    sockets.update { $0 = Sockets(listed: listed, hostAddresses: addresses) }
+                }
+                (pause, next) = (min(pause * 2, .seconds(30)), .now + pause)
+            }
+            try await Task.wait(for: lease / 4)
+        }
+    }
+
+    /// The socket that shows whether the server works, also while it is a backup; nil if it has none.
+    private var ownSocket: HostAndPort? {
+        let known = sockets.value
+        guard !own.isCertain, let listed = known.listed, let guess = IPAddress(own.address.host) else {
+            return own.address
+        }
+        let floating = Set(node.configuration.addresses.values)
+        let usable = listed.compactMap { socket -> IPEndpoint? in
+            if socket.serves(guess) { return IPEndpoint(guess, port: socket.port) }
+            return known.hostAddresses.contains(socket.address) && !floating.contains(socket.address) ? socket : nil
+        }
+        let best = usable.first { $0.address == guess } ?? usable.first { $0.address.isLoopback } ?? usable.first
+        return best.map(HostAndPort.init(probing:))
+    }
+
+    private func probeServer() async throws {
+        var history = ProbeHistory(proven: own.isCertain ? [own.address] : [])
+        while true {
+            let (start, socket) = (TimePoint.now, ownSocket)
+            let outcome = try await probe([socket].compactMap(\.self), &history) { _ in
+                "the server does not answer SIP requests"
+            }
+            // A server that does not run ignores nothing.
+            if await !node.serverAnswers { _ = history.take([]) }
+            var fault = history.ignoring.first.map(Self.ignoredProbes)
+            if socket == nil, await node.heldAddresses.isEmpty {
+                fault = TagFault(.noSocket, "the server has no UDP socket at an address that its host has")
+            }
+            await node.noteProbe(of: nil, outcome, fault)
+            try await Task.wait(until: start + (history.ignoring.isEmpty ? lease / 4 : Self.longPause))
+        }
+    }
+
+    private func targets(at address: IPAddress) -> [HostAndPort]? {
+        sockets.value.listed?.filter { $0.serves(address) }.prefix(Self.limit)
+            .map { HostAndPort(probing: IPEndpoint(address, port: $0.port)) }
+    }
+
+    /// Probes the sockets at an address while this host has it. Otherwise only their queues can show that they are stuck.
+    private func probe(_ address: IPAddress, of tag: WireName) async throws {
+        var history = ProbeHistory()
+        func cause(_ socket: HostAndPort) -> String { "the server does not answer SIP requests at \(socket)" }
+        while true {
+            let (start, sockets) = (TimePoint.now, targets(at: address))
+            var (outcome, fault) = (ServerHealth.Outcome.unknown, TagFault?.none)
+            let isHeld = await node.heldAddresses.contains(tag)
+            if isHeld {
+                outcome = try await probe(sockets ?? [], &history, cause: cause)
+                fault = history.ignoring.first.map(Self.ignoredProbes)
+                if sockets == [] { fault = TagFault(.noSocket, "the server has no UDP socket at \(address)") }
+            } else {
+                for socket in sockets ?? [] where try await staysUnread(socket) { outcome = .failed(cause(socket)) }
+            }
+            if await node.heldAddresses.contains(tag) == isHeld { await node.noteProbe(of: tag, outcome, fault) }
+            try await Task.wait(until: start + lease / 4)
+        }
+    }
+
+    /// Reports it when the address of a tag answers no longer, although another node has it and seems sound.
+    private func probeOwner(of tag: WireName, at address: IPAddress) async throws {
+        var history = ProbeHistory()
+        while true {
+            let start = TimePoint.now
+            var fault: TagFault?
+            if let owner = await node.soundOwner(of: tag) {
+                let replies = try await ask(targets(at: address) ?? [])
+                if await node.soundOwner(of: tag) == owner, let socket = history.take(replies) {
+                    fault = TagFault(
+                        .unreachable,
+                        "\(socket) does not answer over the network, although node \(owner) has that address")
+                }
+            }
+            await node.noteReach(of: tag, fault)
+            try await Task.wait(until: start + (history.ignoring.isEmpty ? lease / 2 : Self.longPause))
+        }
+    }
+
+    private func ask(_ sockets: [HostAndPort]) async throws -> Replies {
+        let answers = try await sockets.concurrentMap { [lease] in
+            await SIPProbe(server: $0).isAnswered(within: lease / 2)
+        }
+        try Task.checkCancellation()
+        return zip(sockets, answers).map { ($0, $1 ? .answered : .silent) }
+    }
+
+    private func probe(_ sockets: [HostAndPort], _ history: inout ProbeHistory, cause: (HostAndPort) -> String)
+        async throws -> ServerHealth.Outcome
+    {
+        var replies = try await ask(sockets)
+        for (index, (socket, reply)) in replies.enumerated() where reply == .silent && !history.isProven(socket) {
+            if try await staysUnread(socket) { replies[index].reply = .unread }
+        }
+        if let socket = history.take(replies) { return .failed(cause(socket)) }
+        return replies.contains { $0.reply == .answered } ? .passed : .unknown
+    }
+
+    /// Returns whether messages wait in a socket, and no worker reads any. The queue of a busy server keeps shrinking and growing.
+    private func staysUnread(_ socket: HostAndPort) async throws -> Bool {
+        guard let address = IPAddress(socket.host),
+            let listed = sockets.value.listed?.first(where: { $0.serves(address) && $0.port == socket.port })
+        else { return false }
+        var former: Int64 = 1
+        for _ in 0..<20 {
+            let bytes = await BlockingWork.run { [machine = Current.machine] _ in machine.waitingBytes(at: listed) }
+            guard let bytes, bytes >= exchange(&former, with: bytes) else { return false }
+            try await Task.wait(for: lease / 80)
+        }
+        return true
+    }
+
+    private static func ignoredProbes(at socket: HostAndPort) -> TagFault {
+        TagFault(.ignoredProbes, "the server has never answered an OPTIONS request at \(socket)")
+    }
+}
+
+extension IPEndpoint {
+    /// Returns whether a socket at this endpoint receives the packets for an address.
+    fileprivate func serves(_ other: IPAddress) -> Bool {
+        address == other || address.high == 0 && address.low == 0 && address.isIPv6 == other.isIPv6
+    }
+}
+
+extension HostAndPort {
+    fileprivate init(probing endpoint: IPEndpoint) { self.init("\(endpoint.address)", Int(endpoint.port)) }
+}

@@ -1,0 +1,52 @@
+package import BINFailover
+package import BINProvisioning
+package import BINWire
+package import LibC
+import Scheduling
+
+/// The network interfaces of a host, as far as floating addresses need them. Tests replace them with a simulated host.
+///
+/// All calls but ``changes()`` block.
+package protocol HostInterfaces: Sendable {
+    /// Returns nil if the host has no such interface.
+    func state(of floating: TagAddress) throws(SystemError) -> InterfaceState?
+    func perform(_ action: AddressKeeper.Action, on floating: TagAddress) throws(SystemError)
+
+    /// Returns the neighbours on the interface of an address, the most recently used one first.
+    func neighbours(of floating: TagAddress) throws(SystemError) -> [NeighbourWatch.Neighbour]
+    /// Makes the system find out whether a neighbour is still there.
+    func ask(_ neighbour: IPAddress, beside floating: TagAddress) throws(SystemError)
+
+    /// Returns a stream that has an element after each change of an interface or an address.
+    func changes() throws(SystemError) -> AsyncStream<Void>
+}
+
+extension Current {
+    static var interfaces: any HostInterfaces { runtime as? any HostInterfaces ?? LinuxInterfaces() }
+}
+
+extension FailoverPlan {
+    /// Why this host cannot take the address of a tag, as a sentence.
+    var missingInterface: String? {
+        tags.compactMap(\.address).first { (try? $0.interfaceIndex) == nil }.map(\.missingInterface)
+    }
+}
+
+extension TagAddress {
+    var missingInterface: String { "this host has no interface \(interface) for the address \(self)" }
+
+    var interfaceIndex: UInt32 {
+        get throws(SystemError) {
+            let index = if_nametoindex(interface)
+            guard index != 0 else { throw .last }
+            return index
+        }
+    }
+}
+
+extension IPAddress {
+    var networkBytes: [UInt8] {
+        let all = [high, low].flatMap { [UInt8](littleEndian: $0.byteSwapped) }
+        return isIPv6 ? all : Array(all.suffix(4))
+    }
+}

@@ -1,0 +1,87 @@
+import BINFailover
+import BINMessages
+import BINWire
+import Testing
+
+private func time(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: milliseconds * 1_000_000, unixSeconds: 0) }
+
+private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> InterfaceState {
+    var state = InterfaceState()
+    state.address = .usable
+    change(&state)
+    return state
+}
+
+@Suite struct AddressKeeperTests {
+    @Test func `an address is announced on a beat, and whenever a neighbour may have a wrong entry`() {
+        var keeper = AddressKeeper()
+        func announces(at milliseconds: Int64, voters: Set<Int32> = [1], _ state: InterfaceState = interface()) -> Bool
+        {
+            keeper.review(.present, state, voters: voters, at: time(milliseconds)) == .announce
+        }
+        #expect(announces(at: 0, voters: [1, 2]) && !announces(at: 100))
+        #expect(announces(at: 200, voters: [1, 2]), "a voter has returned")
+        #expect(!announces(at: 300, interface { $0.hasCarrier = false }) && announces(at: 400))
+        #expect(!announces(at: 1399) && announces(at: 1400))
+        #expect(announces(at: 1500, interface { $0.identity = [2] }), "the hardware address has changed")
+    }
+
+    @Test func `an address that the system will never use is replaced`() {
+        var keeper = AddressKeeper()
+        let steps = [InterfaceState.Presence.tentative, .duplicate, .absent, .usable].map { presence in
+            keeper.review(.present, interface { $0.address = presence }, voters: [], at: time(0))
+        }
+        #expect(steps == [nil, .remove, .add, .announce])
+    }
+
+    @Test func `during a pause, only the address of a lost tag is removed`() {
+        var keeper = AddressKeeper()
+        #expect(keeper.review(.asItIs, interface(), voters: [], at: time(0)) == nil)
+        _ = keeper.review(.present, interface(), voters: [], at: time(0))
+        #expect(keeper.review(.asItIs, interface(), voters: [], at: time(0)) == .remove)
+        #expect(keeper.performed(.remove, at: time(0)) == nil)
+        _ = keeper.review(.asItIs, interface { $0.address = .absent }, voters: [], at: time(0))
+        #expect(keeper.review(.asItIs, interface(), voters: [], at: time(0)) == nil)
+    }
+}
+
+@Suite struct NeighbourWatchTests {
+    private let router = IPAddress(192, 0, 2, 1)
+
+    /// Returns the watch after some seconds in which the counter of the interface stands still.
+    private func watch(isOwner: Bool = true, _ neighbours: [NeighbourWatch.Neighbour]) -> NeighbourWatch {
+        var watch = NeighbourWatch()
+        for now in (0..<8).map({ time($0 * 500) })
+        where watch.needsNeighbours(of: interface(), isOwner: isOwner, at: now) {
+            _ = watch.take(neighbours, at: now)
+        }
+        return watch
+    }
+
+    @Test func `silence alone is no fault`() {
+        #expect(!watch([]).isCutOff && !watch(isOwner: false, [.init(router, isReachable: false)]).isCutOff)
+        #expect(
+            !watch([.init(IPAddress(192, 0, 2, 7), isReachable: false), .init(router, isReachable: true)]).isCutOff)
+    }
+
+    @Test func `an interface is cut off until it receives a packet, also after the tag has left`() {
+        var watch = watch([.init(router, isReachable: false)])
+        let asks = watch.needsNeighbours(of: interface(), isOwner: false, at: time(9000))
+        let asked = watch.take([], at: time(9000))
+        #expect(asks && asked == [router] && watch.isCutOff)
+        _ = watch.needsNeighbours(of: interface { $0.received = 1 }, isOwner: false, at: time(9100))
+        #expect(!watch.isCutOff)
+    }
+}
+
+@Suite struct ProbeHistoryTests {
+    private let socket = HostAndPort("192.0.2.50", 5060)
+
+    @Test func `a socket that drops all probes does not fail until it answers one, or leaves them unread`() {
+        var history = ProbeHistory()
+        let early = (0..<5).compactMap { _ in history.take([(socket, .silent)]) }
+        #expect(early.isEmpty && history.ignoring == [socket])
+        let later = [ProbeHistory.Reply.unread, .answered, .silent].map { history.take([(socket, $0)]) }
+        #expect(later == [socket, nil, socket] && history.ignoring.isEmpty)
+    }
+}

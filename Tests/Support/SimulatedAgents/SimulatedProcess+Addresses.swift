@@ -1,0 +1,52 @@
+package import BINFailover
+import BINNode
+package import BINProvisioning
+import BINServices
+package import BINWire
+package import LibC
+import Scheduling
+package import SimulatedHosts
+
+extension SimulatedProcess: HostInterfaces {
+    private static let router = IPAddress(192, 0, 2, 200)
+
+    package func state(of floating: TagAddress) -> InterfaceState? {
+        var state = InterfaceState()
+        (state.hasCarrier, state.received) = (interface.hasCarrier, interface.received)
+        state.address = interface.addresses.contains(floating.address) ? .usable : .absent
+        return interface.exists ? state : nil
+    }
+
+    package func perform(_ action: AddressKeeper.Action, on floating: TagAddress) throws(SystemError) {
+        guard isAlive else { return }
+        switch action {
+        case .add where interface.refusesAddresses: throw SystemError(code: EPERM)
+        case .add: interface.addresses.append(floating.address)
+        case .remove: interface.addresses.removeAll { $0 == floating.address }
+        case .announce: interface.announce(floating.address)
+        }
+    }
+
+    package func neighbours(of floating: TagAddress) -> [NeighbourWatch.Neighbour] {
+        [NeighbourWatch.Neighbour(Self.router, isReachable: interface.isConnected)]
+    }
+
+    package func ask(_ neighbour: IPAddress, beside floating: TagAddress) {}
+
+    package func changes() -> AsyncStream<Void> {
+        let alarm = Alarm()
+        interface.changes.add(alarm)
+        return AsyncStream { try? await alarm.wait() }
+    }
+}
+
+extension SimulatedProcess: SIPNetwork {
+    package func answersSIP(at server: HostAndPort, within timeout: Duration) async -> Bool {
+        let address = IPAddress(server.host) ?? .unspecified
+        let isAnswered =
+            interface.addresses.contains(address)
+            ? interface.answers(at: address) : interface.isConnected && interface.router.isServed(at: address)
+        try? await Task.wait(for: isAnswered ? .milliseconds(1) : timeout)
+        return isAnswered
+    }
+}
