@@ -48,6 +48,15 @@ import Testing
         #expect(output.string == "{\"hex\":\"61ff\"}\"ü\\\"\\\\\\u0001\\u007f\\n\"")
     }
 
+    @Test(arguments: [
+        ("a\u{9B}2J", #""a\u009b2J""#), ("\u{202E}\u{2066}\u{2028}", #""\u202e\u2066\u2028""#),
+        ("\u{E0041}", #""\udb40\udc41""#), ("é語🚨", #""é語🚨""#),
+    ])
+    func `JSON escapes the characters that tables escape, and keeps their value`(text: String, json: String) throws {
+        #expect(JSONValue.string(text).text == json)
+        #expect(try JSONParser.parse(Array(json.utf8)) == .string(text))
+    }
+
     @Test func `control characters in text output are escaped`() {
         let output = OutputBuffer(descriptor: -1)
         FieldText(output: output).plain(Array("a\u{1B}[31m\u{202E}b\r\n".utf8).span.bytes)

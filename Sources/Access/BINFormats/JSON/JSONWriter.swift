@@ -28,22 +28,40 @@ package struct JSONWriter {
         output.append("\"}" as StaticString)
     }
 
+    /// Escapes what JSON requires, and the characters that could control a terminal. The bytes must be UTF-8.
     private func escape(_ bytes: RawSpan) {
         bytes.withUnsafeBytes { source in
-            for byte in source {
+            var rest = source[...]
+            while let byte = rest.first {
+                // The first byte of a longer character has as many leading ones as the character has bytes.
+                let character = rest.prefix(max(1, (~byte).leadingZeroBitCount))
+                rest = rest.dropFirst(character.count)
                 switch byte {
                 case UInt8(ascii: "\""): output.append("\\\"" as StaticString)
                 case UInt8(ascii: "\\"): output.append("\\\\" as StaticString)
                 case 0x0A: output.append("\\n" as StaticString)
                 case 0x0D: output.append("\\r" as StaticString)
                 case 0x09: output.append("\\t" as StaticString)
-                case 0..<0x20, 0x7F:
-                    output.append("\\u00" as StaticString)
-                    output.appendHex(byte)
-                default: output.append(byte)
+                case 0..<0x20, 0x7F: escape(unit: UInt16(byte))
+                case 0x20..<0x7F: output.append(byte)
+                default:
+                    let value = character.dropFirst().reduce(UInt32(byte & (0x7F >> character.count))) {
+                        $0 << 6 | UInt32($1 & 0x3F)
+                    }
+                    if let scalar = Unicode.Scalar(value), scalar.isUnsafe {
+                        for unit in scalar.utf16 { escape(unit: unit) }
+                    } else {
+                        for byte in character { output.append(byte) }
+                    }
                 }
             }
         }
+    }
+
+    private func escape(unit: UInt16) {
+        output.append("\\u" as StaticString)
+        output.appendHex(UInt8(unit >> 8))
+        output.appendHex(UInt8(unit & 0xFF))
     }
 }
 
