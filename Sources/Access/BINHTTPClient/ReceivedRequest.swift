@@ -7,13 +7,28 @@ package struct ReceivedRequest: Sendable {
     /// Nil if the body is too long.
     fileprivate let body: [UInt8]?
 
+    /// The host of an absolute target takes the place of the field `Host` (RFC 9112, 3.2.2).
+    fileprivate init(head: HTTPRequestHead, body: [UInt8]?) {
+        var head = head
+        if let scheme = ["http://", "https://"].first(where: { head.uri.prefix($0.count).lowercased() == $0 }),
+            case let rest = head.uri.dropFirst(scheme.count),
+            case let host = rest.prefix(while: { !"/?".contains($0) }),
+            !host.isEmpty
+        {
+            let path = rest[host.endIndex...]
+            head.headers.replaceOrAdd(name: "host", value: String(host))
+            head.uri = (path.hasPrefix("/") ? "" : "/") + path
+        }
+        (self.head, self.body) = (head, body)
+    }
+
     package var hosts: [String] { head.headers["host"] }
 
-    /// Nil if the path is not valid, or the body is too long. HEAD becomes GET.
+    /// Nil if the path is not valid, or the body is too long. HEAD becomes GET, and so does the OPTIONS of a health check,
+    /// which is the default of HAProxy.
     package var request: HTTPRequest? {
-        var request = body.flatMap {
-            HTTPRequest(head.method == .HEAD ? .GET : head.method, target: head.uri, body: $0)
-        }
+        var request = body.flatMap { HTTPRequest(head.method, target: head.uri, body: $0) }
+        if head.method == .HEAD || head.method == .OPTIONS && request?.path == "/healthz" { request?.method = .GET }
         for (name, value) in head.headers { request?.headers[name.lowercased()] = value }
         return request
     }
@@ -46,7 +61,9 @@ package struct ReceivedRequest: Sendable {
             // Otherwise nginx would collect a stream until its buffer is full.
             fields.replaceOrAdd(name: "X-Accel-Buffering", value: "no")
         }
-        try await write(.head(HTTPResponseHead(version: .http1_1, status: response.status, headers: fields)))
+        // HTTP/1.0 has no chunks (RFC 9112, 6.1). There, the end of the connection ends a stream.
+        let version: HTTPVersion = head.version == .http1_0 ? .http1_0 : .http1_1
+        try await write(.head(HTTPResponseHead(version: version, status: response.status, headers: fields)))
         guard head.method != .HEAD else { return }
         try await response.body.write { try await write(.body(.byteBuffer($0))) }
         try await write(.end(nil))
@@ -82,11 +99,25 @@ private final class HTTPRequestReader: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard received != nil else { return }
         switch unwrapInboundIn(data) {
-        case .head(let first): head = first
+        case .head(let first):
+            head = first
+            answerExpectation(of: first, context)
         case .body(let bytes) where body.count + bytes.readableBytes > bodyBytes: finish(body: nil)
         case .body(let bytes): body += bytes.readableBytesView
         case .end: finish(body: body)
         }
+    }
+
+    /// Answers a client that waits before it sends its body (RFC 9110, 10.1.1).
+    private func answerExpectation(of head: HTTPRequestHead, _ context: ChannelHandlerContext) {
+        guard head.version == .http1_1,
+            head.headers[canonicalForm: "expect"].contains(where: { $0.lowercased() == "100-continue" })
+        else { return }
+        guard head.headers.first(name: "content-length").flatMap({ Int($0) }) ?? 0 <= bodyBytes else {
+            return finish(body: nil)
+        }
+        context.writeAndFlush(
+            wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
     }
 
     private func finish(body: [UInt8]?) {

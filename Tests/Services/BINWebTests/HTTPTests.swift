@@ -54,12 +54,18 @@ private struct RawClient {
     }
 
     /// Sends these bytes, and returns what the server sends until it closes the connection.
-    func send(_ text: String) async throws -> String {
+    /// - Parameter rest: bytes to send after the first answer.
+    func send(_ text: String, then rest: String? = nil) async throws -> String {
         try await connection.executeThenClose { inbound, outbound in
             try await outbound.write(ByteBuffer(string: text))
             var answer = ""
             // A reset also ends the answer.
-            do { for try await bytes in inbound { answer += String(buffer: bytes) } } catch {}
+            do {
+                for try await bytes in inbound {
+                    if answer.isEmpty, let rest { try await outbound.write(ByteBuffer(string: rest)) }
+                    answer += String(buffer: bytes)
+                }
+            } catch {}
             return answer
         }
     }
@@ -92,6 +98,40 @@ private func echo(_ request: HTTPRequest) -> HTTPResponse {
     @Test(arguments: ["/%", "/%4", "/%zz", "/%+1", "/%ff", "nowhere"])
     func `an invalid path is refused`(target: String) async throws {
         #expect(try await serving(echo) { try await $0.ask(.GET, target).status } == .badRequest)
+    }
+
+    @Test(arguments: [
+        ("GET http://127.0.0.1:80/a?b=c HTTP/1.1\r\nHost: other.example", "HTTP/1.1 200", "GET /a b=c 0\n"),
+        ("GET HTTP://localhost?b=c HTTP/1.1", "HTTP/1.1 200", "GET / b=c 0\n"),
+        ("GET http://other.example/ HTTP/1.1\r\nHost: 127.0.0.1", "HTTP/1.1 421", "of this server\n"),
+        ("OPTIONS /healthz HTTP/1.0", "HTTP/1.0 200", "GET /healthz  0\n"),
+        ("OPTIONS /nodes HTTP/1.1", "HTTP/1.1 200", "OPTIONS /nodes  0\n"),
+        ("PUT / HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 0", "HTTP/1.0 200", "PUT /  0\n"),
+        ("PUT / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 999999999", "HTTP/1.1 413", "too long\n"),
+    ])
+    func `the requests of proxies and health checks are understood`(head: String, start: String, end: String)
+        async throws
+    {
+        let answer = try await serving(echo) { try await RawClient($0.server.port).send(head + "\r\n\r\n") }
+        #expect(answer.hasPrefix(start) && answer.hasSuffix(end), "\(answer)")
+    }
+
+    @Test func `a client that waits with its body is told to go on`() async throws {
+        let head = "PUT / HTTP/1.1\r\nExpect: 100-Continue\r\nContent-Length: 3\r\n\r\n"
+        let answer = try await serving(echo) { try await RawClient($0.server.port).send(head, then: "abc") }
+        #expect(
+            answer.hasPrefix("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200") && answer.hasSuffix("PUT /  3\n"), "\(answer)"
+        )
+    }
+
+    @Test(arguments: [("1.0", "\r\n\r\n[1]"), ("1.1", "\r\n\r\n3\r\n[1]\r\n0\r\n\r\n")])
+    func `a stream has chunks only if the client knows them`(version: String, end: String) async throws {
+        let stream = HTTPResponse(
+            status: .ok, type: "application/json", body: .stream { try await $0(ByteBuffer(string: "[1]")) })
+        let answer = try await serving({ _ in stream }) {
+            try await RawClient($0.server.port).send("GET / HTTP/\(version)\r\n\r\n")
+        }
+        #expect(answer.hasSuffix(end) && answer.contains("chunked") == (version == "1.1"), "\(answer)")
     }
 
     @Test func `encoded text is decoded to the original`() async throws {
@@ -223,7 +263,7 @@ private func echo(_ request: HTTPRequest) -> HTTPResponse {
 
     @Test func `a health check without a host name is answered`() async throws {
         let answer = try await serving(echo) { try await RawClient($0.server.port).send("GET /a HTTP/1.0\r\n\r\n") }
-        #expect(answer.hasPrefix("HTTP/1.1 200 "))
+        #expect(answer.hasPrefix("HTTP/1.0 200 "))
     }
 
     @Test func `a long JSON array is sent in pieces`() async throws {

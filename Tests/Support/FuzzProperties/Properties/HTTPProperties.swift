@@ -75,6 +75,7 @@ extension FuzzProperty {
         "PUT /state/a HTTP/1.1\r\nHost: a\r\nContent-Length: 30\r\n\r\n012345678901234567890123456789",
         "PUT /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n10\r\n0123456789012345\r\n1\r\na\r\n0\r\nA: b\r\n\r\n",
         "GET / HTTP/1.1\r\nConnection: upgrade\r\nUpgrade: h2c\r\nExpect: 100-continue\r\n\r\n",
+        "OPTIONS http://a:1/healthz?b HTTP/1.0\r\n\r\n",
     ]
 
     private static let bodyExamples = [
