@@ -30,6 +30,11 @@ package struct AgentFailover: Sendable {
         return plan
     }
 
+    /// The weaknesses of the plan, as sentences.
+    package var weaknesses: [String] {
+        servers.min().flatMap { plan(for: $0, at: BINEndpoint(host: "", port: 1), in: cluster ?? 1) }?.weaknesses ?? []
+    }
+
     /// Returns whether a node is a witness, or in the preference of a tag.
     package func names(_ node: Int32) -> Bool { all.contains(node) }
 

@@ -19,6 +19,7 @@ struct YAMLReader: ~Copyable {
     }
 
     private let input: UnsafeBufferPointer<UInt8>
+    private let pairs: SurrogatePairs
     /// libyaml keeps pointers to the parser, so it must not move.
     private let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
 
@@ -33,14 +34,16 @@ struct YAMLReader: ~Copyable {
         }
         guard let text = String(savedText: bytes) else { throw ProvisioningError("the file is not UTF-8") }
         guard !text.isEmpty else { throw ProvisioningError("the file is empty") }
-        return try Array(text.utf8).withUnsafeBufferPointer { (input) throws(ProvisioningError) in
-            try YAMLReader(input).document()
+        let pairs = SurrogatePairs(in: text)
+        return try pairs.masked.withUnsafeBufferPointer { (input) throws(ProvisioningError) in
+            try YAMLReader(input, pairs).document()
         }
     }
 
     /// - Parameter input: not empty, and valid as long as the reader exists.
-    private init(_ input: UnsafeBufferPointer<UInt8>) throws(ProvisioningError) {
+    private init(_ input: UnsafeBufferPointer<UInt8>, _ pairs: SurrogatePairs) throws(ProvisioningError) {
         self.input = input
+        self.pairs = pairs
         parser.initialize(to: yaml_parser_t())
         guard yaml_parser_initialize(parser) == 1 else { throw ProvisioningError("there is not enough memory") }
         yaml_parser_set_input_string(parser, input.baseAddress, input.count)
@@ -115,7 +118,14 @@ struct YAMLReader: ~Copyable {
         switch event.type {
         case YAML_SCALAR_EVENT:
             let text = UnsafeBufferPointer(start: event.data.scalar.value, count: event.data.scalar.length)
-            return (.scalar(String(decoding: text, as: UTF8.self)), line)
+            // Such a line is valid YAML if it is the only one of its section.
+            if event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE,
+                text.drop(while: { $0 > 32 && $0 != UInt8(ascii: ":") }).starts(with: ":\u{A0}".utf8)
+            {
+                throw error(line, YAMLMistake.noBreakSpace)
+            }
+            let hasEscapes = event.data.scalar.style == YAML_DOUBLE_QUOTED_SCALAR_STYLE
+            return (.scalar(pairs.value(of: Array(text), hasEscapes: hasEscapes)), line)
         case YAML_SEQUENCE_START_EVENT: return (.listStart, line)
         case YAML_MAPPING_START_EVENT: return (.mappingStart, line)
         case YAML_SEQUENCE_END_EVENT, YAML_MAPPING_END_EVENT: return (.end, line)
@@ -133,32 +143,8 @@ struct YAMLReader: ~Copyable {
             parser.pointee.error == YAML_READER_ERROR
             ? input.prefix(parser.pointee.problem_offset).count(where: { $0 == UInt8(ascii: "\n") })
             : parser.pointee.problem_mark.line
-        let lines = input.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-        let text = lines.dropFirst(line).first ?? input[..<0]
-        if text.prefix(while: { " \t-".utf8.contains($0) }).contains(UInt8(ascii: "\t")) {
-            return error(line + 1, "the line is indented with a tab, but YAML allows only spaces")
-        }
-        if text.starts(with: "```".utf8) { return error(line + 1, "``` belongs to Markdown: remove the line") }
-        // After a colon, a no-break space joins key and value, which libyaml notices only in a later line.
-        if let index = lines.prefix(line + 1).firstIndex(where: { $0.firstRange(of: ":\u{A0}".utf8) != nil }) {
-            return error(index + 1, "a no-break space follows the colon, but YAML needs a plain space")
-        }
-        if let (number, key) = Self.disabledParent(of: line, in: lines) {
-            return error(
-                line + 1, "the line belongs below '\(key)', which is a comment: remove the # in line \(number)")
-        }
-        return error(line + 1, sentence)
-    }
-
-    /// Returns the comment, such as `#agent:`, below which an indented line stands.
-    private static func disabledParent(of line: Int, in lines: [Slice<UnsafeBufferPointer<UInt8>>]) -> (Int, String)? {
-        guard lines.dropFirst(line).first?.first == UInt8(ascii: " ") else { return nil }
-        for (index, bytes) in lines.prefix(line).enumerated().reversed() {
-            let text = String(decoding: bytes.prefix(200), as: UTF8.self)
-            if let key = text.firstMatch(of: /^# ?([a-z-]+:)\s*(#.*)?$/)?.1 { return (index + 1, String(key)) }
-            if let first = text.first, !first.isWhitespace, first != "#" { return nil }
-        }
-        return nil
+        let mistake = YAMLMistake(sentence, at: line, in: Array(input))
+        return error(mistake.line + 1, mistake.sentence)
     }
 
     private func error(_ line: Int, _ sentence: String) -> ProvisioningError {

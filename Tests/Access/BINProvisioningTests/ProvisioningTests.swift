@@ -94,11 +94,37 @@ import Testing
             ("id: 1\n\u{A0}seed: true", "line 2: unknown key '\u{A0}seed': it contains a special space"),
             ("id:\u{A0}1\nseed: true", "line 1: a no-break space follows the colon"),
             ("```yaml\nid: 1", "line 1: ``` belongs to Markdown"),
+            ("heal: on\n  restore: all", "line 2: 'restore' is indented below 'heal'"),
+            ("heal: on\n  restore: all", "write heal: {restore: all}"),
+            ("heal: 'on' # now\r\n\r\n  restore: all\r\n", "write heal: {restore: all}"),
+            ("heal: on\r  restore: all\r", "write heal: {restore: all}"),
+            ("heal:\n  restore:\u{A0} all", "line 2: a no-break space follows the colon"),
+            ("// exported\n{\n  \"id\": 1\n}", "line 1: a comment begins with #"),
+            ("heal: report\n  restore: all", "write heal: {mode: report, restore: all}"),
+            ("notify: page\n  timeout: 5", "write notify: {command: page, timeout: 5}"),
+            ("tags:\n  - name: vip\n     preference: [1]", "line 3: 'preference' is indented below 'name'"),
+            (#"notify: curl -d '{"text": "down"}' https://example.org"#, "line 1: a value with ': ' needs quotes"),
+            ("tags:\n  - name: vip\n    started: logger up:", "line 3: a value with ': ' needs quotes"),
+            (#"notify: "/opt/my tool" --all"#, #"a value that begins with " needs quotes"#),
+            ("agent:\n  http: [::1]:5580", "line 2: a value that begins with [ needs quotes"),
+            ("notify: @page", "a value that begins with @ needs quotes"),
+            (#"{"notify": "\ud83d alone"}"#, "line 1: found invalid Unicode"),
             ("closed:", "line 1: true or false is expected, but the value is missing"),
         ] as [(String, String)])
     func `an invalid line is reported with its number`(text: String, words: String) {
         let error = #expect(throws: ProvisioningError.self) { try Provisioning(yaml: Array(text.utf8)) }
         #expect(error?.description.contains(words) == true, "\(error?.description ?? "")")
+    }
+
+    @Test(arguments: [
+        (#"{"notify": "logger \ud83d\udea8 alarm"}"#, "logger 🚨 alarm"), (#"notify: "a \uD83D\uDEA8\u00e9""#, "a 🚨é"),
+        (#"notify: printf '\ud83d\udea8'"#, #"printf '\ud83d\udea8'"#),
+        (#"{"notify": "a \\ud83d\\udea8"}"#, #"a \ud83d\udea8"#),
+        ("notify: |-\n  curl -d '{\"text\": \"down\"}'\n", #"curl -d '{"text": "down"}'"#),
+    ])
+    func `escapes count only between double quotes, where those of JSON are valid`(text: String, command: String) throws
+    {
+        #expect(try Provisioning(yaml: Array(text.utf8)).notify?.command == command)
     }
 
     @Test(arguments: [

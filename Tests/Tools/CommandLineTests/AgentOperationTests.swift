@@ -42,6 +42,19 @@
             return agent
         }
 
+        @Test(arguments: [false, true]) func `validating warns of two servers without a witness`(hasWitness: Bool)
+            async throws
+        {
+            defer { server.stop() }
+            try (String(repeating: "5a", count: 32) + "\n").write(
+                toFile: server.folder + "/keys", atomically: true, encoding: .utf8)
+            try write(
+                "tags: [{name: vip/1, preference: [1, 2]}]\nagent: {key-file: keys}\n"
+                    + (hasWitness ? "failover: {witnesses: [3]}\n" : ""))
+            let result = try await run("agent", "validate")
+            #expect(result.status == 0 && result.errors.contains("two nodes need a witness") != hasWitness, "\(result)")
+        }
+
         /// Sends a request with headers that `HTTPCall` lacks, and returns the first line of the answer.
         private func status(of method: String, _ path: String, _ headers: String = "") async throws -> String {
             let request = "\(method) \(path) HTTP/1.1\r\nHost: 127.0.0.1:\(port)\r\n\(headers)Content-Length: 0\r\n\r\n"

@@ -65,6 +65,12 @@ import Testing
                 "no configuration or log of OpenSIPS"))
     }
 
+    @Test(arguments: ["", "No journal files were found.\n", "-- Logs begin at Mon 2024-03-04 09:15:02 UTC. --\r\n"])
+    func `a journal without entries is named`(head: String) async throws {
+        let result = try await run(["doctor", "-"], input: head + "-- No entries --\n", status: 1)
+        #expect(result.errors.contains("the journal has no entries"))
+    }
+
     @Test func `the journal of the agent is refused, although it quotes a setting`() async throws {
         let line = #"Mar 04 09:15:02 sip opensips-bin[7]: opensips-bin: add modparam("clusterer", "my_node_id", 1)"#
         #expect(try await run(["doctor", "-"], input: line, status: 1).errors.contains("the log of opensips-bin"))

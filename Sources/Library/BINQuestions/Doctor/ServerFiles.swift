@@ -46,6 +46,9 @@ package struct ServerFiles: Sendable {
                 throw ServerFailure(
                     "\(name): this is the log of opensips-bin, and no configuration or log of OpenSIPS; "
                         + "'opensips-bin status' and 'opensips-bin history' show what the agent has found")
+            } else if start.filter({ $0 != 0 }).contains("-- No entries --".utf8) {
+                throw ServerFailure(
+                    "\(name): the journal has no entries; check the unit and the time, and run journalctl with sudo")
             } else {
                 throw ServerFailure("\(name): this is neither pcap nor pcapng, and no configuration or log of OpenSIPS")
             }

@@ -35,6 +35,9 @@ struct AgentValidateCommand: AsyncParsableCommand {
             let service = try options.runningService(
                 &record, credentials: Installation.credentials(in: Installation.folder))
             for warning in options.warnings(about: service) { Terminal.complain(warning) }
+            for weakness in service.plan?.weaknesses ?? service.settings.failover.weaknesses {
+                Terminal.complain("warning: \(weakness)")
+            }
         } catch let error as ValidationError {
             Terminal.complain(error.message, as: .error)
             throw ExitCode(2)
