@@ -15,6 +15,7 @@ extension ServerExamination {
             "trunks": .sorted(unregisteredTrunks.mapValues { .string($0) }),
             "held": holdings.map { [.of($0.contacts), .of($0.dialogs)] } ?? .null, "sockets": .texts(sockets.sorted()),
             "load": load.map { [.of($0.messages), .of($0.waitingBytes), .texts($0.saturated.sorted())] } ?? .null,
+            "waiting": .sorted((load?.waiting ?? [:]).mapValues { .of($0) }),
         ]
     }
 
@@ -32,7 +33,8 @@ extension ServerExamination {
         }
         if let parts = object["load"]?.array, parts.count >= 3, let messages = parts[0].integer {
             load = WorkerLoad(
-                saturated: Set(parts[2].boundedTexts), waitingBytes: parts[1].integer ?? 0, messages: messages)
+                saturated: Set(parts[2].boundedTexts), waitingBytes: parts[1].integer ?? 0,
+                waiting: object.members(of: "waiting").compactMapValues(\.integer), messages: messages)
         }
         absentModules = Set(object.texts(of: "absent"))
         lists = object.members(of: "lists").mapValues(ListReading.init(json:))

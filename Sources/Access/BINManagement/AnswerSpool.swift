@@ -13,6 +13,7 @@ final class AnswerSpool: Sendable {
         var file: CInt = -1
         var written = 0
         var read = 0
+        var folder: String?
     }
 
     private let state: Mutex<State>
@@ -20,6 +21,12 @@ final class AnswerSpool: Sendable {
     private static let partSize = 256 << 10
 
     init(_ limits: AnswerLimits) { state = Mutex(State(limits: limits)) }
+
+    /// The folder of the FIFO from which the answer comes.
+    var folder: String? {
+        get { state.withLock { $0.folder } }
+        set { state.withLock { $0.folder = newValue } }
+    }
 
     deinit { state.withLock { if $0.file >= 0 { close($0.file) } } }
 

@@ -35,18 +35,24 @@ extension Exchange {
         }
         guard Self.writeWithoutSignal(message, to: server) else { throw .unreached }
         do throws(ManagementError) {
-            try read(replies, from: server, work)
+            try read(replies, among: folders, from: server, work)
         } catch {
             if isLong { for reply in replies { reply.discardRest() } }
             throw error
         }
     }
 
-    private func read(_ replies: [ReplyFIFO], from server: CInt, _ work: BlockingWork) throws(ManagementError) {
+    private func read(_ replies: [ReplyFIFO], among folders: [String], from server: CInt, _ work: BlockingWork)
+        throws(ManagementError)
+    {
+        let closed = folders.filter { !replies.map(\.folder).contains($0) }
         let hint =
             ": it is busy, or its reply_dir is not \(replies.map(\.folder).joined(separator: " or ")) "
-            + "(name a folder that you may write with fifo:FILE?reply-dir=FOLDER)"
+            + (closed.isEmpty
+                ? "(name a folder that you may write with fifo:FILE?reply-dir=FOLDER)"
+                : "(this user may not write to \(closed.joined(separator: " or ")); name any other folder with fifo:FILE?reply-dir=FOLDER)")
         let reply = try wait(for: replies.map(\.descriptor), work, fifo: server, hint: isLong ? "" : hint)
+        answer.folder = replies.first { $0.descriptor == reply }?.folder
         let size = 1 << 16
         var part = [UInt8](repeating: 0, count: size)
         var isEmpty = true

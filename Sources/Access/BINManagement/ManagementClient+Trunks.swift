@@ -22,10 +22,10 @@ extension ManagementClient {
     /// Returns whether the configuration file of the server shows that it lacks `enable_clustering`.
     package func ignoresTagsOfTrunks(within timeout: Duration) async -> Bool {
         guard let server = try? await ServerGroup([(nil, self)], timeout: timeout).servers.first,
-            let file = try? await server.settings(
+            let file = try? await server.configuration(
                 age: age(within: timeout), commandNames(within: timeout), within: timeout)
         else { return false }
-        return (try? file.get())?.ignoresTagsOfTrunks == true
+        return (try? file.settings.get())?.ignoresTagsOfTrunks == true
     }
 
     package func change(_ trunk: Trunk.Name, _ verb: ManagementRequest.TrunkVerb, within timeout: Duration)

@@ -23,6 +23,10 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
         var queriesForContacts: Bool?
         /// Whether it is known to keep contacts in memory.
         var hasShownContacts = false
+        /// Whether it has taken long to count the bytes in its UDP sockets.
+        var countsBytesSlowly = false
+        /// The `reply_dir` of `mi_fifo`.
+        var replyFolder: String?
     }
 
     final class SharedTraits: Sendable {
@@ -53,6 +57,9 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
 
     /// The address of the interface, without its login.
     public var description: String { address.description }
+
+    /// The folder in which the latest answer of `mi_fifo` has arrived.
+    package var replyFolder: String? { traits.value.replyFolder }
 
     /// Returns the release of the server; nil if it does not tell.
     public func release(within timeout: Duration = .seconds(5)) async throws(ManagementError) -> Release? {
@@ -129,6 +136,7 @@ public struct ManagementClient: Sendable, CustomStringConvertible {
             isLong: command.list != nil,
             release: traits.value.release)
         try await exchange.perform()
+        if let folder = exchange.answer.folder { traits.change { $0.replyFolder = folder } }
         guard let answer = try await read(exchange.answer, of: command, each) else { return .result(.null) }
         // Others can write to the FIFO or socket of an answer.
         if !address.isWeb, answer["id"]?.int32 != id { throw .refused("the answer belongs to another request") }

@@ -1,4 +1,4 @@
-import BINMessages
+package import BINMessages
 package import BINWire
 
 /// The node that all servers of a cluster list at a loopback address. On each machine, it is the agent (GU-8).
@@ -55,6 +55,34 @@ package struct LoopbackRow: Hashable, Sendable, CustomStringConvertible {
     /// Returns the SQL that adds the row to the table `clusterer`.
     package func insertion(in cluster: Int32) -> String {
         "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (\(cluster), \(node), '\(url)');"
+    }
+
+    /// Returns the line that adds the row to a table of `db_text`, which has no defaults. The server fills in the empty id.
+    package func textLine(in cluster: Int32) -> String {
+        ":\(cluster):\(node):\("\(url)".replacing(":", with: "\\:")):1:3:50:::"
+    }
+
+    /// Returns the sentences and commands by which an operator adds rows to the table of the servers.
+    /// - Parameter hasTextTables: whether the server has loaded `db_text`.
+    package static func addition(of rows: [(cluster: Int32, row: LoopbackRow)], release: Release, hasTextTables: Bool)
+        -> [String]
+    {
+        var lines = ["Add the loopback node once. If 'db_table' renames the table, use that name:"]
+        lines += rows.map { $0.row.insertion(in: $0.cluster) }
+        if hasTextTables {
+            lines += [
+                "If the table is a file of db_text, append this to it on each server instead, and read the file again. FOLDER is the path in db_url:"
+            ]
+            lines += rows.map { $0.row.textLine(in: $0.cluster) }
+            let reload = ManagementRequest.textTables
+            lines += ["opensips-cli -x mi \(release.major < 4 ? reload.name : reload.qualifiedName) FOLDER clusterer"]
+        }
+        return lines + [
+            "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
+            ServerCommand.reloadNodes.line(for: release),
+            "That restarts the links. Two seconds later, let each backup fetch the registrations of that moment:",
+            ServerCommand.syncPhones.line(for: release),
+        ]
     }
 
     /// Returns the line of a script that adds the row.

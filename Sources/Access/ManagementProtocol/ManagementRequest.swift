@@ -57,7 +57,9 @@ package struct ManagementRequest: Sendable {
     package static let processes = Self("ps", "core:ps")
     package static let memory = Self("get_statistics", "statistics:get", ["statistics": ["total_size", "free_size"]])
     package static let workerLoad = Self(
-        "get_statistics", "statistics:get", ["statistics": ["load:", "rcv_requests", "rcv_replies", "waiting_udp"]])
+        "get_statistics", "statistics:get", ["statistics": ["load:", "rcv_requests", "rcv_replies"]])
+    /// The server reads the list of all UDP sockets of its host for this (MI-23).
+    package static let waitingBytes = Self("get_statistics", "statistics:get", ["statistics": ["waiting_udp"]])
     package static let syncReports = Self("sr_list_reports", "status_report:reports", ["group": "clusterer"])
     package static let partitions = Self("dr_reload_status", "drouting:reload_status")
     package static let connections = Self("list_tcp_conns", "tcp:list", list: "Connections")
@@ -81,6 +83,8 @@ package struct ManagementRequest: Sendable {
     package static let events = Self("events_list", "evi:list")
     /// A command that shows whether `cachedb_local` is loaded. It is never sent.
     package static let localCache = Self("cache_remove_chunk", "cachedb_local:remove_chunk")
+    /// The same for `db_text`.
+    package static let textTables = Self("dbt_reload", "db_text:reload")
 
     package enum TrunkVerb: String, Sendable { case enable, disable, reload }
 

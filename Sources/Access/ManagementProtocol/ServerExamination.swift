@@ -56,6 +56,11 @@ package struct ServerExamination: Equatable, Sendable {
     /// Why the settings are unknown, as a phrase after "because".
     package var settingsObstacle = "its configuration file is unknown"
 
+    /// The files of the configuration, and whether this user may read each. Agents do not pass this on.
+    package var files: [String: Bool] = [:]
+    /// Whether `db_text` is loaded. Agents do not pass this on.
+    package var hasTextTables = false
+
     package init() {}
 
     /// Reads the result of `sr_list_reports` for the group `clusterer`.

@@ -1,4 +1,5 @@
 package import BINFormats
+package import BINWire
 
 /// The processes of a server that take SIP, from the result of `ps` (MI-23).
 package struct ServerProcesses: Sendable {
@@ -21,4 +22,9 @@ package struct ServerProcesses: Sendable {
 
     /// The sockets of UDP and SCTP. No process is named after any other socket.
     package var sockets: Set<String> { Set(workers.keys).subtracting([Self.streams]) }
+
+    /// The address of each socket of UDP.
+    package var udpEndpoints: [String: IPEndpoint] {
+        workers.keys.reduce(into: [:]) { $0[$1] = $1.hasPrefix("udp:") ? IPEndpoint($1.dropFirst(4)) : nil }
+    }
 }

@@ -4,19 +4,26 @@ package import BINFormats
 package struct WorkerLoad: Equatable, Sendable {
     /// The sockets of which no worker was idle in the last second, with the names of ``ServerProcesses``.
     package let saturated: Set<String>
-    /// The bytes that wait in the sockets of UDP. Servers count them only for IPv4.
+    /// The bytes that wait in all sockets of UDP.
     package let waitingBytes: Int64
+    /// The same for each socket, with the names of ``ServerProcesses``; empty if only the sum is known.
+    package let waiting: [String: Int64]
     /// The number of SIP messages that the workers have read.
     package let messages: Int64
 
-    package init(saturated: Set<String>, waitingBytes: Int64, messages: Int64) {
+    package init(saturated: Set<String>, waitingBytes: Int64, waiting: [String: Int64] = [:], messages: Int64) {
         self.saturated = saturated
         self.waitingBytes = waitingBytes
+        self.waiting = waiting
         self.messages = messages
     }
 
     /// Returns nil if the server keeps no such statistics.
-    package init?(statistics result: JSONValue?, of processes: ServerProcesses) {
+    /// - Parameter unplaced: the waiting bytes whose sockets are unknown.
+    package init?(
+        statistics result: JSONValue?, of processes: ServerProcesses, waiting: [String: Int64] = [:],
+        unplaced: Int64 = 0
+    ) {
         guard case .object(let members)? = result, let requests = result?["core:rcv_requests"]?.integer else {
             return nil
         }
@@ -27,7 +34,7 @@ package struct WorkerLoad: Equatable, Sendable {
             !ids.isEmpty && ids.allSatisfy { busy.contains("load:load-proc-\($0)") }
         }
         self.init(
-            saturated: Set(saturated.keys), waitingBytes: result?["net:waiting_udp"]?.integer ?? 0,
+            saturated: Set(saturated.keys), waitingBytes: waiting.values.reduce(unplaced, &+), waiting: waiting,
             messages: requests &+ (result?["core:rcv_replies"]?.integer ?? 0))
     }
 }

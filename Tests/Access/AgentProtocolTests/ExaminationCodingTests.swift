@@ -21,7 +21,8 @@ import Testing
         (report.examination, report.reached) = (examination, [2, 3])
         report.examination?.sockets = ["udp:[2001:db8::1]:5060"]
         report.examination?.holdings = .init(contacts: 8, dialogs: 2)
-        report.examination?.load = WorkerLoad(saturated: ["TCP"], waitingBytes: 5, messages: 1 << 40)
+        report.examination?.load = WorkerLoad(
+            saturated: ["TCP"], waitingBytes: 5, waiting: ["udp:[::1]:5060": 5], messages: 1 << 40)
         report.addresses = [IPAddress(192, 0, 2, 50): .missing, IPAddress(ipv6High: 1, low: 1): .announced]
         let bytes = try AgentMessage(.report(report), number: 1, node: 1).encoded()
         #expect(!String(decoding: bytes, as: UTF8.self).contains("hush"))

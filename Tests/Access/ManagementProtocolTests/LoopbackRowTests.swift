@@ -1,8 +1,21 @@
+import BINMessages
 import BINWire
 import ManagementProtocol
 import Testing
 
 @Suite struct LoopbackRowTests {
+    @Test(arguments: [false, true]) func `the steps that add a row fit the database and the release`(isText: Bool)
+        throws
+    {
+        let row = try #require(LoopbackRow("9=bin:127.0.0.1:5566"))
+        let lines = [Release(3, 6, 8), Release(4, 0, 1)].map {
+            LoopbackRow.addition(of: [(1, row)], release: $0, hasTextTables: isText)
+        }
+        #expect(lines[0].contains(#":1:9:bin\:127.0.0.1\:5566:1:3:50:::"#) == isText)
+        #expect(lines[1].contains("opensips-cli -x mi db_text:reload FOLDER clusterer") == isText)
+        #expect(lines.map(\.last) == ["opensips-cli -x mi ul_cluster_sync", "opensips-cli -x mi usrloc:cluster_sync"])
+    }
+
     private func peer(_ url: String = "bin:h:1", link: ListedLink = .up, isReachable: Bool = true)
         -> ClusterListing.Peer
     {

@@ -307,12 +307,13 @@ extension [Finding] {
         let list = types.enumerated().map { ["ID": .of($0), "Type": .string($1)] as JSONValue }
         let processes = ServerProcesses(["Processes": .array(list)])
         let statistics: JSONValue = [
-            "core:rcv_requests": 3, "core:rcv_replies": 4, "net:waiting_udp": 5, "load:load-proc-1": 100,
+            "core:rcv_requests": 3, "core:rcv_replies": 4, "load:load-proc-1": 100,
             "load:load-proc-2": 40, "load:load-proc-3": 99, "load:load1m-proc-2": 100,
         ]
         #expect(processes.sockets == ["udp:[::1]:5060"])
         #expect(
-            WorkerLoad(statistics: statistics, of: processes) == .init(saturated: ["TCP"], waitingBytes: 5, messages: 7)
+            WorkerLoad(statistics: statistics, of: processes, unplaced: 5)
+                == .init(saturated: ["TCP"], waitingBytes: 5, messages: 7)
         )
     }
 }

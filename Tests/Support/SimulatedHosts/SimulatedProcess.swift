@@ -126,6 +126,9 @@ extension SimulatedProcess: LocalMachine {
         host.sockets.first { $0.local == socket.local && $0.remote == socket.remote }?.idleTime
     }
 
+    /// Simulated datagrams are read when they arrive.
+    package func waitingBytes(at endpoint: IPEndpoint) -> Int64? { 0 }
+
     package func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
         guard host.allowsCapture else { throw .liveCapture(interface: "any", reason: "no permission") }
         if let receive = receiver?() { await host.tap.read(filter, receive) }

@@ -35,6 +35,14 @@ import Testing
             ])
     }
 
+    @Test func `the client learns in which folder the server answers`() async throws {
+        let server = try StandInServer()
+        defer { server.stop() }
+        let client = try ManagementClient(address: server.fifo)
+        _ = try await client.release(within: busyLimit)
+        #expect(client.replyFolder == server.folder)
+    }
+
     @Test func `a long answer is taken from the server before it is used`() async throws {
         let users = (0..<6000).map { "user\($0)" }
         let server = try StandInServer(users: users)

@@ -11,6 +11,9 @@ final class StandInServer: Sendable {
     let wasRead = Mutex<Bool?>(nil)
     /// While this is true, the server holds back its list of contacts.
     let isBusy = Atomic(false)
+    /// The number of requests for `waiting_udp`, each of which takes long.
+    let byteCounts = Atomic(0)
+    private let sockets: [String]
     private let id: Int
     private let users: [String]
     private let isSplit: Bool
@@ -19,8 +22,11 @@ final class StandInServer: Sendable {
 
     var fifo: String { "\(folder)/fifo" }
 
-    init(_ id: Int = 1, users: [String] = ["alice@x", "bob@x"], isSplit: Bool = false, release: String = "4.0.1") throws
-    {
+    init(
+        _ id: Int = 1, users: [String] = ["alice@x", "bob@x"], isSplit: Bool = false, release: String = "4.0.1",
+        sockets: [String] = []
+    ) throws {
+        self.sockets = sockets
         (self.id, self.users, self.isSplit, self.release) = (id, users, isSplit, release)
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try "[default]\nfifo_file: \(folder)/fifo\n".write(
@@ -62,9 +68,25 @@ final class StandInServer: Sendable {
         let id = request["id"] ?? .null
         let code: JSONValue = method == "usrloc:show_contact" ? 404 : -32601
         let answer: JSONValue =
-            result(of: method, aor: request["params"]?["aor"]?.string).map { ["result": $0, "id": id] }
+            (workers(for: method, request["params"]?.text ?? "")
+            ?? result(of: method, aor: request["params"]?["aor"]?.string)).map { ["result": $0, "id": id] }
             ?? ["error": ["code": code], "id": id]
         return answer.text
+    }
+
+    /// Answers the requests about SIP workers, if the server has sockets.
+    private func workers(for method: String, _ parameters: String) -> JSONValue? {
+        switch method {
+        case _ where sockets.isEmpty: return nil
+        case "core:which": return ["core:ps", "statistics:get", "clusterer:list"]
+        case "core:ps": return ["Processes": .array(sockets.map { ["ID": 1, "Type": .string("SIP receiver \($0)")] })]
+        case "statistics:get" where parameters.contains("waiting_udp"):
+            byteCounts.add(1, ordering: .relaxed)
+            usleep(300_000)
+            return ["net:waiting_udp": 7]
+        case "statistics:get" where parameters.contains("rcv_requests"): return ["core:rcv_requests": 1]
+        default: return nil
+        }
     }
 
     private func result(of method: String, aor: String?) -> JSONValue? {

@@ -6,6 +6,9 @@ package import ServerFacts
 
 /// The configuration file of a server that runs on this machine, also in a container (MI-18).
 struct ConfigurationFile: Sendable {
+    /// The settings, whose failure is a phrase after "because", and ``ServerExamination/files``.
+    typealias Reading = (settings: Result<ServerSettings, ServerFailure>, files: [String: Bool])
+
     private let server: Server
     private let arguments: ServerArgumentList
     private let process: Int32?
@@ -17,29 +20,35 @@ struct ConfigurationFile: Sendable {
     }
 
     /// - Parameter age: the seconds since the start of the server.
-    /// - Returns: a failure is a phrase after "because".
-    func read(age: Int32?) async -> Result<ServerSettings, ServerFailure> {
-        guard !arguments.words.isEmpty else { return .failure(ServerFailure("the server does not name its file")) }
+    func read(age: Int32?) async -> Reading {
+        guard !arguments.words.isEmpty else {
+            return (.failure(ServerFailure("the server does not name its file")), [:])
+        }
         // A server elsewhere must not choose the files that are read here.
         var isLocal = true
         if let host = server.client.address.host {
             isLocal = await BlockingWork.run { _ in LocalTraffic.resolve(host)?.isLoopback == true }
             if !isLocal { isLocal = await LocalTraffic.isOwn(host) }
         }
-        guard isLocal else { return .failure(ServerFailure("its file is on another machine")) }
-        return await BlockingWork.run { _ in read(started: age.map { Int(CaptureTime.now.secondsSinceEpoch) - Int($0) })
+        guard isLocal else { return (.failure(ServerFailure("its file is on another machine")), [:]) }
+        return await BlockingWork.run { _ in
+            read(started: age.map { Int(CaptureTime.now.secondsSinceEpoch) - Int($0) })
         }
     }
 
-    private func read(started: Int?) -> Result<ServerSettings, ServerFailure> {
+    private func read(started: Int?) -> Reading {
         let folder = processFolder
         let path = arguments.path
         var failure = ServerFailure("")
+        var files: [String: Bool] = [:]
         for root in [folder, nil].prefix(folder == nil ? 1 : 2) {
             var latest = 0
+            files = [:]
             func load(_ path: String, _ limit: Int) throws(ScriptReader.Unreadable) -> [UInt8] {
                 let file = WholeFile(root.map { $0 + (path.hasPrefix("/") ? "/root" : "/cwd/") + path } ?? path)
+                if access(file.path, R_OK) != 0, errno == EACCES { files[path] = false }
                 let bytes = try file.regularContents(upTo: limit)
+                files[path] = true
                 latest = max(latest, file.modificationTime ?? 0)
                 return bytes
             }
@@ -49,16 +58,16 @@ struct ConfigurationFile: Sendable {
                     in: bytes, at: path, preprocessor: arguments.preprocessor, files: load)
                 guard settings.node == server.id || settings.node == nil && (root != nil || settings.obstacle != nil)
                 else {
-                    return .failure(ServerFailure("\(path) belongs to another node"))
+                    return (.failure(ServerFailure("\(path) belongs to another node")), [:])
                 }
                 settings.release = server.release
                 settings.isNewer = started.map { latest > $0 + 1 } ?? false
-                return .success(settings)
+                return (.success(settings), files)
             } catch {
                 failure = ServerFailure("\(path) cannot be read: \(error.reason)")
             }
         }
-        return .failure(failure)
+        return (.failure(failure), files)
     }
 
     /// The folder of the server in `/proc`; nil unless the process with its id has its arguments.

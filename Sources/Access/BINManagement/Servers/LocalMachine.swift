@@ -21,6 +21,9 @@ package protocol LocalMachine: Sendable {
     /// or the system does not tell.
     func idleTime(of socket: SocketTable.Socket) -> Duration?
 
+    /// Returns the bytes that wait in the UDP socket with an address; nil if there is none, or the system does not tell.
+    func waitingBytes(at endpoint: IPEndpoint) -> Int64?
+
     /// Passes on the frames that match a filter, until the task is cancelled or frames are lost.
     /// - Parameter receiver: nil to find out only whether capturing is possible.
     func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError)
@@ -63,6 +66,8 @@ private struct ThisMachine: LocalMachine {
     func sockets(withIPv6: Bool) -> SocketTable? { SocketTable.read(withIPv6: withIPv6) }
 
     func idleTime(of socket: SocketTable.Socket) -> Duration? { SocketDiagnosis.idleTime(of: socket) }
+
+    func waitingBytes(at endpoint: IPEndpoint) -> Int64? { SocketDiagnosis.waitingBytes(at: endpoint) }
 
     func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
         try await BlockingWork.run { (work) throws(CaptureError) in

@@ -25,14 +25,21 @@ extension Server {
             contacts: Int32(clamping: statistics.contacts), dialogs: Int32(clamping: statistics.dialogs))
         let processes = ServerProcesses(try await ask(.processes))
         result.sockets = processes.sockets
-        result.load = WorkerLoad(statistics: try await ask(.workerLoad), of: processes)
         result.isLocal = await isLocal
+        let waiting = result.isLocal ? await Self.waitingBytes(of: processes) : [:]
+        // The sockets can be on another machine, or in a container.
+        let unplaced = waiting.isEmpty && !processes.udpEndpoints.isEmpty ? try await waitingBytes(asking: ask) : 0
+        result.load = WorkerLoad(
+            statistics: try await ask(.workerLoad), of: processes, waiting: waiting, unplaced: unplaced)
+        result.hasTextTables = ManagementRequest.textTables.isAmong(commands)
         if listsConnections, statistics.contacts < ManagementClient.casualListLimit,
             ManagementRequest.connections.isAmong(commands)
         {
             result.connections = try await client.remoteEndpoints(within: timeout)
         }
-        switch try await settings(age: result.age, commands, within: timeout) {
+        let reading = try await configuration(age: result.age, commands, within: timeout)
+        result.files = reading.files
+        switch reading.settings {
         case .success(let settings): result.settings = settings
         case .failure(let failure): result.settingsObstacle = failure.description
         }
@@ -62,9 +69,9 @@ extension Server {
         return readings.max { $0.free < $1.free }
     }
 
-    /// Reads the configuration file of the server. A failure is a phrase after "because".
-    func settings(age: Int32?, _ commands: Set<String>, within timeout: Duration) async throws(ManagementError)
-        -> Result<ServerSettings, ServerFailure>
+    /// Reads the configuration file of the server.
+    func configuration(age: Int32?, _ commands: Set<String>, within timeout: Duration) async throws(ManagementError)
+        -> ConfigurationFile.Reading
     {
         func ask(_ request: ManagementRequest) async throws(ManagementError) -> JSONValue? {
             request.isAmong(commands) ? try await client.resultIfAny(of: request, within: timeout) : nil
@@ -72,5 +79,21 @@ extension Server {
         let (arguments, processes) = (ServerArgumentList(try await ask(.arguments)), try await ask(.processes))
         let file = ConfigurationFile(of: self, arguments, process: processes?["Processes"]?.array?.first?["PID"]?.int32)
         return await file.read(age: age)
+    }
+
+    /// Returns the bytes that wait in each UDP socket, as far as the kernel of this machine knows the sockets.
+    private static func waitingBytes(of processes: ServerProcesses) async -> [String: Int64] {
+        let machine = Current.machine
+        return await BlockingWork.run { _ in processes.udpEndpoints.compactMapValues(machine.waitingBytes) }
+    }
+
+    /// Asks the server for the sum of its waiting bytes, unless that has blocked its management interface before (MI-23).
+    private func waitingBytes(asking ask: (ManagementRequest) async throws(ManagementError) -> JSONValue?)
+        async throws(ManagementError) -> Int64
+    {
+        guard !client.traits.value.countsBytesSlowly else { return 0 }
+        let start = TimePoint.now
+        defer { if .now - start > .milliseconds(250) { client.traits.change { $0.countsBytesSlowly = true } } }
+        return try await ask(.waitingBytes)?["net:waiting_udp"]?.integer ?? 0
     }
 }
