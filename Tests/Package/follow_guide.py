@@ -1,6 +1,7 @@
 """Installs the package, and does what Guides/install.md says. `boot` runs this as root in a throwaway machine."""
 
 import json
+import os
 import subprocess
 import sys
 import time
@@ -115,6 +116,7 @@ def follow_guide():
         run(command.removeprefix("sudo "))
     wait("the agent has the key", lambda: step("key").get("state", "").startswith("node 2 is unknown"))
     operate()
+    set_up_beside_closed_files()
     CONFIG.write_text(CONFIG.read_text().replace("token-for: writes", "http: 0.0.0.0:5580").replace("heal: report", ""))
     configure("")
     wait("root reads the token", lambda: step("server")["active"])
@@ -123,7 +125,8 @@ def follow_guide():
         with_real_servers()
     assert unit("opensips-bin", "NRestarts") == "0"
     run("dpkg --purge opensips-bin")
-    left = run("pgrep -ax opensips-bin; ls -d /var/lib/opensips-bin*; nft list tables | grep opensips", None)
+    left = run("pgrep -ax opensips-bin; ls -d /var/lib/opensips-bin* /etc/systemd/system/opensips-bin*;"
+               "nft list tables | grep opensips", None)
     assert not left, f"the purge has left {left}"
 
 
@@ -170,6 +173,54 @@ def survive_full_disk_and_typo():
     run("systemctl kill --signal KILL --kill-whom main opensips-bin")
     wait("fencing removes the address", lambda: "192.0.2.50" not in run("ip address"), 20)
     run(f"systemctl stop opensips-bin; umount {state}; systemctl start opensips")
+
+
+def set_up_beside_closed_files():
+    """The server has files that only its group may use. Root can use them, but the service needs rights."""
+    script = Path("/etc/opensips/opensips.cfg")
+    script.parent.mkdir(exist_ok=True)
+    former = script.read_text() if CHECKOUT else 'loadmodule "clusterer.so"\nmodparam("clusterer", "my_node_id", 1)\nroute {}'
+
+    def restart(**settings):
+        """Restarts the server with settings of mi_fifo, and the agent without further rights."""
+        lines = "".join(f'modparam("mi_fifo", "{name}", {json.dumps(value)})\n' for name, value in settings.items())
+        script.write_text(former.replace("route {", lines + "route {"))
+        run("rm -f /etc/systemd/system/opensips-bin.service.d/server.conf; systemctl daemon-reload;"
+            "systemctl reset-failed; systemctl restart opensips-bin opensips")
+        wait("root can ask the server", lambda: run("opensips-bin tag --local >/dev/null && echo yes", None))
+
+    def has_remedy(name):
+        return (step(name).get("next") or [""])[-1] == "sudo opensips-bin agent setup"
+
+    def mend(name, subject):
+        wait(f"{subject} has a remedy", lambda: has_remedy(name))
+        assert "Done" in run("opensips-bin agent setup --yes")
+        wait("the set-up grants the right", lambda: step(name)["active"], 0)
+        assert "Nothing needs a change" in run("opensips-bin agent setup")
+
+    restart(fifo_mode=0o600)
+    answer = run("opensips-bin agent setup --yes 2>&1", 1)
+    wait("the set-up fails for a FIFO that only its owner may use", lambda: "fifo_mode" in answer and "Done" not in answer, 0)
+
+    restart(reply_dir="/run/opensips/")
+    mend("server", "a folder for replies in /run")
+    run("systemctl stop opensips")
+    wait("the agent misses its server", lambda: has_remedy("server"))
+    run("systemctl start opensips")
+    wait("the right outlasts the folder", lambda: step("server")["active"])
+
+    # Only root's file for opensips-cli names this folder.
+    run("install -d -o opensips -g opensips -m 770 /srv/replies")
+    Path("/root/.opensips-cli.cfg").write_text("[default]\nfifo_reply_dir: /srv/replies\n")
+    os.environ["HOME"], settings = "/root", CONFIG.read_text()
+    restart(fifo_mode=0o660, reply_dir="/srv/replies/")
+    mend("server", "a folder for replies outside of /run")
+    CONFIG.write_text(settings)
+    run("rm /root/.opensips-cli.cfg")
+
+    run(f"chown -R opensips: {script.parent}; chmod 750 {script.parent}; chmod 640 {script}")
+    restart()
+    mend("settings", "a configuration with the modes of the official RPM")
 
 
 def with_real_servers():

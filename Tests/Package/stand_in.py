@@ -3,6 +3,7 @@
 import json
 import os
 import re
+from pathlib import Path
 
 FIFO = "/run/opensips/opensips_fifo"
 PEER = {"node_id": 2, "db_id": 2, "url": "bin:10.9.0.2:5555", "link_state": "Down", "next_hop": "none"}
@@ -16,9 +17,16 @@ ANSWERS = {
     "list_tcp_conns": {"Connections": []},
     "get_statistics": {},
 }
+CONFIG = Path("/etc/opensips/opensips.cfg")
+SETTINGS = {"fifo_mode": 0o666, "reply_dir": "/tmp/"}
+
+if CONFIG.exists():
+    ANSWERS["which"] += ["arg"]
+    ANSWERS["arg"] = ["opensips", "-f", str(CONFIG)]
+    SETTINGS |= {name: json.loads(value) for name, value in re.findall(r'"mi_fifo", "(\w+)", (.*)\)', CONFIG.read_text())}
 
 os.mkfifo(FIFO)
-os.chmod(FIFO, 0o666)
+os.chmod(FIFO, SETTINGS["fifo_mode"])
 requests, text = os.open(FIFO, os.O_RDWR), ""
 while True:
     text += os.read(requests, 65536).decode()
@@ -27,7 +35,7 @@ while True:
         text, method = text[end:], request["method"]
         answer = {"result": ANSWERS[method]} if method in ANSWERS else {"error": {"code": -32601, "message": "unknown"}}
         try:
-            reply = os.open(f"/tmp/{match[1]}", os.O_WRONLY | os.O_NONBLOCK)
+            reply = os.open(SETTINGS["reply_dir"] + match[1], os.O_WRONLY | os.O_NONBLOCK)
         except OSError:
             continue
         os.write(reply, json.dumps({"jsonrpc": "2.0", "id": request["id"], **answer}).encode())

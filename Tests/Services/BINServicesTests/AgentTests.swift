@@ -169,6 +169,16 @@ import Testing
         #expect(step.next?.contains { $0.contains("'bin:[::1]:5566'") } == true)
     }
 
+    @Test func `a right that the service lacks has a remedy`() {
+        let denied = AgentSteps.settings(files: ["/etc/a.cfg": true, "/etc/secret.cfg": false])
+        #expect(denied?.isActive == false && denied?.state.hasSuffix("/etc/secret.cfg") == true)
+        #expect(denied?.next?.last == "sudo opensips-bin agent setup")
+        #expect(AgentSteps.server(nil, problem: "no answer").next?.last == "sudo opensips-bin agent setup")
+        #expect(
+            AgentSteps.settings(files: ["/etc/a.cfg": true])?.isActive == true && AgentSteps.settings(files: [:]) == nil
+        )
+    }
+
     @Test func `no step is proposed that the agent would refuse`() {
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .none)
         #expect(steps.tags(["vip/1"], servers: [1, 2], hasRow: false, obstacle: nil).next == nil)

@@ -158,7 +158,9 @@ final class AgentConsole: ConsoleModel {
                 others: peers.count, unknown: peers.compactMap { id in table.absence(of: id).map { (id, "\($0)") } }),
             steps.row(
                 of: own.node, own.server?.clusters ?? [:], used: members.rows, beside: picture.findings,
-                binAddress: own.binAddress, obstacle: { members.obstacle(in: $0)?.description }),
+                binAddress: own.binAddress, release: own.server?.release,
+                hasTextTables: report.examination?.hasTextTables == true,
+                obstacle: { members.obstacle(in: $0)?.description }),
             steps.tags(
                 tags, servers: [own.node] + peers,
                 hasRow: !members.rows.isEmpty, obstacle: parts.tagObstacle ?? parts.tagDoubt ?? unused),
@@ -168,6 +170,7 @@ final class AgentConsole: ConsoleModel {
         // A fault of the healing matters more than the steps that an operator has not taken.
         let limit = ServerState.limit(of: own)
         list.insert(AgentSteps.heal(parts.healing, limit: limit), at: parts.healing == nil ? list.count : 3)
+        if let step = AgentSteps.settings(files: report.examination?.files ?? [:]) { list.insert(step, at: 1) }
         return .array((list + [token]).map(\.json))
     }
 

@@ -33,6 +33,9 @@ struct AgentSteps: Sendable {
 
     private static let restart = "sudo systemctl restart opensips-bin"
 
+    private static let setUp = "sudo opensips-bin agent setup"
+    private static let costOfRights = "new rights need a restart of the agent, and let it read all files of that group"
+
     private static let fix =
         "Fix the cause of the first inactive step; 'opensips-bin doctor' may name it. If its state still lasts, restart the agent."
 
@@ -40,7 +43,23 @@ struct AgentSteps: Sendable {
         guard let problem else { return Step(name: "server", isActive: true, state: "node \(node ?? 0) answers") }
         return Step(
             name: "server", isActive: false, state: problem,
-            next: ["Start OpenSIPS, or name its management interface as 'mi' in the configuration file."], cost: "none")
+            next: [
+                "Start OpenSIPS, or name its management interface as 'mi' in the configuration file.",
+                "If it runs, the service may lack the right to its FIFO or its reply_dir. This grants it, or names the remedy:",
+                setUp,
+            ], cost: costOfRights)
+    }
+
+    /// - Parameter files: ``ServerExamination/files``.
+    static func settings(files: [String: Bool]) -> Step? {
+        guard let denied = files.filter({ !$0.value }).keys.min() else {
+            return files.isEmpty
+                ? nil : Step(name: "settings", isActive: true, state: "the agent reads those of its server")
+        }
+        return Step(
+            name: "settings", isActive: false, state: "not compared, because the agent may not read \(denied)",
+            next: ["Add the service to the group of that file. This does so, or names the remedy:", setUp],
+            cost: costOfRights)
     }
 
     /// - Parameter unknown: the other servers whose agents do not answer, each with the reason.
@@ -71,8 +90,9 @@ struct AgentSteps: Sendable {
     ///   - obstacle: returns why the member in a cluster misses changes.
     func row(
         of node: Int32, _ clusters: [Int32: ClusterListing], used: [Int32: LoopbackRow], beside findings: [Finding],
-        binAddress: IPAddress? = nil, obstacle: (Int32) -> String?
+        binAddress: IPAddress? = nil, release: Release? = nil, hasTextTables: Bool = false, obstacle: (Int32) -> String?
     ) -> Step {
+        let release = release ?? .newest
         guard row != .none else {
             return Step(name: "row", isActive: false, state: "switched off in the configuration file")
         }
@@ -83,7 +103,9 @@ struct AgentSteps: Sendable {
                 return Step(name: "row", isActive: true, state: "a member of its server as \(rows)")
             }
             let corrections = clusters.sorted { $0.key < $1.key }.compactMap { id, listing in
-                used[id]?.corrected(for: listing, at: binAddress).map { Self.correction($0, in: id, listing, reason) }
+                used[id]?.corrected(for: listing, at: binAddress).map {
+                    Self.correction($0, in: id, listing, release, reason)
+                }
             }
             return corrections.first
                 ?? Step(name: "row", isActive: false, state: reason, next: [Self.fix], cost: "none")
@@ -110,11 +132,7 @@ struct AgentSteps: Sendable {
             "each server syncs its dialogs once, which deletes those that its donor lacks, and sends one more packet per change. "
             + "Local processes can speak as this node"
         if !listing.isDynamic {
-            next += [
-                "Add the loopback node, which all agents share, and reload the table on each server at a quiet time:",
-                free.insertion(in: cluster),
-                "opensips-cli -x mi clusterer_reload",
-            ]
+            next += LoopbackRow.addition(of: [(cluster, free)], release: release, hasTextTables: hasTextTables)
             cost = "the reload restarts the links, and changes of that moment are lost. Then " + cost
         } else if clusters.count == 1 {
             next += [
@@ -132,7 +150,9 @@ struct AgentSteps: Sendable {
     }
 
     /// Returns the step that replaces a row to which the server cannot connect.
-    private static func correction(_ row: LoopbackRow, in cluster: Int32, _ listing: ClusterListing, _ state: String)
+    private static func correction(
+        _ row: LoopbackRow, in cluster: Int32, _ listing: ClusterListing, _ release: Release, _ state: String
+    )
         -> Step
     {
         let next =
@@ -144,7 +164,7 @@ struct AgentSteps: Sendable {
             : [
                 "The server needs another address for the loopback node. Change it, reload the table on each server, and restart each agent:",
                 "UPDATE clusterer SET url = '\(row.url)' WHERE cluster_id = \(cluster) AND node_id = \(row.node);",
-                "opensips-cli -x mi clusterer_reload",
+                ServerCommand.reloadNodes.line(for: release),
             ]
         let cost =
             listing.isDynamic
@@ -245,7 +265,7 @@ struct AgentSteps: Sendable {
         return Step(
             name: "token", isActive: false,
             state: "recommended: without it, each local user can give orders to the agent",
-            next: ["Add a token for the requests that change something:", "sudo opensips-bin agent setup"],
+            next: ["Add a token for the requests that change something:", setUp],
             cost: "such commands then need sudo, and programs that write need the token")
     }
 

@@ -10,7 +10,7 @@ struct AgentCheckCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin agent check
 
-            Asks the running agent. The steps are server, key, row (the loopback node), tags, mirror, heal and token, and state if the script shares \
+            Asks the running agent. The steps are server, settings, key, row (the loopback node), tags, mirror, heal and token, and state if the script shares \
             values. With --json each line is a step, with name, active, state, next and cost.
 
             Exit status: 0 the agent answers, 1 it does not, 2 wrong usage.
@@ -29,10 +29,13 @@ struct AgentCheckCommand: AsyncParsableCommand {
             [$0.plain("name"), $0["active"] == .bool(true) ? "yes" : "no", $0.plain("state")]
         }
         guard !json, let step = steps.first(where: { $0["next"]?.array != nil }) else { return }
-        let lines = (step["next"]?.array ?? []).compactMap(\.string).map { line in
-            // Commands and settings are indented, and sentences are not.
-            (line.hasSuffix(".") || line.hasSuffix(":") && line.contains(" ") ? "" : "    ") + line.printable
-        }
-        Terminal.write("\nNext: \(lines.joined(separator: "\n"))\nCost: \(step.plain("cost").printable).\n")
+        let lines = (step["next"]?.array ?? []).compactMap(\.string)
+        Terminal.write("\nNext: \(Self.paragraph(lines))\nCost: \(step.plain("cost").printable).\n")
+    }
+
+    /// Joins instructions. Commands and settings are indented, and sentences are not.
+    static func paragraph(_ lines: [String]) -> String {
+        lines.map { ($0.hasSuffix(".") || $0.hasSuffix(":") && $0.contains(" ") ? "" : "    ") + $0.printable }
+            .joined(separator: "\n")
     }
 }

@@ -20,7 +20,10 @@ struct AgentSetupCommand: AsyncParsableCommand {
             It keeps the settings that the file has, so it can be repeated. Healing begins in the mode 'report', which writes \
             nothing. With --tag or --address, the agents move a sharing tag. Two servers then need a third host as a witness.
 
-            Exit status: 0 the host is set up, 1 nothing was changed, or a step has failed, 2 wrong usage.
+            The service has a user of its own. It gets the groups and the folder that the server's files need, and the command \
+            waits until the running agent has asked its server.
+
+            Exit status: 0 the host is set up, 1 nothing was changed, a step has failed, or the agent cannot ask its server, 2 wrong usage.
             """)
 
     @Option(
@@ -74,15 +77,16 @@ struct AgentSetupCommand: AsyncParsableCommand {
         let survey = try await SetupSurvey(self)
         let plan = try await SetupPlan(self, survey)
         Terminal.write("\(survey.heading.printable)\n\n")
-        if plan.isEmpty {
-            Terminal.write("Nothing needs a change.\n")
-        } else {
+        if !plan.isEmpty {
             Terminal.write("The plan:\n" + plan.lines.map { "  \($0.printable)\n" }.joined() + "\n")
             try confirm()
             try await plan.perform()
-            Terminal.write("Done.\n")
         }
-        for paragraph in survey.nextSteps(after: plan) { Terminal.write("\n\(paragraph.printableLines)\n") }
+        let shortfall = try await plan.access?.prove()
+        Terminal.write(plan.isEmpty ? "Nothing needs a change\(shortfall == nil ? "" : " here").\n" : "Done.\n")
+        for paragraph in [shortfall].compactMap(\.self) + survey.nextSteps(after: plan) {
+            Terminal.write("\n\(paragraph.printableLines)\n")
+        }
     }
 
     private func confirm() throws {

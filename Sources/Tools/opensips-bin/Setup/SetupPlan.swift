@@ -16,6 +16,8 @@ struct SetupPlan {
     let keyPath: String
     /// Whether the packaged service uses the configuration file.
     let startsService: Bool
+    /// Nil unless the service needs a server.
+    let access: ServiceAccess?
 
     var isEmpty: Bool { lines.isEmpty }
 
@@ -34,6 +36,9 @@ struct SetupPlan {
         startsService = isPackaged && WholeFile("/run/systemd/system").exists
         var setup = survey.setup
         if !startsService { (setup.keyFile, setup.tokenFile) = (Installation.keys, Installation.token) }
+        access = startsService ? survey.access : nil
+        let lacksAccess = await access?.isGranted == false
+        if lacksAccess, former.management.isEmpty { setup.management = setup.management ?? survey.unusualManagement }
         let hasNewKey = try await planKey(options, survey)
         let token = WholeFile(ClusterFile.resolve(former.agent.tokenFile ?? Installation.token, from: path))
         if !token.exists {
@@ -43,10 +48,7 @@ struct SetupPlan {
         }
         try naming { try setup.apply(to: &text) }
         let settings = try text.settings
-        if let tag = setup.tag,
-            settings.failover.plan(for: tag.preference[0], at: .init(host: "", port: 1), in: 1)?.weaknesses.isEmpty
-                == false
-        {
+        if setup.tag != nil, !settings.failover.weaknesses.isEmpty {
             throw CommandFailure(
                 "two servers need a witness: name a third host with --witness-ip. Otherwise the tag has no owner while one is down"
             )
@@ -56,8 +58,10 @@ struct SetupPlan {
             lines += ["change \(path):"] + text.changes.map { "  \($0)" }
         }
         guard startsService else { return }
+        let hasNewRights = lacksAccess && planRights()
         let needsRestart =
-            hasNewKey || !former.agentSettings(plan: nil).changes(to: settings.agentSettings(plan: nil)).restart.isEmpty
+            hasNewKey || hasNewRights
+            || !former.agentSettings(plan: nil).changes(to: settings.agentSettings(plan: nil)).restart.isEmpty
         await planService(needsRestart: needsRestart, movesTags: !former.failover.isEmpty)
     }
 
@@ -87,6 +91,25 @@ struct SetupPlan {
             lines.append("write a new key to \(keyPath)")
         }
         files.append((file, bytes, 0o600))
+        return true
+    }
+
+    /// Returns whether the service gets further rights.
+    private mutating func planRights() -> Bool {
+        let file = WholeFile(ServiceAccess.unitFile)
+        let former = (try? file.contents(upTo: 1 << 16)).map { String(decoding: $0, as: UTF8.self) }
+        let added = access?.rights.settings(missingIn: former ?? "") ?? []
+        guard !added.isEmpty else { return false }
+        let start =
+            former ?? "# Written by 'opensips-bin agent setup': the rights to the files of the server.\n[Service]"
+        files.append(
+            (
+                file,
+                Array((start.split(separator: "\n").map(String.init) + added + [""]).joined(separator: "\n").utf8),
+                0o644
+            ))
+        lines += ["let the service use the files of the server, in \(file.path):"] + added.map { "  + \($0)" }
+        commands.append("systemctl daemon-reload")
         return true
     }
 

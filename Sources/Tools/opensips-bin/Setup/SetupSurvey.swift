@@ -13,6 +13,7 @@ struct SetupSurvey {
     private(set) var setup = AgentSetup()
     /// Nil on a witness.
     private var server: Server?
+    private var examination: ServerExamination?
     private let options: AgentSetupCommand
 
     init(_ options: AgentSetupCommand) async throws {
@@ -34,6 +35,7 @@ struct SetupSurvey {
             setup.heals = false
         } else {
             server = try await findServer()
+            examination = try? await server?.examination(listsConnections: false, within: .seconds(10))
         }
         if options.tag ?? options.address != nil { setup.tag = try tag() }
         let taken = Set(
@@ -72,6 +74,17 @@ struct SetupSurvey {
             setup.management = (try? ManagementAddress(parsing: text)) == nil ? server.client.address.setting : text
         }
         return server
+    }
+
+    /// Nil on a witness.
+    var access: ServiceAccess? {
+        server.map { ServiceAccess(to: $0.client, files: Array((examination?.files ?? [:]).keys)) }
+    }
+
+    /// The address of the management interface, if the service would not find it. It cannot read root's file for `opensips-cli`.
+    var unusualManagement: String? {
+        guard let address = server?.client.address, !address.isWeb else { return nil }
+        return (try? CLISettings().addresses())?.contains(address) == true ? nil : address.setting
     }
 
     /// The hosts of the other servers.
@@ -200,18 +213,12 @@ struct SetupSurvey {
             steps.append(
                 "When all agents run, add this to the script of each server, and restart them one by one:\(lines)")
         } else if !rows.isEmpty {
-            let release = server?.release ?? .newest
-            let lines =
-                [
-                    "When all agents run, and 'opensips-bin status' shows no difference of calls, add the loopback node once:"
-                ]
-                + rows.map { "    \($0.row.insertion(in: $0.cluster))" } + [
-                    "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
-                    "    \(ServerCommand.reloadNodes.line(for: release))",
-                    "That restarts the links. Two seconds later, let each backup fetch the registrations of that moment:",
-                    "    \(ServerCommand.syncPhones.line(for: release))",
-                ]
-            steps.append(lines.joined(separator: "\n"))
+            let lines = LoopbackRow.addition(
+                of: rows.map { ($0.cluster, $0.row) }, release: server?.release ?? .newest,
+                hasTextTables: examination?.hasTextTables == true)
+            steps.append(
+                AgentCheckCommand.paragraph(
+                    ["Wait until all agents run, and 'opensips-bin status' shows no difference of calls."] + lines))
         }
         return steps + [
             "'opensips-bin agent check' shows what is still missing, and 'opensips-bin doctor' explains a faulty status."
