@@ -179,7 +179,8 @@ def set_up_beside_closed_files():
     """The server has files that only its group may use. Root can use them, but the service needs rights."""
     script = Path("/etc/opensips/opensips.cfg")
     script.parent.mkdir(exist_ok=True)
-    former = script.read_text() if CHECKOUT else 'loadmodule "clusterer.so"\nmodparam("clusterer", "my_node_id", 1)\nroute {}'
+    least = 'loadmodule "clusterer.so"\nmodparam("clusterer", "my_node_id", 1)\nroute {}'
+    former = script.read_text() if CHECKOUT else least
 
     def restart(**settings):
         """Restarts the server with settings of mi_fifo, and the agent without further rights."""
@@ -200,7 +201,8 @@ def set_up_beside_closed_files():
 
     restart(fifo_mode=0o600)
     answer = run("opensips-bin agent setup --yes 2>&1", 1)
-    wait("the set-up fails for a FIFO that only its owner may use", lambda: "fifo_mode" in answer and "Done" not in answer, 0)
+    wait("the set-up fails for a FIFO that only its owner may use",
+         lambda: "fifo_mode" in answer and "Done" not in answer, 0)
 
     restart(reply_dir="/run/opensips/")
     mend("server", "a folder for replies in /run")

@@ -23,7 +23,8 @@ SETTINGS = {"fifo_mode": 0o666, "reply_dir": "/tmp/"}
 if CONFIG.exists():
     ANSWERS["which"] += ["arg"]
     ANSWERS["arg"] = ["opensips", "-f", str(CONFIG)]
-    SETTINGS |= {name: json.loads(value) for name, value in re.findall(r'"mi_fifo", "(\w+)", (.*)\)', CONFIG.read_text())}
+    for name, value in re.findall(r'"mi_fifo", "(\w+)", (.*)\)', CONFIG.read_text()):
+        SETTINGS[name] = json.loads(value)
 
 os.mkfifo(FIFO)
 os.chmod(FIFO, SETTINGS["fifo_mode"])
