@@ -138,6 +138,16 @@ public actor ClusterNode: Service, MemberNode {
     /// Runs the node until the task is cancelled or a graceful shutdown begins.
     /// - Throws: an error if the node cannot listen.
     public func run() async throws {
+        try await listen()
+        tasks.start { await self.keepTime() }
+        tasks.start { await self.takePackets() }
+        if configuration.member.followsRecords { tasks.start { await self.renewConnections() } }
+        await tasks.run { await self.leave() }
+    }
+
+    /// Opens the port, unless it is open. After a failure, the node cannot be used.
+    package func listen() async throws {
+        guard !isListening else { return }
         let server: any StreamListener
         do {
             server = try await connections.listen(on: configuration.listen ?? configuration.member.url)
@@ -151,10 +161,6 @@ public actor ClusterNode: Service, MemberNode {
             metadata: ["node": "\(configuration.member.node)", "address": "\(server.localAddress.logName)"])
         isListening = true
         tasks.start { try? await server.run() }
-        tasks.start { await self.keepTime() }
-        tasks.start { await self.takePackets() }
-        if configuration.member.followsRecords { tasks.start { await self.renewConnections() } }
-        await tasks.run { await self.leave() }
     }
 
     /// Waits until ``run()`` listens. Returns false if it has failed.

@@ -33,7 +33,10 @@
             return healer
         }
 
-        @Test(arguments: [("agent-heal.db", false), ("agent-heal.db", true), ("agent-heal-2.db", false)])
+        @Test(arguments: [
+            ("agent-heal.db", false), ("agent-heal.db", true), ("agent-heal-2.db", false), ("agent-heal-2.db", true),
+            ("agent-heal-checksums.db", false),
+        ])
         func `a log of each version opens whole, and restores a restarted server`(name: String, isWritten: Bool) throws
         {
             try copy(name)
@@ -59,9 +62,103 @@
         func `a newer, damaged or foreign log is refused and kept`(change: String, words: String) throws {
             try SQLiteFile(path: path, .writing, patience: 0).use { try $0.execute(change) }
             let before = FileManager.default.contents(atPath: path)
-            let error = #expect(throws: StoreFailure.self) { try self.open() }
+            let error = #expect(throws: LedgerFile.Failure.self) { try self.open() }
             #expect(error?.description.contains(words) == true)
+            #expect(error?.isDamage == (words != "version 3"))
             #expect(FileManager.default.contents(atPath: path) == before)
+        }
+
+        private func change(_ script: String) throws {
+            try SQLiteFile(path: path, .writing, patience: 0).use { try $0.execute(script) }
+        }
+
+        /// Returns all that the file gives a healer; nil if it is refused.
+        private func content() -> [[UInt8]]? {
+            do {
+                let file = try LedgerFile(path: path)
+                // The time on the wall clock has no checksum, and neither has the list of repairs.
+                let values = try file.read().values.filter { $0.key != "unix-time" }
+                var (position, parts) = (Int64(0), values.map { Array("\($0)=\($1)".utf8) })
+                while let batch = try file.batch(after: &position) { parts += [batch.forgotten, batch.entries] }
+                return parts.sorted { $0.lexicographicallyPrecedes($1) }
+            } catch {
+                return nil
+            }
+        }
+
+        @Test func `a changed bit, a sector of zeros or a missing end never changes what is read`() throws {
+            try copy("agent-heal-checksums.db")
+            let bytes = Array(try #require(FileManager.default.contents(atPath: path)))
+            let whole = try #require(content())
+            var random = SeededRandom(seed: 1)
+            var variants = bytes.indices.filter { bytes[$0] != 0 }.shuffled(using: &random).prefix(400).map { index in
+                var changed = bytes
+                changed[index] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+                return changed
+            }
+            for start in stride(from: 512, to: bytes.count, by: 512) {
+                variants.append(bytes[..<start] + [UInt8](repeating: 0, count: 512) + bytes[(start + 512)...])
+                variants.append(Array(bytes[..<start]))
+            }
+            var refused = 0
+            for (number, variant) in variants.enumerated() {
+                for suffix in ["-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + suffix) }
+                try Data(variant).write(to: URL(fileURLWithPath: path))
+                guard let found = content() else {
+                    refused += 1
+                    continue
+                }
+                #expect(found == whole, "variant \(number)")
+            }
+            #expect(refused > 200)
+        }
+
+        @Test(arguments: [
+            "UPDATE changes SET entries = CAST(substr(entries, 1, 99) || x'ff' || substr(entries, 101) AS BLOB)",
+            "UPDATE changes SET checksum = NULL",
+            "DELETE FROM changes WHERE number = (SELECT max(number) FROM changes)",
+            "DELETE FROM changes WHERE number = (SELECT min(number) FROM changes)", "DELETE FROM healer",
+            "UPDATE healer SET value = value + 1 WHERE name = 'clock'",
+        ])
+        func `a changed or missing part is damage`(script: String) throws {
+            try copy("agent-heal-checksums.db")
+            try change(script)
+            #expect(#expect(throws: LedgerFile.Failure.self) { try self.open() }?.isDamage == true)
+        }
+
+        @Test func `the first write gives a former log the checksums of the specimen`() throws {
+            try copy("agent-heal-checksums.db")
+            let expected = try #require(content())
+            try copy("agent-heal-2.db")
+            do {
+                let file = try LedgerFile(path: path)
+                try file.write(file.read().values, batch: nil, keeps: nil)
+            }
+            #expect(content() == expected)
+        }
+
+        @Test func `a log opens after a build without checksums has continued it`() throws {
+            try copy("agent-heal-checksums.db")
+            // Such a build replaces all values, and names only its own columns.
+            try change(
+                """
+                DELETE FROM healer WHERE name IN ('checksum', 'rows');
+                INSERT INTO changes (forgotten, entries) SELECT forgotten, entries FROM changes ORDER BY number
+                """)
+            #expect(try open().status.size.entries == 15)
+            do {
+                let file = try LedgerFile(path: path)
+                try file.write(file.read().values, batch: nil, keeps: nil)
+            }
+            #expect(try open().status.size.entries == 15)
+        }
+
+        @Test func `a cancelled reading is no damage`() throws {
+            var healer = try open()
+            let error = #expect(throws: LedgerFile.Failure.self) {
+                _ = try LedgerSaver.open(self.path, for: &healer) { true }
+            }
+            #expect(error?.isDamage == false)
         }
 
         @Test func `a batch ends the ones that it does not need`() throws {

@@ -41,7 +41,7 @@ public struct DiagnosticRule: Sendable {
             .missingLoopbackNode, .failedCommand, .failedCheck, .tagActiveNowhere, .tagActiveTwice, .missingAddress,
             .duplicateAddress, .callsCountedTwice, .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer,
             .notSynced, .emptySeed, .differentData, .differentRows, .unregisteredTrunks, .failoverStopped,
-            .healingStopped, .mirrorStopped, .scriptStateStopped, .storageFailure, .failedNotification,
+            .healingStopped, .mirrorStopped, .scriptStateStopped, .failedDuty, .storageFailure, .failedNotification,
         ] + fileRules
 
     /// Returns the rule with a name.

@@ -16,7 +16,7 @@ package struct RootCauses: Sendable {
     /// The rules whose findings each agent makes about itself, mostly from a configuration that all of them share.
     private static let ofEachAgent: Set<String> = [
         "missing-loopback-node", "failed-command", "failover-stopped", "healing-stopped", "mirror-stopped",
-        "script-state-stopped", "tag-active-nowhere", "failed-notification",
+        "script-state-stopped", "failed-duty", "tag-active-nowhere", "failed-notification",
     ]
 
     let servers: Set<Int32>

@@ -1,3 +1,4 @@
+import BINGossip
 import BINMessages
 import BINWire
 import LibC
@@ -23,11 +24,22 @@ public enum GossipMemoryError: Error, Hashable, Sendable, CustomStringConvertibl
 /// content, never a mixture.
 struct GossipMemoryFile: Sendable {
     let path: String
+    /// Whether a node may go on after any failed write that leaves no file, and not only on a full disk.
+    var mayBeMissing = false
     /// The maximum length of a memory file, in bytes. Valid files are always shorter.
     private static let longest = 1 << 20
 
-    /// Returns the content of the file; nil if the file does not exist.
-    func read() throws(GossipMemoryError) -> [UInt8]? {
+    /// Returns the memory of a node; nil if the file does not exist.
+    func read(of node: Int32, in cluster: Int32) throws(GossipMemoryError) -> [UInt8]? {
+        guard let bytes = try read() else { return nil }
+        switch GossipMember.owner(ofMemory: bytes) {
+        case (cluster, node)?: return bytes
+        case let (cluster, node)?: throw .anothers(path: path, cluster: cluster, node: node)
+        case nil: throw .unreadable(path: path, reason: Self.fault(of: bytes))
+        }
+    }
+
+    private func read() throws(GossipMemoryError) -> [UInt8]? {
         let bytes: [UInt8]
         do throws(SystemError) {
             bytes = try WholeFile(path).contents(upTo: Self.longest)
@@ -59,7 +71,10 @@ struct GossipMemoryFile: Sendable {
             return nil
         } catch {
             let failure = GossipMemoryError.unwritable(path: path, reason: "\(error)")
-            guard error.isDiskFull, !WholeFile(path).isSpecial, (try? WholeFile(path).remove()) != nil else {
+            // Other errors, such as a folder that cannot be searched, may hide an outdated file.
+            if mayBeMissing, access(path, F_OK) != 0, errno == ENOENT || errno == ENOTDIR { return failure }
+            guard error.isDiskFull || mayBeMissing, !WholeFile(path).isSpecial, (try? WholeFile(path).remove()) != nil
+            else {
                 throw failure
             }
             return failure

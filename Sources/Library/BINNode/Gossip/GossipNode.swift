@@ -95,6 +95,8 @@ public actor GossipNode: Service, MemberNode {
     let traffic = NodeEvents<GossipTraffic>()
     let metrics: GossipMetrics
     let memory: GossipMemoryFile?
+    /// Why the node has started without the content of its memory file; nil if it has read that, or there was none.
+    package nonisolated let memoryFault: GossipMemoryError?
     let connections: PeerConnections
     package let inbox = PacketInbox()
     package var member: GossipMember
@@ -115,13 +117,18 @@ public actor GossipNode: Service, MemberNode {
     /// The time for which a task waits in order to push changes, in nanoseconds.
     var awaitedPush = Int64.max
     package var isStopped = false
+    private var isListening = false
     private let handed: AsyncStream<(Delivery, PacketConnection)>
     private let hand: AsyncStream<(Delivery, PacketConnection)>.Continuation
 
     /// Creates a node. It opens no connections until ``run()`` is called.
     /// - Throws: ``BINGossip/GossipFault`` if the configuration is invalid, ``GossipMemoryError`` if the memory file
     ///   cannot be read or belongs to another node.
-    public init(_ configuration: Configuration) throws {
+    public init(_ configuration: Configuration) throws { try self.init(configuration, needsMemory: true) }
+
+    /// - Parameter needsMemory: if false, the node starts without a memory file that it cannot use, and votes while
+    ///   no such file exists. It then waits before it votes, at this start or at the next one (GS-35).
+    package init(_ configuration: Configuration, needsMemory: Bool) throws {
         try configuration.check()
         var member = configuration.member
         #if Sodium
@@ -130,18 +137,15 @@ public actor GossipNode: Service, MemberNode {
         #endif
         self.configuration = configuration
         (handed, hand) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1024))
-        memory = configuration.memory.map { GossipMemoryFile(path: $0) }
-        let past = try memory?.read()
-        if let past {
-            switch GossipMember.owner(ofMemory: past) {
-            case (member.cluster, member.node)?: break
-            case let (cluster, node)?:
-                throw GossipMemoryError.anothers(path: configuration.memory ?? "", cluster: cluster, node: node)
-            case nil:
-                throw GossipMemoryError.unreadable(
-                    path: configuration.memory ?? "", reason: GossipMemoryFile.fault(of: past))
-            }
+        let memory = configuration.memory.map { GossipMemoryFile(path: $0, mayBeMissing: !needsMemory) }
+        self.memory = memory
+        var past: [UInt8]?
+        var fault: GossipMemoryError?
+        do throws(GossipMemoryError) { past = try memory?.read(of: member.node, in: member.cluster) } catch {
+            if needsMemory { throw error }
+            fault = error
         }
+        memoryFault = fault
         self.member = GossipMember(member, memory: past, seed: UInt64.random(in: .min ... .max), at: clock.now)
         metrics = GossipMetrics(cluster: member.cluster)
         var client = TCPClient.Configuration()
@@ -169,9 +173,9 @@ public actor GossipNode: Service, MemberNode {
     /// Returns a new stream that describes each packet sent or received after this call.
     public nonisolated func packets() -> AsyncStream<GossipTraffic> { traffic.stream() }
 
-    /// Runs the node until the task is cancelled or a graceful shutdown begins.
-    /// - Throws: an error if the node cannot listen.
-    public func run() async throws {
+    /// Opens the ports, unless they are open. After a failure, the node cannot be used.
+    package func listen() async throws {
+        guard !isListening else { return }
         let url = configuration.member.url
         let host = configuration.listenHost ?? url.host
         if configuration.sharesListener {
@@ -198,6 +202,14 @@ public actor GossipNode: Service, MemberNode {
                 throw error
             }
         }
+        isListening = true
+    }
+
+    /// Runs the node until the task is cancelled or a graceful shutdown begins.
+    /// - Throws: an error if the node cannot listen.
+    public func run() async throws {
+        try await listen()
+        let url = configuration.member.url
         configuration.logger.info(
             "member of the gossip of cluster \(configuration.member.cluster)",
             metadata: ["node": "\(configuration.member.node)", "url": "\(url)"])

@@ -40,8 +40,10 @@ package final class LoopbackMembers: SourceObserver {
     private struct Membership {
         let row: LoopbackRow
         var member: (source: MemberSource, server: BINEndpoint)?
-        /// Why the member cannot run. It is not started again, because another program may own the row.
+        /// Why the member cannot run, until a new one listens.
         var failure: String?
+        /// The earliest time of the next attempt after a failure.
+        var retryAt = Duration.zero
         /// The latest gap. One that lasts is repeated with each tick.
         var gap: (reason: String, time: Duration)?
         /// For each kind, the start of the wait for a sync: the latest time at which one was possible, or the server was silent.
@@ -74,6 +76,8 @@ package final class LoopbackMembers: SourceObserver {
     /// How long a list is put off for a sync. A server gives up its own sync after 15 seconds, and the healing then
     /// completes that (HE-23). It needs the management interface for this, which a long list would block.
     private static let listDelay = (short: Duration.seconds(15), long: Duration.seconds(60))
+
+    private static let retryPause = Duration.seconds(2)
 
     package init(_ choice: LoopbackRow.Choice, tap: (any Tap)? = nil, prepare: @escaping Preparation) {
         self.choice = choice
@@ -196,10 +200,10 @@ package final class LoopbackMembers: SourceObserver {
     private func keepMembers() async {
         await withDiscardingTaskGroup { tasks in
             for await server in answers.stream {
-                for (cluster, seat) in state.act({ $0.seats }) where seat.failure == nil {
-                    guard let source = seat.member?.source else {
+                for (cluster, seat) in state.act({ $0.seats }) where seat.retryAt <= uptime {
+                    guard seat.failure == nil, let source = seat.member?.source else {
                         guard let source = await join(cluster, as: seat.row, beside: server) else { continue }
-                        tasks.addTask { await self.run(source, in: cluster) }
+                        tasks.addTask { try? await source.run() }
                         tasks.addTask { await self.comeUpAlone(source, in: cluster) }
                         continue
                     }
@@ -220,10 +224,6 @@ package final class LoopbackMembers: SourceObserver {
         }
     }
 
-    private func run(_ source: MemberSource, in cluster: Int32) async {
-        do { try await source.run() } catch { state.act { $0.seats[cluster]?.failure = "the agent \(error)" } }
-    }
-
     /// Lets the member come up before the server answers (GU-9). After a restart, the management interface can take seconds,
     /// and the changes of that time would reach no log.
     private func comeUpAlone(_ source: MemberSource, in cluster: Int32) async {
@@ -238,7 +238,7 @@ package final class LoopbackMembers: SourceObserver {
         }
     }
 
-    /// Returns a member that stays down at first (GU-9); nil if the address of the server is unknown.
+    /// Returns a member that listens, and stays down at first (GU-9); nil after a failure, or if the address of the server is unknown.
     private func join(_ cluster: Int32, as row: LoopbackRow, beside server: Server) async -> MemberSource? {
         let ends = await LocalTraffic(of: server, within: .seconds(5)).ownEndpoints()
         guard let id = server.id, let end = ends.first(where: { $0.transport == row.url.transport }) ?? ends.first
@@ -270,13 +270,24 @@ package final class LoopbackMembers: SourceObserver {
             var options = MemberSource.Options()
             options.others = Set(MemberSource.signalCapabilities + RowComparer.capabilities).sorted()
             let source = try MemberSource(configuration, options)
+            do { try await source.node.listen() } catch {
+                throw ServerFailure("the agent \(SessionError.cannotJoin(row.url, SocketFailure(error)))")
+            }
             source.expect(state.act { $0.size })
             source.add(Listener(cluster: cluster, members: self))
-            state.act { $0.seats[cluster]?.member = (source, end) }
+            state.act { state in
+                // The server may have named another row meanwhile. The member then shows as one whose row has changed.
+                if state.seats[cluster]?.row != row { state.seats[cluster] = Membership(row: row, settledAt: [:]) }
+                state.seats[cluster]?.member = (source, end)
+                state.seats[cluster]?.failure = nil
+            }
             note(gap: "the agent has just joined", in: cluster)
             return source
         } catch {
-            state.act { $0.seats[cluster]?.failure = "\(error)" }
+            state.act { state in
+                state.seats[cluster]?.failure = "\(error)"
+                state.seats[cluster]?.retryAt = uptime + Self.retryPause
+            }
             return nil
         }
     }

@@ -37,11 +37,25 @@ package final class ServerSource: ClusterSource {
     /// Creates a source for a follower. Throws an error unless the traffic of a server can be read, or it has a row.
     package convenience init(following group: ServerGroup, logs: LogFeed? = nil) async throws {
         _ = try group.clusters(only: nil)
-        guard let local = await LocalTraffic(of: group) else { throw ServerFailure("\(TrafficObstacle.elsewhere)") }
-        guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
         self.init(group, cluster: nil, logs: logs)
+        await findTraffic()
+        try await requireChanges()
+    }
+
+    /// Looks for the server of this machine before the source runs, so that ``servers`` and ``clusters`` show it.
+    package func findTraffic() async {
+        let local = await LocalTraffic(of: group)
         traffic.act { $0 = local }
+    }
+
+    /// Throws an error unless the traffic of the local server can be read, or the server has a row.
+    package func requireChanges() async throws {
+        guard var local = traffic.act({ $0 }) else { throw ServerFailure("\(TrafficObstacle.elsewhere)") }
+        guard let id = local.server.id else { throw ServerFailure(Server.withoutClusterer) }
         guard logs?.members.rows.isEmpty != false else { return }
+        if let server = poll.servers.first(where: { $0.id == id }), local.isOutdated(by: server) {
+            local = await LocalTraffic(of: server, within: group.timeout)
+        }
         do { try await local.check() } catch { throw ServerFailure("cannot read the traffic of node \(id): \(error)") }
     }
 

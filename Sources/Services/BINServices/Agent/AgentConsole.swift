@@ -54,7 +54,6 @@ final class AgentConsole: ConsoleModel {
                 (.failover, "failover", tagObstacle ?? tagDoubt), (.mirror, "mirror", mirror?.problem()),
                 (.healing, "healing", state?.problem?.description), (.healing, "healing", state?.stopOfPeer),
                 (.scriptState, "shared state of the script", scriptState?.problem),
-                (.healingLog, "healing after a restart", state?.fileFailure.map { "its log is not saved: \($0)" }),
             ]
             return parts.filter { !failed.contains($0.duty) }.compactMap { part in
                 part.reason.map { "the \(part.name), because \($0)" }
@@ -63,7 +62,9 @@ final class AgentConsole: ConsoleModel {
     }
 
     let state = SharedValue(State.waiting(nil))
-    /// Learn when the agent has found its server.
+    /// The place in the gossip that the settings state; nil if there is none, or its address is not on this host yet.
+    let seat = SharedValue<AgentService.Seat?>(nil)
+    /// Learn when the agent has found its server, or its ``seat``.
     let arrival = Subscribers()
     let events = EventLog(memory: 4 << 20)
     let parts = SharedValue(Parts())
@@ -82,6 +83,13 @@ final class AgentConsole: ConsoleModel {
         try await arrival.first {
             if case .running(let own, let others) = state.act({ $0 }) { (own, others) } else { nil }
         }
+    }
+
+    func take(_ seat: AgentService.Seat) {
+        operations.planner.note(node: seat.node)
+        self.seat.act { $0 = seat }
+        if seat.isWitness { state.act { $0 = .witness(seat.node) } }
+        arrival.ring()
     }
 
     /// Why the agent has no view of the cluster, as a phrase after "because".
@@ -137,13 +145,21 @@ final class AgentConsole: ConsoleModel {
         ]
     }
 
+    /// The steps of `agent check`. Those that fail come first, and only once.
     private var stepList: JSONValue {
+        let problems = operations.fileProblems(memoryFailure: parts.act { $0.memoryFailure })
+        let failed = [AgentSteps.files(problems: problems)].compactMap(\.self) + operations.failing.steps
+        let others = setUp.filter { step in !failed.contains { $0.name == step.name } }
+        return .array((failed + others).map(\.json))
+    }
+
+    private var setUp: [AgentSteps.Step] {
         let (parts, state) = (parts.act { $0 }, state.act { $0 })
         let token = AgentSteps.token(of: operations.settings.current)
         if case .witness = state {
-            return [AgentSteps.Step(name: "tags", isActive: true, state: absence).json, token.json]
+            return [AgentSteps.Step(name: "tags", isActive: true, state: absence), token]
         }
-        guard case .running(let own, let others) = state else { return [AgentSteps.server(nil, problem: problem).json] }
+        guard case .running(let own, let others) = state else { return [AgentSteps.server(nil, problem: problem)] }
         let report = own.report
         let members = own.logs.members
         let table = others.table.act { $0 }
@@ -168,7 +184,7 @@ final class AgentConsole: ConsoleModel {
         // A fault of the healing matters more than the steps that an operator has not taken.
         let limit = ServerState.limit(of: own)
         list.insert(AgentSteps.heal(parts.healing, limit: limit), at: parts.healing == nil ? list.count : 3)
-        return .array((list + [token]).map(\.json))
+        return list + [token]
     }
 
     /// Answers the request of a command to this agent or to another one (AG-15).

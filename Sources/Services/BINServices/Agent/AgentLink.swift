@@ -50,7 +50,7 @@ final class AgentLink: Sendable {
 
     let gossip: GossipNode
     /// The thread of the gossip. No other work runs there, so nothing delays a lease.
-    let thread = EventThread.start()
+    let thread: any Runtime
     private let pending = SharedValue<[Int32: Pending]>([:])
     private let queues: [Lane: AsyncStream<Request>]
     /// The number that requests to this process must name, so that a recorded one has no effect on a later process (AG-25).
@@ -61,7 +61,8 @@ final class AgentLink: Sendable {
     /// The number of requests of one lane that may wait for news at once.
     private static let waitingLimit = 1024
 
-    init(_ configuration: GossipNode.Configuration) throws {
+    init(_ configuration: GossipNode.Configuration, on thread: any Runtime = EventThread.start()) throws {
+        self.thread = thread
         let lanes = Dictionary(
             uniqueKeysWithValues: Lane.allCases.map {
                 ($0, AsyncStream.makeStream(of: Request.self, bufferingPolicy: .bufferingNewest(128)))
@@ -83,7 +84,7 @@ final class AgentLink: Sendable {
             }
         }
         queues = lanes.mapValues(\.stream)
-        gossip = try GossipNode(configuration)
+        gossip = try GossipNode(configuration, needsMemory: false)
     }
 
     /// Calls `body` on the thread of the gossip. An actor runs on the thread of its first caller, which may be busy for long.

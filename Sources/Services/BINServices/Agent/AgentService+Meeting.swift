@@ -3,6 +3,7 @@ import BINManagement
 import BINMember
 import BINNode
 import BINProvisioning
+import BINTransport
 import BINWeb
 import BINWire
 import ManagementProtocol
@@ -23,52 +24,51 @@ extension AgentService {
     }
 
     /// Returns the service that takes part in the gossip.
-    /// - Parameter stated: nil to wait until the server shows the place of this agent.
-    func meeting(
-        at stated: Seat?, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ output: any EventOutput
-    ) -> some Service {
-        Stages<Seat> {
-            if let stated { return stated }
-            let own = try await model.hosts().own
-            if let seat = try seat(inPlanAs: own.node) { return seat }
-            return seat(of: own.node, in: own.console.doctor.id, at: try await address(beside: own))
-        } then: { seat in
-            let configuration = try gossip(at: seat)
-            let link = try link(configuration, model.operations.files)
+    ///
+    /// Failover runs only while this process has the ports of the gossip. Otherwise it could undo the work of another agent.
+    func meeting(_ model: AgentConsole, _ metrics: PrometheusRegistry, _ output: any EventOutput) -> some Service {
+        let thread = EventThread.start()
+        return Duty<(Seat, AgentLink)>(.gossip, in: model.operations.failing) {
+            let seat = try await self.seat(for: model)
+            return (seat, try await self.link(at: seat, on: thread, model.operations.files))
+        } use: { seat, link in
+            defer {
+                model.parts.act { parts in
+                    parts.gossip = nil
+                    parts.failover = nil
+                }
+            }
             await model.operations.settings.useKeys(in: link.gossip)
             for lease in settings.programs.leases { await link.gossip.setCandidate(false, for: lease.name) }
             model.parts.act { $0.gossip = link.gossip }
             output.complain("other agents reach this one at \(seat.url)")
             var services: [any Service] = [
-                complaints(of: link.gossip, model, output),
-                Listening(
-                    service: Hosted(runtime: link.thread, service: link.gossip),
-                    failure: "cannot listen for other agents at \(seat.url)"),
+                complaints(of: link.gossip, model, output), Hosted(runtime: link.thread, service: link.gossip),
             ]
             services.append(
                 Job { try await model.operations.planner.share(over: link.gossip, movesTags: seat.plan != nil) })
             let reports = Stages(wait: model.hosts) { hosts in
                 try await ServiceRunner.run(
-                    hosts.others.jobs(over: link, port: seat.url.port), logger: configuration.logger)
+                    hosts.others.jobs(over: link, port: seat.url.port), logger: gossipLogger)
             }
             if !seat.isWitness { services.append(reports) }
             if let state = settings.state ?? plan?.state, !seat.isWitness {
                 services.append(scriptState(state, over: link.gossip, at: seat, model, output))
             }
             services += try await failover(at: seat, over: link.gossip, model, metrics, output)
-            try await ServiceRunner.run(services, logger: configuration.logger)
+            try await ServiceRunner.run(services, logger: gossipLogger)
         }
     }
 
     private func scriptState(
         _ state: StateSettings, over gossip: GossipNode, at seat: Seat, _ model: AgentConsole, _ output: any EventOutput
     ) -> some Service {
-        Stages<ManagementClient> {
+        Duty<ManagementClient>(.scriptState, in: model.operations.failing) {
             while true {
                 if let client = try await model.hosts().own.server?.client { return client }
                 try await Task.wait(for: .milliseconds(200))
             }
-        } then: { client in
+        } use: { client in
             let address = try? seat.plan?.node(seat.node).server?.sip?.address
             let service = ScriptState(state, gossip, client, address: settings.agent.sip ?? address, output)
             model.parts.act { $0.scriptState = service }
@@ -78,6 +78,15 @@ extension AgentService {
 
     func seat(of node: Int32, in cluster: Int32, at url: BINEndpoint) -> Seat {
         Seat(cluster: cluster, node: node, url: url, plan: settings.failover.plan(for: node, at: url, in: cluster))
+    }
+
+    /// Waits until the settings or the server show the place of this agent.
+    private func seat(for model: AgentConsole) async throws -> Seat {
+        try await model.arrival.first { model.isWaiting && model.seat.act { $0 } == nil ? nil : () }
+        if let stated = model.seat.act({ $0 }) { return stated }
+        let own = try await model.hosts().own
+        if let seat = try seat(inPlanAs: own.node) { return seat }
+        return seat(of: own.node, in: own.console.doctor.id, at: try await address(beside: own))
     }
 
     /// Waits until it is known at which address other hosts reach this one.
@@ -115,14 +124,17 @@ extension AgentService {
         return configuration
     }
 
-    /// Starts without a memory that cannot be used. The agent then waits for a moment before it votes (GS-35).
-    private func link(_ configuration: GossipNode.Configuration, _ files: AgentFiles) throws -> AgentLink {
-        guard let path = configuration.memory else { return try AgentLink(configuration) }
-        files.review(path, isDamaged: false)
-        do { return try AgentLink(configuration) } catch is GossipMemoryError {
-            files.review(path, isDamaged: true)
-            return try AgentLink(configuration)
+    /// Returns a member of the gossip that has its ports. It starts without a memory that cannot be used, and then waits for a
+    /// moment before it votes (GS-35).
+    private func link(at seat: Seat, on thread: any Runtime, _ files: AgentFiles) async throws -> AgentLink {
+        try await BlockingWork.run { _ in try files.excludeOtherAgents() }
+        let configuration = try gossip(at: seat)
+        let link = try AgentLink(configuration, on: thread)
+        do { try await thread.run { try await link.gossip.listen() } } catch {
+            throw ServiceFailure(description: "cannot listen for other agents at \(seat.url): \(SocketFailure(error))")
         }
+        if let path = configuration.memory { files.review(path, isDamaged: link.gossip.memoryFault != nil) }
+        return link
     }
 
     private func complaints(of gossip: GossipNode, _ model: AgentConsole, _ output: any EventOutput) -> Job {

@@ -7,6 +7,7 @@ import BINMessages
 import BINNode
 import BINProvisioning
 import BINSources
+import BINTransport
 import BINWeb
 import BINWire
 import ManagementProtocol
@@ -99,14 +100,16 @@ extension AgentService {
         }
         let stated = try plan.node(seat.node).server
         guard stated != nil || plan.tags.contains(where: { $0.preference.contains(seat.node) }) else { return [doubts] }
-        let stages = Stages<(server: FailoverPlan.Server, member: ClusterNode?)> {
-            if let stated { return (stated, nil) }
+        let stages = Duty<(FailoverPlan.Server, ClusterNode?)>(.failover, in: model.operations.failing) {
+            if let stated { return (stated, try await service.listeningMember(plan, stated)) }
             try await gossip.set(FailoverNode.serverKey, to: Array(TagKeeper.Readiness.unknown.word.utf8))
             return try await member(for: plan, of: model)
-        } then: { server, member in
+        } use: { server, member in
             var services: [any Service] = []
-            if member != nil {
+            if stated == nil {
                 services.append(Job { try await watchRow(for: plan, of: model, output) })
+            } else if let member {
+                services.append(member)
             }
             let own = plan.giving(seat.node, server)
             publish(try service.assemble(own, at: "agent", server, gossip, through: member, output, into: &services))
@@ -196,6 +199,17 @@ extension LocalServer {
             members.rows[plan.cluster].map { clusters[plan.cluster]?.peers[$0.node]?.isEnabled == true } == true
         if isListed, members.member(in: plan.cluster) != nil { return nil }
         return members.obstacle(in: plan.cluster)?.description ?? "the server does not list the loopback node"
+    }
+}
+
+extension FailoverService {
+    /// Returns the member of a plan, with its port open.
+    fileprivate func listeningMember(_ plan: FailoverPlan, _ server: FailoverPlan.Server) async throws -> ClusterNode {
+        let node = try ClusterNode(member(plan, server))
+        do { try await node.listen() } catch {
+            throw ServiceFailure(description: "cannot listen at \(server.memberURL): \(SocketFailure(error))")
+        }
+        return node
     }
 }
 

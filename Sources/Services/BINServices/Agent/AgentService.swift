@@ -45,6 +45,8 @@ package struct AgentService: Sendable {
     package var credentials: [String: [UInt8]] = [:]
     /// The folder for the ``ControlSocket``; nil for none.
     package var runtimeFolder: String?
+    /// Writes the settings for `agent fence` into that folder.
+    package var saveRecord: @Sendable () throws -> Void = {}
     package var version = ""
     /// Gives a member of the servers' cluster its certificates and its logger.
     package var prepareMember: @Sendable (inout ClusterNode.Configuration) throws -> Void = { _ in }
@@ -63,47 +65,32 @@ package struct AgentService: Sendable {
     package var access: ConsoleAccess { ConsoleAccess(token: token, opensReads: settings.agent.opensReads) }
 
     /// Returns the part of the agent. It serves its page at once, also while it waits for its server.
+    ///
+    /// All that the agent opens is a ``Duty``. So this throws only for wrong settings, or if the same agent runs already.
     /// - Parameter report: receives findings that appear or end, and what cannot be observed.
     package func part(
         in runner: ServiceRunner, _ output: any EventOutput,
         report: @escaping @Sendable (DiagnosisReport) -> Void
     ) async throws -> ServicePart {
-        if let stateFolder {
-            WholeFile(stateFolder + "/").createFolders()
-            guard LibC.access(stateFolder, W_OK) == 0 else {
-                throw ServiceFailure(
-                    description: "cannot write to the folder \(stateFolder): \(SystemError.last); --state names another"
-                )
-            }
-        }
-        let seat = try await statedSeat()
+        let lock = try lock(for: runner.address)
+        let operations = try Operations(self, output)
         let model = AgentConsole(
             AgentSteps(
                 hasKey: keys != nil, hasTags: !settings.failover.isEmpty, hasMirror: store != nil,
-                row: settings.rowChoice), Operations(self))
-        var services = model.operations.services(of: model, output)
-        if let runtimeFolder {
-            do {
-                services.append(try await ControlSocket(in: runtimeFolder) { await reload($0, model, output) })
-            } catch {
-                output.complain(
-                    "warning: only SIGHUP reloads this agent, because of \(runtimeFolder): \(SocketFailure(error))")
-            }
-        }
-        if let seat { model.operations.planner.note(node: seat.node) }
-        if let seat, seat.isWitness {
-            model.state.act { $0 = .witness(seat.node) }
-        } else {
-            services.append(
-                Stages {
-                    try await findServer(among: interfaces(at: seat), for: model, output)
-                } then: { group in
-                    try await ServiceRunner.run(
-                        self.services(beside: group, model, runner.metrics, output, report), logger: runner.logger)
-                })
-        }
+                row: settings.rowChoice), operations)
+        if let seat = try await statedSeat() { model.take(seat) }
+        var services = operations.services(of: model, output)
+        if let runtimeFolder { services.append(try await control(in: runtimeFolder, model, output).tried()) }
+        services.append(
+            Duty<ServerGroup?>(.server, in: operations.failing) {
+                try await findServer(for: model)
+            } use: { group in
+                guard let group else { return try await Job.once {}.run() }
+                try await ServiceRunner.run(
+                    self.services(beside: group, model, runner.metrics, output, report), logger: runner.logger)
+            })
         // The meeting stops first. It hands the tags over while the member still works.
-        if keys != nil { services.append(meeting(at: seat, model, runner.metrics, output)) }
+        if keys != nil { services.append(meeting(model, runner.metrics, output)) }
         return ServicePart(
             services: services, site: AgentSite(model, runner.metrics).respond, connections: 512,
             reloads: [{ _ = await reload(nil, model, output) }],
@@ -111,7 +98,34 @@ package struct AgentService: Sendable {
                 // With tags, the watchdog is short, and only the leases count.
                 guard settings.failover.isEmpty else { return await model.parts.act { $0.failover }?.check() ?? () }
                 _ = model.picture(at: nil)
-            }, watchdog: settings.failover.isEmpty ? nil : max(.seconds(1), (plan ?? settings.failover.common).lease))
+            }, watchdog: settings.failover.isEmpty ? nil : max(.seconds(1), (plan ?? settings.failover.common).lease),
+            failing: operations.failing,
+            end: { withExtendedLifetime(lock) { operations.files.release() } })
+    }
+
+    /// Keeps a second agent with the same settings from starting. It would wait for the ports of the first one, and take
+    /// some of them at its next restart.
+    private func lock(for http: HostAndPort?) throws -> ProcessLock? {
+        guard let http, http.port != 0 else { return nil }
+        do throws(SystemError) {
+            if let lock = try ProcessLock(name: "agent \(http)") { return lock }
+        } catch {
+            return nil
+        }
+        throw ServiceFailure(
+            description: "another agent runs at \(http); stop that one, or name another address with --http")
+    }
+
+    private func control(in folder: String, _ model: AgentConsole, _ output: any EventOutput) -> Duty<ControlSocket> {
+        Duty(.runtimeFolder, in: model.operations.failing) {
+            guard await !ControlSocket.isListening(in: folder) else {
+                throw ServiceFailure(description: "another agent uses the folder \(folder)")
+            }
+            try await BlockingWork.run { _ in try saveRecord() }
+            return try await ControlSocket(in: folder) { await reload($0, model, output) }
+        } use: {
+            try await $0.run()
+        }
     }
 
     /// Reloads the agent, and logs the result.
@@ -145,19 +159,46 @@ package struct AgentService: Sendable {
         return group
     }
 
-    private func findServer(
-        among interfaces: [ServerGroup.Interface], for model: AgentConsole, _ output: any EventOutput
-    )
-        async throws -> ServerGroup
-    {
-        var last: String?
-        while true {
-            do { return try await server(among: interfaces) } catch  where !Task.isCancelled {
-                if last != "\(error)" { output.complain("waiting for the server: \(error)") }
-                last = "\(error)"
-                model.state.act { $0 = .waiting("\(error)") }
+    /// Returns nil for a witness. Its address, or that of a node in a plan, may reach this host only after the start.
+    private func findServer(for model: AgentConsole) async throws -> ServerGroup? {
+        if model.seat.act({ $0 }) == nil, let seat = try await statedSeat() { model.take(seat) }
+        let seat = model.seat.act { $0 }
+        guard seat?.isWitness != true else { return nil }
+        do { return try await server(among: interfaces(at: seat)) } catch  where !Task.isCancelled {
+            model.state.act { $0 = .waiting("\(error)") }
+            throw error
+        }
+    }
+
+    /// Returns the service that keeps a store equal to the replica.
+    private func mirror(
+        of replica: ServerReplica, in source: ServerSource, to store: StoreLocation, _ model: AgentConsole,
+        _ metrics: PrometheusRegistry, _ output: any EventOutput
+    ) -> some Service {
+        var draft = MirrorService(of: replica.follower)
+        draft.reportsProgress = false
+        draft.remedyForLoss =
+            "stop the agent, and run 'opensips-bin mirror' once with --from, a free --id, and --restore or --replace"
+        let closed = draft
+        model.parts.act { $0.mirror = closed }
+        return Duty<(MirrorService, [any Service])>(.mirror, in: model.operations.failing) {
+            Gauge(label: "bin_copy_current").record(0)
+            // Opening blocks, for seconds if Redis does not answer.
+            return try await withBlockingThread { () async throws -> (MirrorService, [any Service]) in
+                var mirror = closed
+                var services = try await mirror.part(
+                    of: source, to: store, names: ScriptNames(settings), output, metrics
+                ).services
+                try await source.requireChanges()
+                if case .sqlite(let path) = store {
+                    services.append(Job { [identity = FileIdentity(path)] in try await identity.watch() })
+                }
+                return (mirror, services)
             }
-            try await Task.wait(for: .seconds(2))
+        } use: { mirror, services in
+            model.parts.act { $0.mirror = mirror }
+            defer { model.parts.act { $0.mirror = closed } }
+            try await ServiceRunner.run(services, logger: gossipLogger)
         }
     }
 
@@ -165,21 +206,20 @@ package struct AgentService: Sendable {
     private func services(
         beside group: ServerGroup, _ model: AgentConsole, _ metrics: PrometheusRegistry, _ output: any EventOutput,
         _ report: @escaping @Sendable (DiagnosisReport) -> Void
-    ) async throws -> [any Service] {
+    ) async -> [any Service] {
         let planMembers = plan?.nodes.compactMap(\.server?.member) ?? []
         let healing =
             settings.heal.mode == .off
             ? nil
             : Healers(
-                model.operations.settings.heal, settings, folder: stateFolder,
+                model.operations, settings,
                 clusters: group.servers.first?.clusters.count ?? 1,
                 idleGuests: Set(planMembers + settings.heal.readers))
         let logs = LogFeed(
             LoopbackMembers(settings.rowChoice, tap: healing, prepare: prepareMember), ignoring: settings.node,
             readers: Set(settings.heal.readers))
-        let source =
-            store == nil
-            ? ServerSource(group, cluster: nil, logs: logs) : try await ServerSource(following: group, logs: logs)
+        let source = ServerSource(group, cluster: nil, logs: logs)
+        if store != nil { await source.findTraffic() }
         let node = group.servers.first?.id ?? 0
         let past = ConsolePast(
             at: source.endpoint, release: nil, memory: Self.historyBytes, file: nil, events: model.events)
@@ -194,6 +234,7 @@ package struct AgentService: Sendable {
         model.operations.planner.note(node: node)
         let snapshots = SnapshotTaker(of: source, own, report: report)
         source.add(own)
+        source.add(CaptureWatch(model.operations.failing))
         for guest in [settings.node].compactMap(\.self) + planMembers + settings.heal.readers { own.ignoreGuest(guest) }
         let others = PeerAgents(beside: own, absence: keys == nil ? .noKey : .ownAddressUnknown)
         logs.connect(others.pass)
@@ -203,15 +244,7 @@ package struct AgentService: Sendable {
         }
         var services: [any Service] = live.jobs(
             completing: AgentDiagnosis(own, others, parts: model.parts, model.operations).complete, report: report)
-        if let store {
-            var mirror = MirrorService(of: replica.follower)
-            mirror.reportsProgress = false
-            mirror.remedyForLoss =
-                "stop the agent, and run 'opensips-bin mirror' once with --from, a free --id, and --restore or --replace"
-            services += try await mirror.part(of: source, to: store, names: ScriptNames(settings), output, metrics)
-                .services
-            model.parts.act { [mirror] in $0.mirror = mirror }
-        }
+        if let store { services.append(mirror(of: replica, in: source, to: store, model, metrics, output)) }
         services = others.thread.hosting(services)
         for healer in healing?.all ?? [] {
             source.add(healer.watch(own))

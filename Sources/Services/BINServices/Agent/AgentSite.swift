@@ -45,7 +45,10 @@ struct AgentSite: Sendable {
         let parts = model.parts.act { $0 }
         switch part {
         case .health:
-            if let problem = model.problem ?? parts.mirror?.problem() { return .text(.serviceUnavailable, problem) }
+            let failure = [DutyName.gossip, .failover, .mirror].compactMap(model.operations.failing.reason(of:)).first
+            if let problem = model.problem ?? failure ?? parts.mirror?.problem() {
+                return .text(.serviceUnavailable, problem)
+            }
             return await parts.failover?.respond(request) ?? .text(.ok, "ok")
         case .description: return AgentRoute.description
         case .doctor:

@@ -202,14 +202,7 @@ struct AgentSteps: Sendable {
             let work =
                 healing.settings.mode == .on
                 ? "the agent repairs its server" : "the agent only reports repairs; 'heal: on' and a reload make them"
-            guard let failure = state.fileFailure else {
-                return Step(name: "heal", isActive: true, state: work + (state.stopOfPeer.map { ", but \($0)" } ?? ""))
-            }
-            let next = [
-                "If the disk is full, make room: the agent tries again by itself.",
-                "Otherwise move that file away, and restart the agent.",
-            ]
-            return Step(name: "heal", isActive: false, state: "\(work), but \(failure)", next: next, cost: "none")
+            return Step(name: "heal", isActive: true, state: work + (state.stopOfPeer.map { ", but \($0)" } ?? ""))
         }
         if let limit, case .unsupported = limit {
             let next = ["Remove 'heal' from the configuration file of each host, and restart each agent."]
@@ -235,6 +228,15 @@ struct AgentSteps: Sendable {
     static func state(problem: String?) -> Step {
         guard let problem else { return Step(name: "state", isActive: true, state: "the script can use it") }
         return Step(name: "state", isActive: false, state: problem, next: [fix], cost: "none")
+    }
+
+    /// - Parameter problems: what is wrong with the files of the agent, as sentences.
+    static func files(problems: [String]) -> Step? {
+        guard !problems.isEmpty else { return nil }
+        let texts = DutyName.files.texts
+        return Step(
+            name: texts.step, isActive: false, state: problems.joined(separator: "; "), next: [texts.remedy],
+            cost: "none")
     }
 
     static func token(of service: AgentService) -> Step {

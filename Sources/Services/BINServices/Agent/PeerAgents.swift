@@ -57,6 +57,11 @@ final class PeerAgents: Sendable {
         return [Job { [own, threads] in await link.serve(on: threads, own.answer) }] + thread.hosting(reports)
     }
 
+    /// Notes that the gossip has never run because of a failure, and not for want of an address.
+    func noteFailedGossip() {
+        table.act { if $0.absence == .ownAddressUnknown { $0.absence = .refused("this agent cannot talk to others") } }
+    }
+
     /// Returns the answers of all agents in reach to a search.
     func search(_ search: RecordSearch) async throws -> [(node: Int32, found: FoundRecords)] {
         guard let link = link.act({ $0 }) else { return [] }

@@ -159,7 +159,8 @@ extension Healers {
 
     func measure() {
         let state = state
-        Gauge(label: "bin_agent_heal_ready").record(state.problem == nil && state.fileFailure == nil ? 1 : 0)
+        Gauge(label: "bin_agent_heal_ready").record(
+            state.problem == nil && common.failing.reason(of: .healingLog) == nil ? 1 : 0)
         Gauge(label: "bin_agent_heal_stopped").record(state.isStopped ? 1 : 0)
         Gauge(label: "bin_agent_heal_log_entries").record(state.size.entries)
     }

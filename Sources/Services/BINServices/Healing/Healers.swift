@@ -16,14 +16,13 @@ final class Healers: Sendable {
     let all: [HealingService]
 
     /// - Parameter clusters: the number of clusters to which the server belongs.
-    init(
-        _ reloadable: Published<HealSettings>, _ file: Provisioning, folder: String?, clusters: Int,
-        idleGuests: Set<Int32>
-    ) {
+    init(_ operations: Operations, _ file: Provisioning, clusters: Int, idleGuests: Set<Int32>) {
+        let reloadable = operations.settings.heal
         // The sites of a federation have different contacts.
         let isFederated = file.sipAddress?.isEmpty == false
         let common = HealingService.Common(
-            settings: reloadable, folder: folder, kinds: file.heal.kinds.filter { $0 != .contact || !isFederated },
+            settings: reloadable, files: operations.files, failing: operations.failing,
+            kinds: file.heal.kinds.filter { $0 != .contact || !isFederated },
             flags: file.branchFlags, idleGuests: idleGuests,
             journal: SharedValue(RepairJournal(writes: reloadable.value.mode == .on)))
         self.common = common

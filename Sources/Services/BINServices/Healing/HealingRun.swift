@@ -61,7 +61,7 @@ struct HealingRun: Sendable {
 
     /// Heals until the place of the server changes.
     func heal() async throws {
-        let saver = try await LedgerSaver(starting: self)
+        let save = try await LedgerSaver.start(self)
         let watch = ServerWatch(run: self)
         var tasks: [@Sendable () async throws -> Void] = [
             { try await tick() }, { try await watch.askForStart() }, { try await watch.watchTraits() },
@@ -69,7 +69,7 @@ struct HealingRun: Sendable {
             { try await RepairSender(run: self).send() }, { try await LinkDuties(run: self).perform() },
             { try await watch.askForFlags() }, { try await tell() },
         ]
-        if let saver { tasks.append { try await saver.save() } }
+        if let save { tasks.append(save) }
         try await race(tasks)
     }
 

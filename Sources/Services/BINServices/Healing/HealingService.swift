@@ -30,8 +30,6 @@ final class HealingService: Sendable {
         /// The capabilities for which the server waits for a donor.
         var awaited: Set<String> = []
         var size = (entries: 0, waiting: 0, left: 0)
-        /// Why the log is only in memory, as a sentence.
-        var fileFailure: String?
         /// The latest time at which a lasting difference caused a sync.
         var differedAt: TimePoint?
 
@@ -48,7 +46,6 @@ final class HealingService: Sendable {
             stopOfPeer = stopOfPeer ?? other.stopOfPeer
             isStopped = isStopped || other.isStopped
             size = (size.entries + other.size.entries, size.waiting + other.size.waiting, size.left + other.size.left)
-            fileFailure = fileFailure ?? other.fileFailure
             differedAt = differedAt ?? other.differedAt
         }
     }
@@ -57,7 +54,8 @@ final class HealingService: Sendable {
     struct Common: Sendable {
         /// The settings, which a reload changes.
         let settings: Published<HealSettings>
-        let folder: String?
+        let files: AgentFiles
+        let failing: FailingDuties
         /// The kinds to heal.
         let kinds: [Kind]
         /// The branch flags that the configuration names.

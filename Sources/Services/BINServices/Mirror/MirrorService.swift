@@ -89,6 +89,7 @@ package struct MirrorService: Sendable {
 
     /// Returns why the store may be stale; nil if it is current.
     @Sendable func problem() -> String? {
+        if sharesFollower, mirror == nil { return "the store is not open" }
         guard let mirror else { return follower.act { $0.gap(in: ClusterRecord.Kind.allCases)?.reason } }
         return mirror.problem(remedyForLoss: remedyForLoss)?.sentence
     }

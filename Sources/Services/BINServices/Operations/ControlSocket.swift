@@ -23,13 +23,27 @@ package struct ControlSocket: Service {
 
     package static func path(in folder: String) -> String { "\(folder)/control" }
 
+    /// Replaces the socket of an earlier process.
     init(in folder: String, reload: @escaping Reload) async throws {
+        let path = Self.path(in: folder)
         self.reload = reload
-        listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .bind(
-                unixDomainSocketPath: Self.path(in: folder), cleanupExistingSocketFile: true,
-                childChannelInitializer: Self.wrap)
-        chmod(Self.path(in: folder), 0o600)
+        do {
+            listener = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+                .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true, childChannelInitializer: Self.wrap)
+        } catch {
+            throw ServiceFailure(description: "cannot listen at \(path): \(SocketFailure(error))")
+        }
+        chmod(path, 0o600)
+    }
+
+    /// Returns whether a running agent has a folder.
+    static func isListening(in folder: String) async -> Bool {
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(1))
+        guard let channel = try? await bootstrap.connect(unixDomainSocketPath: path(in: folder)).get() else {
+            return false
+        }
+        try? await channel.close()
+        return true
     }
 
     @Sendable private static func wrap(_ channel: any Channel) -> EventLoopFuture<Connection> {

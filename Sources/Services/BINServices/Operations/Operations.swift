@@ -8,13 +8,17 @@ import ServiceLifecycle
 struct Operations: Sendable {
     let settings: AgentReload
     let files: AgentFiles
+    let failing: FailingDuties
     let planner: Planner
     let chronicle: Chronicle
     let notifier: Notifier
 
-    init(_ service: AgentService) {
+    /// - Throws: ``AgentFiles/Taken``.
+    init(_ service: AgentService, _ output: any EventOutput) throws {
         settings = AgentReload(service)
+        failing = FailingDuties { output.complain($0) }
         files = AgentFiles(in: service.stateFolder)
+        try files.excludeOtherAgents()
         planner = Planner(files)
         chronicle = Chronicle(files)
         notifier = Notifier(
@@ -23,12 +27,19 @@ struct Operations: Sendable {
 
     func services(of model: AgentConsole, _ output: any EventOutput) -> [any Service] {
         [
+            files.duty(in: failing),
             Job { await chronicle.keepSaved() }, Job { try await planner.keepSaved() },
             Job { try await notifier.deliver(output) }, Job { try await chronicle.record(model) },
         ]
     }
 
-    /// Returns the findings about these parts.
+    /// Returns what is wrong with the files, as sentences.
+    /// - Parameter memoryFailure: why the gossip cannot write its file, as a sentence.
+    func fileProblems(memoryFailure: String?) -> [String] {
+        [failing.reason(of: .files), memoryFailure].compactMap(\.self) + files.problems
+    }
+
+    /// Returns the findings about these parts, and about each ``Duty``.
     /// - Parameter memoryFailure: why the gossip cannot write its file, as a sentence.
     func failures(memoryFailure: String?, at time: CaptureTime) -> [DutyFailure] {
         let agent = "agent of " + (planner.node.map { "node \($0)" } ?? "this host")
@@ -42,11 +53,13 @@ struct Operations: Sendable {
                 commands: commands)
             return evidence.isEmpty ? [] : [DutyFailure(duty: duty, finding: finding, delay: 0)]
         }
-        let problems = files.problems + [memoryFailure].compactMap(\.self)
-        return failure(
-            .files, .storageFailure, "The \(agent) has trouble with its files: \(problems.first ?? "").",
-            effect: "After its next restart, it lacks a part of its history, its drains and silences, or its votes.",
-            problems, remedy: "Make room on the disk. Delete a damaged file once you no longer need it.", commands: [])
+        let problems = fileProblems(memoryFailure: memoryFailure)
+        let movesTags = !settings.current.settings.failover.isEmpty
+        let texts = DutyName.files.texts
+        return failing.findings(on: planner.node, movesTags: movesTags, at: time)
+            + failure(
+                .files, .storageFailure, "The \(agent) has trouble with its files: \(problems.first ?? "").",
+                effect: texts.effect, problems, remedy: texts.remedy, commands: [])
             + failure(
                 .notification, .failedNotification, "The command 'notify' fails for the \(agent).",
                 effect: "The operator misses notifications from that host.", [notifier.failure].compactMap(\.self),

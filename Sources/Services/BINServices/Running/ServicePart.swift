@@ -20,6 +20,10 @@ package struct ServicePart: Sendable {
     var check: Action = {}
     /// The time after which systemd must end a process that hangs; nil for that of the unit.
     var watchdog: Duration?
+    /// Gets the failures of the HTTP port, which is then a ``Duty``; nil if such a failure ends the process.
+    var failing: FailingDuties?
+    /// Called after all services have ended.
+    var end: @Sendable () -> Void = {}
 }
 
 /// A service that is cancelled when its turn to stop comes. If it ends before, the process ends.

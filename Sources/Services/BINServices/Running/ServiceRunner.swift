@@ -1,3 +1,4 @@
+import BINMember
 import BINTransport
 package import BINWeb
 import BINWire
@@ -35,8 +36,9 @@ package struct ServiceRunner: Sendable {
     /// Runs the parts until one of them ends, or the process receives SIGINT or SIGTERM. The last part stops first.
     /// - Parameter subject: what the HTTP port serves, such as "nodes and metrics".
     package func run(_ parts: [ServicePart], serving subject: String) async throws {
+        defer { for part in parts { part.end() } }
         var services: [any Service] = []
-        if let http { services.append(try await listen(http, for: parts, subject)) }
+        if let http { services.append(try await port(http, for: parts, subject)) }
         services.append(
             ServiceManager(watchdog: parts.compactMap(\.watchdog).min()) { for part in parts { await part.check() } })
         // Without a terminal to lose, SIGHUP always means 'systemctl reload'.
@@ -49,7 +51,13 @@ package struct ServiceRunner: Sendable {
     }
 
     /// Runs a part without signals and without an HTTP port, until it ends or the task is cancelled.
-    package func runAlone(_ part: ServicePart) async throws { try await Self.run(part.services, logger: logger) }
+    package func runAlone(_ part: ServicePart) async throws {
+        defer { part.end() }
+        try await Self.run(part.services, logger: logger)
+    }
+
+    /// The address of the HTTP port; nil for none.
+    var address: HostAndPort? { http?.address }
 
     /// Runs services until one of them ends. A part can call this for services that it creates late.
     static func run(_ services: [any Service], logger: Logger, until signals: [UnixSignal] = []) async throws {
@@ -63,6 +71,26 @@ package struct ServiceRunner: Sendable {
         try await ServiceGroup(
             configuration: .init(services: all, gracefulShutdownSignals: signals, logger: logger)
         ).run()
+    }
+
+    private struct ListenFailure: Error, CustomStringConvertible {
+        let description: String
+        /// Whether the system has refused the address. Otherwise the settings are wrong, such as a certificate.
+        let isOfAddress: Bool
+    }
+
+    private func port(_ http: HTTPListener.Configuration, for parts: [ServicePart], _ subject: String) async throws
+        -> any Service
+    {
+        guard let failing = parts.compactMap(\.failing).first else {
+            return try await listen(http, for: parts, subject)
+        }
+        let duty = Duty(.http, in: failing) {
+            try await listen(http, for: parts, subject)
+        } use: {
+            try await $0.run()
+        }
+        return try await duty.tried { ($0 as? ListenFailure)?.isOfAddress != true }
     }
 
     private func listen(_ http: HTTPListener.Configuration, for parts: [ServicePart], _ subject: String) async throws
@@ -85,7 +113,10 @@ package struct ServiceRunner: Sendable {
             )
             return listener
         } catch {
-            throw ServiceFailure(description: "cannot listen at \(http.scheme)://\(address): \(SocketFailure(error))")
+            let isResolved = await BINEndpoint(host: address.host, port: address.port).resolve() != nil
+            throw ListenFailure(
+                description: "cannot listen at \(http.scheme)://\(address): \(SocketFailure(error))",
+                isOfAddress: error is IOError || !isResolved)
         }
     }
 

@@ -11,7 +11,7 @@ struct AgentCheckCommand: AsyncParsableCommand {
             opensips-bin agent check
 
             Asks the running agent. The steps are server, key, row (the loopback node), tags, mirror, heal and token, and state if the script shares \
-            values. With --json each line is a step, with name, active, state, next and cost.
+            values. A part that fails comes first. With --json each line is a step, with name, active, state, next and cost.
 
             Exit status: 0 the agent answers, 1 it does not, 2 wrong usage.
             """)

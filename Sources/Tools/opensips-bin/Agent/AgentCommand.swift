@@ -42,7 +42,9 @@ struct AgentRunCommand: AsyncParsableCommand {
             Prints each finding that appears or ends. With --json each line has an event, found or over, and a finding; a \
             mirror adds its events.
 
-            Exit status: 0 ended by a signal, 1 cannot listen on an address or write to a file, 2 wrong usage, or a wrong \
+            A port, file or store that cannot be opened is a finding, and is tried again.
+
+            Exit status: 0 ended by a signal, 1 another agent has the same HTTP address or folder, 2 wrong usage, or a wrong \
             file of settings or keys.
             """)
 
@@ -66,7 +68,7 @@ struct AgentRunCommand: AsyncParsableCommand {
         service.runtimeFolder = Installation.ownRuntimeFolder
         // The usual places may have another file later.
         if let path = options.api.path { record.arguments += ["--config", path] }
-        record.save()
+        service.saveRecord = { [record] in try record.write() }
         for warning in options.warnings(about: service) { Terminal.complain(warning) }
         let json = options.json
         let settings = service.settings.agent

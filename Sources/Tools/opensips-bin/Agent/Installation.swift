@@ -46,11 +46,14 @@ extension RunRecord {
     /// The record of the service that has just ended; nil without a usable one.
     static var saved: RunRecord? { (try? file?.contents(upTo: 64 << 20)).flatMap { RunRecord(bytes: $0) } }
 
-    func save() {
+    func write() throws {
         guard let file = Self.file else { return }
         do { try file.replace(with: bytes, mode: 0o600) } catch {
-            Terminal.complain(
-                "warning: fencing will need valid files, because \(file.path) cannot be written: \(error)")
+            throw CommandFailure("cannot write \(file.path): \(error)")
         }
+    }
+
+    func save() {
+        do { try write() } catch { Terminal.complain("warning: fencing will need valid files: \(error)") }
     }
 }

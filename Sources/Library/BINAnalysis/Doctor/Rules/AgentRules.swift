@@ -88,7 +88,7 @@ extension DiagnosticRule {
     package static let mirrorStopped = DiagnosticRule(
         "mirror-stopped",
         explanation: """
-            An agent cannot write to its mirror, or keeps the stored contacts because the servers lack most of them.
+            An agent cannot open or write its mirror, or keeps the stored contacts because the servers lack most of them.
 
             Programs that read the mirror get outdated records.
 
@@ -107,15 +107,26 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
+    package static let failedDuty = DiagnosticRule(
+        "failed-duty",
+        explanation: """
+            An agent cannot open one of its ports, its runtime folder, or the capture of the traffic.
+
+            The agent lacks the part that the finding names. Its other work goes on.
+
+            Fix the cause, such as another program that has the port. The agent tries again by itself.
+            """
+    ) { _ in [] }
+
     package static let storageFailure = DiagnosticRule(
         "storage-failure",
         explanation: """
             An agent cannot write one of its files, or has found one damaged. It renames a damaged file, and begins a new one.
 
             Failover and healing go on. After its next restart, the agent lacks a part of its history, of its drains and \
-            silences, or of its votes.
+            silences, of its log of changes, or of its votes. It does not vote while it can neither write nor remove the file of its votes.
 
-            Make room on the disk. Delete a file whose name ends in .damaged once you no longer need it.
+            Make room on the disk, or make the folder writable. Delete a file whose name ends in .damaged once you no longer need it.
             """
     ) { _ in [] }
 

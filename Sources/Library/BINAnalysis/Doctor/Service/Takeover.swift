@@ -44,7 +44,7 @@ extension Finding {
     private static let harmlessToTakeovers: Set<String> = [
         "missing-address", "duplicate-address", "tag-active-nowhere", "tag-active-twice", "unregistered-trunks",
         "full-pipe",
-        "healing-stopped", "mirror-stopped", "silent-agent", "storage-failure", "failed-notification",
+        "healing-stopped", "mirror-stopped", "silent-agent", "failed-duty", "storage-failure", "failed-notification",
     ]
 
     /// The rules whose findings concern only the server that they name.

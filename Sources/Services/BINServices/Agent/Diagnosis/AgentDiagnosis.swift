@@ -43,6 +43,7 @@ final class AgentDiagnosis: Sendable {
         let parts = parts.act { $0 }
         let planned = operations.planner.active
         for doctor in own.doctors { doctor.note(isHealed: parts.healing?.settings.mode == .on) }
+        if operations.failing.reason(of: .gossip) != nil { others.noteFailedGossip() }
         var present = DutyReview(of: own, beside: others, parts, at: picture.time).failures
         present += operations.failures(memoryFailure: parts.memoryFailure, at: picture.time)
         // During a pause, a tag needs no lease. The reports of the servers show whether one of them has it.

@@ -4,7 +4,7 @@ import BINCapture
 /// A duty of the agent that is not being done.
 struct DutyFailure: Sendable {
     enum Duty: Hashable, Sendable {
-        case gossip, loopback, failover, healing, healingLog, mirror, scriptState, files, notification
+        case gossip, loopback, failover, healing, healingLog, mirror, scriptState, files, notification, other
     }
 
     let duty: Duty

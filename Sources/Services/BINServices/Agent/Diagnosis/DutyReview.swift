@@ -125,8 +125,9 @@ struct DutyReview {
             }
             let fitting = own.server?.clusters[cluster].flatMap { row.corrected(for: $0, at: own.binAddress) }
             let reason = fitting.map { "its server cannot connect to \(row.url), and needs \($0.url)" } ?? "\(obstacle)"
+            let isCertain = if case .failed = obstacle.cause { true } else { fitting != nil }
             return failure(
-                .loopback, .missingLoopbackNode, after: fitting == nil ? Self.restartTime : Self.shortTime,
+                .loopback, .missingLoopbackNode, after: isCertain ? Self.shortTime : Self.restartTime,
                 "The agent of \(node) is not a node of its server, because \(reason).",
                 effect: "The agent cannot heal its server, or take a sharing tag from it.", evidence: "\(obstacle)",
                 remedy: "This prints the next step on that host:", commands: [Self.check])
@@ -210,14 +211,6 @@ struct DutyReview {
                     effect: "Its server stays different from the others after a partition or a restart.",
                     evidence: "\(problem)",
                     remedy: "This prints the next step on that host, with its cost:", commands: [Self.check]))
-        }
-        if let reason = state.fileFailure, found.isEmpty {
-            found.append(
-                failure(
-                    .healingLog, .healingStopped, after: Self.shortTime,
-                    "The agent of \(node) cannot save its log of changes.",
-                    effect: "After a restart of the agent, it cannot heal what happened before.", evidence: reason,
-                    remedy: "This prints the next step on that host:", commands: [Self.check]))
         }
         return found
     }

@@ -1,0 +1,24 @@
+import BINManagement
+import LibC
+import Scheduling
+
+/// The file or folder that a path named at one moment. An open file outlives its name, and takes writes that nobody can read.
+struct FileIdentity: Equatable, Sendable {
+    private let path: String
+    private let numbers: [UInt64]
+
+    /// This blocks.
+    init(_ path: String) {
+        var status = stat()
+        self.path = path
+        numbers =
+            stat(path, &status) == 0
+            ? [UInt64(truncatingIfNeeded: status.st_dev), UInt64(truncatingIfNeeded: status.st_ino)] : []
+    }
+
+    /// Waits until the path names another file, or none, and throws an error that says so.
+    func watch() async throws {
+        repeat { try await Task.wait(for: .seconds(5)) } while await BlockingWork.run({ _ in Self(path) }) == self
+        throw ServiceFailure(description: "\(path) was removed or replaced")
+    }
+}
