@@ -16,6 +16,8 @@ package final class SimulatedHost: @unchecked Sendable {
     package var furtherAddresses: [IPAddress] = []
     /// Whether programs may read the traffic.
     package var allowsCapture = true
+    /// Why a capture that is allowed cannot begin; nil if it can.
+    package var captureFailure: String?
     /// The TCP ports at which a firewall refuses the new connections of other hosts.
     package var closedPorts: Set<UInt16> = []
     unowned let site: SimulatedSite

@@ -128,6 +128,7 @@ extension SimulatedProcess: LocalMachine {
 
     package func capture(_ filter: CaptureFilter, to receiver: FrameReceiver?) async throws(CaptureError) {
         guard host.allowsCapture else { throw .liveCapture(interface: "any", reason: "no permission") }
+        if let reason = host.captureFailure { throw .liveCapture(interface: "any", reason: reason) }
         if let receive = receiver?() { await host.tap.read(filter, receive) }
     }
 
