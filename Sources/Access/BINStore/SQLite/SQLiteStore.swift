@@ -1,6 +1,7 @@
 #if SQLite
     public import BINReplica
     public import BINMessages
+    import LibC
     package import SQLiteFile
     import Synchronization
 
@@ -207,8 +208,15 @@
             case .busy, .locked: self.init("\(path) is locked by another process")
             case .full: self.init("\(path): the disk is full")
             case .readOnly: self.init("cannot write \(path)")
+            // SQLite reports SQLITE_IOERR (10) if it has no room for the index of its write-ahead log.
+            case nil where error.code == 10 && StoreFailure.isDiskFull(at: path): self.init("\(path): the disk is full")
             case nil: self.init("\(path): \(message)")
             }
+        }
+
+        private static func isDiskFull(at path: String) -> Bool {
+            var disk = statvfs()
+            return statvfs(path, &disk) == 0 && disk.f_blocks > 0 && disk.f_bavail == 0
         }
 
         /// Shortens an error message to one line of at most 160 characters, because it may quote data from the file.

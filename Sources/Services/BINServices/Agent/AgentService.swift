@@ -165,8 +165,12 @@ package struct AgentService: Sendable {
         let seat = model.seat.act { $0 }
         guard seat?.isWitness != true else { return nil }
         do { return try await server(among: interfaces(at: seat)) } catch  where !Task.isCancelled {
-            model.state.act { $0 = .waiting("\(error)") }
-            throw error
+            let mayBeWitness =
+                seat == nil && interfaces.isEmpty
+                && (plan ?? settings.failover.common).nodes.contains { $0.server == nil }
+            let reason = "\(error)" + (mayBeWitness ? "; nor has this host the address of a witness" : "")
+            model.state.act { $0 = .waiting(reason) }
+            throw ServiceFailure(description: reason)
         }
     }
 

@@ -35,7 +35,7 @@ enum DutyName: Hashable, Sendable {
                 "server", cannot: "reach its server", effect: "The agent knows nothing about the cluster.",
                 remedy: "Start OpenSIPS, or name its management interface as 'mi' in the configuration file.")
             texts.complaint = "waiting for the server"
-            texts.recovery = "the server answers"
+            texts.recovery = "the wait for the server has ended"
             return texts
         case .capture:
             return Texts(
