@@ -42,7 +42,7 @@ public struct DiagnosticRule: Sendable {
             .contestedAddress, .duplicateAddress, .unreachableAddress, .unprobedServer, .callsCountedTwice,
             .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer,
             .notSynced, .emptySeed, .differentData, .differentRows, .unregisteredTrunks, .failoverStopped,
-            .healingStopped, .mirrorStopped, .scriptStateStopped, .storageFailure, .failedNotification,
+            .healingStopped, .mirrorStopped, .scriptStateStopped, .failedDuty, .storageFailure, .failedNotification,
         ] + fileRules
 
     /// Returns the rule with a name.
