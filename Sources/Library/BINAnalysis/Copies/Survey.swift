@@ -98,11 +98,14 @@ extension LiveObservations.DataDifference {
         _ records: [(name: String, isHeld: [Bool])], at time: CaptureTime
     ) -> [Self] {
         var (missing, surplus) = (nodes.map { _ in Set<String>() }, nodes.map { _ in Set<String>() })
+        var opponents = nodes.map { _ in Set<Int32>() }
         for record in records {
             // A record that most nodes lack was removed, and the removal did not reach the others. Of two nodes, the
             // one without the record counts as wrong.
             let isRemoved = record.isHeld.count { $0 } * 2 < nodes.count
+            let holders = zip(nodes, record.isHeld).filter { $1 }.map { node, _ in node.id }
             for (node, isHeld) in record.isHeld.enumerated() {
+                if holders.count * 2 == nodes.count, !isHeld { opponents[node].formUnion(holders) }
                 if isRemoved, isHeld { surplus[node].insert(record.name) }
                 if !isRemoved, !isHeld { missing[node].insert(record.name) }
             }
@@ -110,7 +113,7 @@ extension LiveObservations.DataDifference {
         return nodes.indices.filter { !missing[$0].isEmpty || !surplus[$0].isEmpty }.map {
             Self(
                 node: nodes[$0].id, capability: kind.capability, time: time, missing: missing[$0].sorted(),
-                surplus: surplus[$0].sorted(), count: nodes[$0].count)
+                surplus: surplus[$0].sorted(), count: nodes[$0].count, opponents: opponents[$0])
         }.sorted { $0.node < $1.node }
     }
 }

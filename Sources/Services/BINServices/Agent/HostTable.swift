@@ -149,6 +149,7 @@ struct HostTable: Sendable {
             outlier.routedOtherwise = Set(outlier.missing + outlier.surplus).sorted()
             outlier.missing = found[outlier.node]?.missing ?? []
             outlier.surplus = found[outlier.node]?.surplus ?? []
+            outlier.opponents = found[outlier.node]?.opponents ?? []
             found[outlier.node] = outlier
         }
         return found.values.sorted { $0.node < $1.node }.map {

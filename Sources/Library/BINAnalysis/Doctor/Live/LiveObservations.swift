@@ -44,6 +44,8 @@ public struct LiveObservations: Sendable {
         package var isLasting = false
         /// The names of phones for which this node has another source address, Path or set of methods than others.
         package var routedOtherwise: [String] = []
+        /// The nodes that have the missing records, unless they are a majority. Either side may then be right.
+        package var opponents: Set<Int32> = []
     }
 
     /// The links that the first node of a pair does not use, although the second runs.
@@ -82,6 +84,8 @@ public struct LiveObservations: Sendable {
     var examined: [Int32: ExaminedServer] = [:]
     /// Unlike ``examined``, these outlast a silence of their server.
     var restarts: [Int32: ServerRestarts] = [:]
+    /// The periods in which operators had drained each node. Only agents know them.
+    var drains: [Int32: [ClosedRange<CaptureTime>]] = [:]
     var lists: [ListComparison] = []
     var hosts = HostAddresses()
     /// The sockets of the records of the local server. Only an agent knows them.

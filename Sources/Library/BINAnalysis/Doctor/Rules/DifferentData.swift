@@ -36,6 +36,14 @@ extension DiagnosticRule {
                 difference.node, difference.capability, at: difference.time,
                 "\([lacks, keeps, routes].compactMap { $0 }.listed)", hasMissing: !difference.missing.isEmpty,
                 evidence, in: cluster)
+            if lacks != nil, !difference.opponents.isEmpty {
+                let (name, verb) = (cluster.name(difference.node), difference.opponents.count > 1 ? "have" : "has")
+                let more = [keeps, routes].compactMap(\.self)
+                result.summary =
+                    "\(cluster.names(difference.opponents).capitalizedFirst) \(verb) "
+                    + "\(difference.missing.count.counted(noun)) that \(name) does not have."
+                    + (more.isEmpty ? "" : " \(name.capitalizedFirst) \(more.listed).")
+            }
             guard difference.isLasting, difference.capability == CapabilityName.contacts else { return result }
             // Whichever side is right, one of them may fail to reach a registered phone.
             (result.severity, result.outlastsCause) = (.critical, true)
