@@ -9,7 +9,7 @@ cluster: 1
 #agent:
 #  http: 0.0.0.0:5580               # needs the token
 #heal: on                           # needs the key, and the loopback node
-#notify: /usr/local/bin/page-me     # runs when a finding begins or ends
+#notify: /usr/local/bin/page-me     # runs for findings, takeovers and restarts
 #mirror: /var/lib/opensips-bin/mirror.db
 #state: on                          # shared values for the routing script
 #tags:                              # the same on all hosts; 'opensips-bin agent check' says what they need

@@ -1,7 +1,7 @@
 import BINFormats
 import BINWire
 
-/// The findings, takeovers, repairs and planned work that one agent has seen, limited by age and number (AG-28).
+/// The findings, events, repairs and planned work that one agent has seen, limited by age and number (AG-28).
 ///
 /// Its file has a header line, and one line per version of an entry. The last version counts.
 package struct History: Sendable {
@@ -9,6 +9,8 @@ package struct History: Sendable {
         case began(HistoryEntry)
         /// The severity has risen.
         case worsened(HistoryEntry)
+        /// The finding has turned out to have another cause.
+        case renamed(HistoryEntry)
         case ended(HistoryEntry)
     }
 
@@ -33,14 +35,17 @@ package struct History: Sendable {
     private var savedLines: Int?
     /// The ends that the file has of the open entries.
     private var savedEnds: [Identity: Int64] = [:]
-    private var owners: [String: Int32] = [:]
+    /// The latest owner of each tag.
+    package var owners: [String: Int32] = [:]
     private let start: Int64
 
-    package static let limit = (entries: 5000, seconds: Int64(30 * 86_400), fileBytes: 16 << 20)
+    package static let limit = (entries: 5000, seconds: Int64(30 * 86_400), fileBytes: 16 << 20, tags: 1024)
     /// The seconds in which a restarted agent finds again what was open before.
     private static let restartTime: Int64 = 60
     /// The seconds after which the file learns that an entry is still open.
     private static let heartbeat: Int64 = 300
+    /// The seconds by which an agent may learn late that a drain has begun, or that a server has started.
+    private static let drainMargin: Int64 = 5
     private static let format = "opensips-bin history"
 
     package init(startedAt time: Int64) { start = time }
@@ -69,6 +74,17 @@ package struct History: Sendable {
         }
     }
 
+    /// Returns the periods in which each node was drained.
+    package func drains(at now: Int64) -> [Int32: [ClosedRange<Int64>]] {
+        var periods: [Int32: [ClosedRange<Int64>]] = [:]
+        for entry in entries where entry.kind == .planned && entry.rule == nil {
+            guard let node = entry.node else { continue }
+            let end = entry.isOpen ? max(now, entry.to) : entry.to
+            periods[node, default: []].append(entry.from - Self.drainMargin...end + Self.drainMargin)
+        }
+        return periods
+    }
+
     // MARK: Events
 
     /// Takes all findings and orders of the present, and returns how they differ from the earlier ones.
@@ -81,10 +97,18 @@ package struct History: Sendable {
         for index in entries.indices where entries[index].isOpen {
             let former = entries[index]
             let identity = Identity(former)
-            if let place = rest.firstIndex(where: { $0.kind == former.kind && $0.subject == former.subject }) {
-                let latest = rest[place]
-                rest.removeAll { $0.kind == former.kind && $0.subject == former.subject }
+            let alike = rest.filter { $0.kind == former.kind }
+            if let latest = alike.first(where: { $0.subject == former.subject })
+                ?? alike.first(where: { $0.key == former.key || $0.key == former.subject })
+            {
+                rest.removeAll { $0.kind == latest.kind && $0.subject == latest.subject }
                 entries[index].to = max(former.to, latest.to)
+                entries[index].node = latest.node
+                if latest.subject != former.subject {
+                    rename(at: index, as: latest)
+                    changes.append(.renamed(entries[index]))
+                    continue
+                }
                 if latest.rank >= former.rank {
                     entries[index].summary = latest.summary
                     entries[index].severity = latest.severity
@@ -112,15 +136,21 @@ package struct History: Sendable {
         return changes
     }
 
-    /// Records a takeover if a tag had another owner before.
-    /// - Parameter reason: returns why a former owner has lost the tag, as a phrase after "because".
-    package mutating func note(owner: Int32, of tag: String, at now: Int64, reason: (Int32) -> String?) {
-        guard owners.count < 1024 || owners[tag] != nil, let former = owners.updateValue(owner, forKey: tag),
-            former != owner
-        else { return }
-        let cause = reason(former).map { ", because \($0)" } ?? ""
-        let summary = "Node \(owner) has taken the tag \(tag) from node \(former)\(cause)."
-        add(HistoryEntry(.takeover, tag, at: now, summary: summary, node: owner))
+    private mutating func rename(at index: Int, as cause: HistoryEntry) {
+        savedEnds[Identity(entries[index])] = nil
+        entries[index].subject = cause.subject
+        entries[index].summary = cause.summary
+        entries[index].rule = cause.rule
+        // A lower severity could keep its end from being notified.
+        if cause.rank > entries[index].rank { entries[index].severity = cause.severity }
+        // An appended line would not replace those with the former subject.
+        savedLines = nil
+    }
+
+    /// Notes the owner of a tag. Returns the former owner if the tag has moved.
+    package mutating func note(owner: Int32, of tag: String) -> Int32? {
+        guard owners.count < Self.limit.tags || owners[tag] != nil else { return nil }
+        return owners.updateValue(owner, forKey: tag).flatMap { $0 == owner ? nil : $0 }
     }
 
     /// Adds repairs to the sum of the latest ones, unless a minute has passed since.
@@ -139,13 +169,14 @@ package struct History: Sendable {
         add(entry)
     }
 
-    private mutating func add(_ entry: HistoryEntry) {
+    /// Adds an entry, or a later version of one.
+    package mutating func add(_ entry: HistoryEntry) {
         let identity = Identity(entry)
         unsaved.insert(identity)
         if let index = entries.lastIndex(where: { $0.from == entry.from && Identity($0) == identity }) {
             entries[index] = entry
         } else {
-            entries.append(entry)
+            entries.insert(entry, at: entries.lastIndex { $0.from <= entry.from }.map { $0 + 1 } ?? 0)
         }
     }
 

@@ -1,4 +1,5 @@
 package import BINFormats
+import BINWire
 import ManagementProtocol
 
 /// A period or a moment in the history of a cluster. Times are seconds since 1970.
@@ -9,9 +10,16 @@ package struct HistoryEntry: Equatable, Sendable {
         case planned
     }
 
-    package let kind: Kind
+    /// Something that has happened once. The name is the ``rule`` of its entry.
+    ///
+    /// Restarts and downtimes have the kind of a finding or of planned work, because former agents refuse further kinds.
+    package enum Event: String, Sendable { case takeover, restart, downtime }
+
+    package private(set) var kind: Kind
     /// The name by which all agents know the same thing: a rule with its place, a tag, or the subject of an order.
-    package let subject: String
+    package var subject: String
+    /// The subject with which the entry began. The notifications about a finding keep it when its cause shows.
+    package let key: String
     package var from: Int64
     package var to: Int64
     package var isOpen = false
@@ -27,13 +35,52 @@ package struct HistoryEntry: Equatable, Sendable {
 
     private static let textLimit = 400
 
-    package init(_ kind: Kind, _ subject: String, at time: Int64, summary: String, node: Int32? = nil) {
+    package init(
+        _ kind: Kind, _ subject: String, at time: Int64, summary: String, node: Int32? = nil, key: String? = nil
+    ) {
         self.kind = kind
+        self.key = (key ?? subject).prefix(bytes: Self.textLimit)
         self.subject = subject.prefix(bytes: Self.textLimit)
         self.summary = summary.prefix(bytes: Self.textLimit)
         self.node = node
         from = time
         to = time
+    }
+
+    /// - Parameter part: the part of the node that the event concerns, such as `server`.
+    init(_ event: Event, of part: String, _ node: Int32, at time: Int64, summary: String) {
+        self.init(.finding, "\(event) \(part) \(node)", at: time, summary: summary, node: node)
+        rule = event.rawValue
+        severity = "warning"
+    }
+
+    /// - Parameter reason: why the former owner has lost the tag, as a phrase after "because".
+    package init(takeoverOf tag: String, by owner: Int32, from former: Int32, at time: Int64, because reason: String?) {
+        let cause = reason.map { ", because \($0)" } ?? ""
+        let summary = "Node \(owner) has taken the tag \(tag) from node \(former)\(cause)."
+        self.init(.takeover, tag, at: time, summary: summary, node: owner)
+        rule = Event.takeover.rawValue
+        severity = "warning"
+    }
+
+    package init(_ order: PlannedWork.Order, at time: Int64) {
+        let phrase = order.phrase
+        self.init(
+            .planned, order.statement, at: time, summary: phrase.prefix(1).uppercased() + phrase.dropFirst() + ".")
+        if case .drain(let node) = order.subject { self.node = node }
+    }
+
+    package var event: Event? { kind == .takeover ? .takeover : rule.flatMap(Event.init) }
+
+    /// Notes that an operator has brought the event about, so that it is no fault.
+    package mutating func markAsPlanned() {
+        if kind == .finding { kind = .planned }
+        severity = "notice"
+    }
+
+    /// Returns a duration in a unit that suits it, such as `5 min`.
+    package static func text(ofSeconds seconds: Int64) -> String {
+        seconds < 120 ? "\(seconds) s" : seconds < 7200 ? "\(seconds / 60) min" : "\(seconds / 3600) h"
     }
 
     /// The position of the severity, from 0 for none.
@@ -45,7 +92,7 @@ package struct HistoryEntry: Equatable, Sendable {
             "open": .bool(isOpen), "summary": .string(summary), "rule": rule.map { .string($0) } ?? .null,
             "severity": severity.map { .string($0) } ?? .null, "node": node.map { .of($0) } ?? .null,
             "counts": .object(counts.sorted { $0.key < $1.key }.map { ($0, .of($1)) }),
-            "seenBy": .array(seenBy.sorted().map { .of($0) }),
+            "seenBy": .array(seenBy.sorted().map { .of($0) }), "key": .string(key),
         ]
     }
 
@@ -54,7 +101,9 @@ package struct HistoryEntry: Equatable, Sendable {
             let to = object["to"]?.unixTime
         else { return nil }
         self.init(
-            kind, object.text(of: "subject"), at: from, summary: object.text(of: "summary"), node: object["node"]?.int32
+            kind, object.text(of: "subject"), at: from, summary: object.text(of: "summary"),
+            node: object["node"]?.int32,
+            key: object["key"]?.string
         )
         self.to = max(from, to)
         isOpen = object["open"] == .bool(true)
@@ -84,7 +133,11 @@ extension [HistoryEntry] {
             let isNear = entry.from - result[index].to <= Self.tolerance
             // The former owner of a tag knows best why it has lost it.
             let saysMore = entry.kind == .takeover && isNear && entry.summary.count > result[index].summary.count
-            if saysMore || entry.rank > result[index].rank {
+            if saysMore { result[index].summary = entry.summary }
+            if entry.kind == .takeover {
+                // An agent that learns of it late cannot tell whether it was planned.
+                if entry.node.map(entry.seenBy.contains) == true { result[index].severity = entry.severity }
+            } else if entry.rank > result[index].rank {
                 result[index].summary = entry.summary
                 result[index].severity = entry.severity
                 result[index].rule = entry.rule
@@ -94,7 +147,17 @@ extension [HistoryEntry] {
             result[index].to = Swift.max(result[index].to, entry.to)
             result[index].isOpen = result[index].isOpen || entry.isOpen
         }
-        return result
+        let outages = result.filter { $0.kind == .finding && $0.rule == "node-down" }
+        return result.filter { entry in !outages.contains { Self.isInside(entry, of: $0) } }
+    }
+
+    /// Returns whether an entry is only the view of a host that was cut off while the others have seen it down.
+    private static func isInside(_ entry: HistoryEntry, of outage: HistoryEntry) -> Bool {
+        guard let node = outage.node, entry.seenBy.count == 1, entry.seenBy.contains(node),
+            !outage.seenBy.contains(node), entry.kind == .finding, !entry.isOpen || outage.isOpen
+        else { return false }
+        return (entry.rule == "tag-active-nowhere" || entry.rule == "missing-link" && entry.node == node)
+            && entry.from >= outage.from - 3 * tolerance && entry.to <= outage.to + 3 * tolerance
     }
 
     private static func isSame(_ entry: HistoryEntry, as earlier: HistoryEntry) -> Bool {
@@ -102,7 +165,8 @@ extension [HistoryEntry] {
         // An agent that was away or cut off learns of a takeover later.
         case .takeover: entry.node == earlier.node
         case .repairs: false
-        case .finding, .silenced, .planned: earlier.isOpen || entry.from - earlier.to <= tolerance
+        case .finding, .silenced, .planned:
+            entry.event == nil && (earlier.isOpen || entry.from - earlier.to <= tolerance)
         }
     }
 }

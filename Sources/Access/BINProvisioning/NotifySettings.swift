@@ -1,4 +1,4 @@
-/// The key `notify` of a configuration file: a command that runs when a finding begins or ends.
+/// The key `notify` of a configuration file: a command that runs when a finding begins or ends, and for events.
 package struct NotifySettings: Hashable, Sendable {
     package var command: String
     package var timeout = Duration.seconds(10)

@@ -76,7 +76,9 @@ func specimen(_ name: String) throws -> [UInt8] {
         for (node, delay) in [(Int32(1), Int64(0)), (2, 2), (3, 500)] {
             var history = History(startedAt: 0)
             for (owner, time) in [(Int32(1), Int64(0)), (2, 10 + delay), (1, 1000)] {
-                history.note(owner: owner, of: "vip/1", at: time) { _ in node == 2 ? "it is drained" : nil }
+                guard let former = history.note(owner: owner, of: "vip/1") else { continue }
+                let reason = node == 2 ? "it is drained" : nil
+                history.add(HistoryEntry(takeoverOf: "vip/1", by: owner, from: former, at: time, because: reason))
             }
             _ = history.note([finding("a", at: 20 + delay)], at: 20 + delay)
             _ = history.note([], at: 30 + delay)
@@ -84,6 +86,45 @@ func specimen(_ name: String) throws -> [UInt8] {
         }
         #expect(all.joined.map(\.from) == [10, 20, 520, 1000])
         #expect(all.joined.first?.summary == "Node 2 has taken the tag vip/1 from node 1, because it is drained.")
+    }
+
+    @Test func `a finding keeps its key and its final cause, also in the file`() throws {
+        var (history, file) = (History(startedAt: 100), [UInt8]())
+        _ = history.note([finding("stalled-link", at: 100)], at: 100)
+        save(&history, to: &file)
+        var cause = HistoryEntry(.finding, "node-down", at: 100, summary: "down", key: "stalled-link")
+        (cause.rule, cause.severity, cause.to) = ("node-down", "warning", 130)
+        #expect(names(history.note([cause], at: 130)) == ["renamed"] && history.note([cause], at: 131).isEmpty)
+        save(&history, to: &file)
+        history = History(startedAt: 140)
+        var again = finding("node-down", at: 150)
+        again.rule = "node-down"
+        #expect(try history.read(file) && history.note([again], at: 150).isEmpty)
+        #expect(history.entries.map { [$0.subject, $0.key, $0.rule] } == [["node-down", "stalled-link", "node-down"]])
+    }
+
+    @Test func `the view of a host that was cut off is a part of its outage`() {
+        func entry(_ rule: String, node: Int32?, at time: Int64, by witness: Int32) -> HistoryEntry {
+            var entry = finding(rule, at: time)
+            (entry.rule, entry.node, entry.to, entry.seenBy) = (rule, node, time + 60, [witness])
+            return entry
+        }
+        let all = [
+            entry("node-down", node: 3, at: 100, by: 1), entry("missing-link", node: 3, at: 102, by: 3),
+            entry("tag-active-nowhere", node: nil, at: 98, by: 3),
+            entry("tag-active-nowhere", node: nil, at: 500, by: 3),
+        ]
+        #expect(all.joined.map(\.from) == [100, 500])
+    }
+
+    @Test func `the drains are known after their end`() throws {
+        var (work, history) = (PlannedWork(), History(startedAt: 0))
+        _ = work.give(.drain(2), reason: "", for: nil, at: 100_000)
+        _ = work.give(.pause, reason: "", for: nil, at: 100_000)
+        for time: Int64 in [100, 150] { _ = history.note(work.orders.map { HistoryEntry($0, at: time) }, at: time) }
+        #expect(history.drains(at: 160) == [2: [95...165]])
+        _ = history.note([], at: 151)
+        #expect(history.drains(at: 900) == [2: [95...155]])
     }
 
     @Test func `repairs are summed until a minute is quiet`() {

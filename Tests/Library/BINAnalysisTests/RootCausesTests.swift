@@ -81,6 +81,7 @@ import Testing
         let left = reduce(findings)
         #expect(left.map(\.summary) == ["It fails on node 2. The same holds for nodes 1 and 3."])
         #expect(left.first?.severity == .critical)
+        #expect(reduce([findings[2], findings[0]]).map(\.place.node) == [1])
     }
 
     @Test func `a cut that changes its symptom is found once, and is over once`() {

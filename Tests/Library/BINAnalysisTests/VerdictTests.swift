@@ -53,6 +53,20 @@ import Testing
     }
 
     @Test(arguments: [false, true])
+    func `reloads and the restarts during drains are no loop`(isDrained: Bool) {
+        var observed = cluster(rounds: 100) { node, round, _, examination in
+            examination.age = Int32(node == 1 && isDrained ? round * 2 % 60 : round * 2)
+        }
+        // Each of these is the first update after a start or a reload.
+        observed.nodes[1]?.starts = (isDrained ? [61, 121, 181] : [20, 30, 40, 199, 205, 211]).map(time)
+        if isDrained {
+            #expect(observed.findings().map(\.rule).contains("restart-loop"))
+            observed.live.drains[1] = [time(55)...time(70), time(115)...time(130)]
+        }
+        #expect(!observed.findings().map(\.rule).contains("restart-loop"))
+    }
+
+    @Test(arguments: [false, true])
     func `readings from before a change show no difference`(isReadAgain: Bool) {
         let observed = cluster(rounds: 6) { node, round, _, examination in
             guard round >= 3 else { return }

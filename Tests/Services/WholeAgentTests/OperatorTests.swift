@@ -81,7 +81,8 @@ import Testing
             #expect(before.contains("node-down node 2") && before.contains("the rule node-down is silenced"))
             try await Player.play(
                 ["kill agent 1", "kill agent 2", "start agent 1", "start agent 2", "agree"], at: site)
-            #expect(try await site.list(2, "history", "entries", "subject") == before)
+            let after = try await site.list(2, "history", "entries", "subject")
+            #expect(after == before + ["restart agent 1", "restart agent 2"])
             #expect(try await !site.list(1, "nodes", "incidents", "summary").isEmpty)
         }
     }
@@ -104,7 +105,8 @@ import Testing
                 })
             let report = try #require(await site.agents[1]?.get("/v1/report")?.first).text
             #expect(
-                report.contains("lacks 1 phone") && !report.contains("ann\"") && !report.contains("ann@")
+                report.contains("1 phone that node 2 does not have") && !report.contains("ann\"")
+                    && !report.contains("ann@")
                     && !report.contains("0707"))
         }
     }

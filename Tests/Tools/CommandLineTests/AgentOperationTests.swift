@@ -85,6 +85,34 @@
             #expect(try await agent.interrupt() == 0)
         }
 
+        @Test func `an order says that it is not saved`() async throws {
+            defer { server.stop() }
+            let agent = try await start()
+            try FileManager.default.createDirectory(
+                atPath: server.folder + "/state/planned.json/obstacle", withIntermediateDirectories: true)
+            for words in [["silence", "node-down"], ["failover", "drain"]] {
+                let result = try await Tool.run(
+                    words + ["--reason", "work", "--for", "5m", "--config", config],
+                    environment: ["HOME": server.folder])
+                #expect(result.status == 1 && result.errors.contains("in effect, but not saved"), "\(result)")
+            }
+            #expect(try await run("status").output.contains("planned: node 1 is drained until"))
+            #expect(try await agent.interrupt() == 0)
+        }
+
+        @Test func `a crash of the agent is notified with the default settings`() async throws {
+            defer { server.stop() }
+            let first = try await start()
+            try #require(await happens { read("state/presence.json").contains(#""node":1"#) })
+            let state = read("state/presence.json")
+            #expect(try await first.interrupt() == 0 && read("state/presence.json").contains(#""stopped":true"#))
+            try state.write(toFile: server.folder + "/state/presence.json", atomically: true, encoding: .utf8)
+            try write(read("config.yaml") + "notify: cat >>\(server.folder)/notes\n")
+            let agent = try RunningTool(["agent", "--state", server.folder + "/state"], environment: environment)
+            #expect(await happens { read("notes").contains(#"{"event":"restart","key":"restart agent 1""#) })
+            #expect(try await agent.interrupt() == 0)
+        }
+
         @Test func `a reload applies everything or nothing, and a report has no secrets`() async throws {
             defer { server.stop() }
             let agent = try await start()

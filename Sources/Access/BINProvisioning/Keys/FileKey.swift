@@ -29,7 +29,7 @@ enum FileKey: String, SettingKey {
                 "`on` gives the routing script the shared values. It may also have the keys of `state`",
                 default: "`off`")
         case .programs: SettingHelp("the writes and leases that the agent permits to programs")
-        case .notify: SettingHelp("a command that runs when a finding begins or ends, or the keys of `notify`")
+        case .notify: SettingHelp("a command that runs for findings, takeovers and restarts, or the keys of `notify`")
         case .agent: SettingHelp("the addresses and credentials of the agent")
         case .mi:
             SettingHelp(

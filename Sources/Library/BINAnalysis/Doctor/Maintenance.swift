@@ -11,6 +11,9 @@ package struct Maintenance: Sendable {
         "empty-seed", "lost-updates", "different-data", "different-rows", "healing-stopped",
     ])
 
+    /// The rules whose findings tell of the past. They end minutes after their cause.
+    package static let ofPast: Set<String> = ["restart-loop", "flapping-node"]
+
     private let drained: Set<Int32>
     private let causes: RootCauses
 

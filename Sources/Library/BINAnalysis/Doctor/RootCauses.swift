@@ -158,6 +158,10 @@ package struct RootCauses: Sendable {
             finding.place.node.map { finding.summary.replacing("node \($0)", with: "") } ?? finding.summary
         }
         var groups: [[Finding]] = []
+        // Each agent has the findings in another order, but all must name the same one.
+        let shared = findings.filter { Self.ofEachAgent.contains($0.rule) }
+        var ordered = shared.sorted { $0.place.node ?? 0 < $1.place.node ?? 0 }[...]
+        let findings = findings.map { Self.ofEachAgent.contains($0.rule) ? ordered.popFirst() ?? $0 : $0 }
         for finding in findings.sorted(by: { $0.severity > $1.severity }) {
             let index = groups.firstIndex {
                 Self.ofEachAgent.contains(finding.rule) && statement($0[0]) == statement(finding)

@@ -50,6 +50,10 @@ public struct ClusterPicture: Sendable {
     public var findings: [Finding] = []
     /// The findings that an operator has silenced, or that planned work explains. Only agents have any.
     package var silenced: [SilencedFinding] = []
+    /// The findings about tags without an owner that ``findings`` has only as evidence of their cause.
+    package var ownerless: [Finding] = []
+    /// For each server that tells its uptime, the time from its start to the latest reading.
+    package var runs: [Int32: ClosedRange<CaptureTime>] = [:]
     /// What a capture has shown, as sentences; nil for a live cluster.
     package var scope: String?
     /// What was not observed in a live cluster, as phrases after "not checked".
@@ -71,6 +75,7 @@ public struct ClusterPicture: Sendable {
         time = cluster.end
         findings = cluster.findings()
         verdict = cluster.verdict(beside: findings)
+        runs = cluster.live.examined.compactMapValues(\.run)
         destinations = cluster.balancerDestinations
         if cluster.isCaptured { scope = findings.isEmpty ? cluster.scope : cluster.limitsOfScope }
         let stopped = Set(findings.filter { $0.isOf(.nodeDown) }.compactMap(\.place.node))

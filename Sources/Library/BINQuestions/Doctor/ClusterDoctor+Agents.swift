@@ -1,5 +1,5 @@
 package import BINAnalysis
-import BINCapture
+package import BINCapture
 import BINMember
 package import BINMessages
 package import BINReplica
@@ -31,6 +31,10 @@ extension ClusterDoctor {
     }
 
     package func note(_ sockets: RecordSockets) { evidence.state.act { $0.observer.note(sockets) } }
+
+    package func note(drains: [Int32: [ClosedRange<CaptureTime>]]) {
+        evidence.state.act { $0.observer.note(drains: drains) }
+    }
 
     package func note(movedTags: Set<String>) { evidence.state.act { $0.observer.note(movedTags: movedTags) } }
 

@@ -105,7 +105,8 @@ package final class LiveConsole: ConsoleModel {
                 report(.remark("not checked: \(spot)"))
                 events.append("not_checked", [("text", .string("not checked: \(spot)"))], at: .now)
             }
-            for event in watch.update(picture.findings, at: picture.time) {
+            let undecided = isUnattended ? watch.findings.filter(picture.leavesOpen) : []
+            for event in watch.update(undecided + picture.findings, at: picture.time) {
                 report(.change(event))
                 switch event {
                 case .found(let finding): events.append("found", finding, at: picture.time)

@@ -8,6 +8,9 @@ enum BootClock {
         decoding: (try? WholeFile("/proc/sys/kernel/random/boot_id").contents(upTo: 64))?.prefix(36) ?? [],
         as: UTF8.self)
 
+    /// A text that changes with each boot. A container shares the kernel's boot, but systemd writes a file at its own one.
+    static let bootOfSystem = boot + (WholeFile("/run/systemd/container").modificationTime.map { " \($0)" } ?? "")
+
     private static let bootTime: TimePoint = {
         var time = timespec()
         clock_gettime(CLOCK_BOOTTIME, &time)

@@ -56,6 +56,9 @@ final class AgentFiles: Sendable {
         return failure == nil
     }
 
+    /// Returns why a file is not written, as a sentence.
+    func failure(of name: String) -> String? { state.act { $0.failures[name] } }
+
     /// The present faults, as sentences.
     var problems: [String] {
         state.act { state in

@@ -7,9 +7,9 @@ import BINWeb
 import BINWire
 import Scheduling
 
-/// Runs the command `notify` when a finding begins or ends. The finding reaches it only as JSON on its standard input.
+/// Runs the command `notify` when a finding begins or ends, and for events. They reach it only as JSON on its standard input.
 final class Notifier: Sendable {
-    enum Event: String { case found, over, silenced, test }
+    enum Event: String { case found, over, silenced, test, takeover, restart, downtime }
 
     private let settings: @Sendable () -> NotifySettings?
     private let node: @Sendable () -> Int32?
@@ -39,13 +39,19 @@ final class Notifier: Sendable {
         alarm.ring()
     }
 
+    /// Tells of a takeover, a restart or a downtime.
+    func tell(of entry: HistoryEntry) {
+        if let event = entry.event.flatMap({ Event(rawValue: $0.rawValue) }) { tell(event, of: entry, nil) }
+    }
+
     private func object(_ event: Event, _ entry: HistoryEntry, _ finding: Finding?) -> JSONValue {
         let details = finding.map(\.json).flatMap { $0.text.utf8.count <= Self.detailLimit ? $0 : nil }
         return [
-            "event": .string(event.rawValue), "key": .string(entry.subject), "time": .of(Chronicle.now),
+            "event": .string(event.rawValue), "key": .string(entry.key), "time": .of(Chronicle.now),
             "since": .of(entry.from), "rule": .string(entry.rule ?? ""), "severity": .string(entry.severity ?? ""),
             "summary": .string(entry.summary), "host": .string(LocalServer.name),
-            "node": node().map { .of($0) } ?? .null, "finding": details ?? .null,
+            "node": (node() ?? (entry.event == nil ? nil : entry.node)).map { .of($0) } ?? .null,
+            "finding": details ?? .null,
         ]
     }
 

@@ -1,5 +1,6 @@
 import AgentOperations
 import BINAnalysis
+import BINCapture
 import BINWire
 
 extension [PlannedWork.Order] {
@@ -11,7 +12,13 @@ extension [PlannedWork.Order] {
         for order in self { if case .drain(let node) = order.subject { drains[node] = order } }
         let (faults, planned) = Maintenance(of: Set(drains.keys), causes).divide(picture.findings)
         picture.silenced = planned.map { SilencedFinding($1, because: drains[$0]?.phrase ?? "") }
-        picture.findings = faults
+        // The operator must hear of a tag without an owner, also if the picture shows only the cause.
+        picture.ownerless = picture.findings.filter { finding in
+            finding.isOf(.tagActiveNowhere) && finding.place.node.flatMap { drains[$0] } == nil
+                && !faults.contains { $0.rule == finding.rule && $0.place.tag == finding.place.tag }
+        }
+        picture.findings = faults + compactMap { $0.reminder(at: picture.time) }
+        picture.findings.sort { $0.severity > $1.severity }
         applySilences(to: &picture)
         picture.takeovers.removeAll { drains[$0.node] != nil }
         picture.blindSpots += drains.keys.sorted().map { "node \($0), because it is drained" }
@@ -30,9 +37,27 @@ extension [PlannedWork.Order] {
             }
             let covered = picture.findings.filter(isCovered)
             picture.findings.removeAll(where: isCovered)
+            picture.ownerless.removeAll(where: isCovered)
             picture.silenced += covered.map { SilencedFinding($0, because: order.phrase) }
             if covered.contains(where: { $0.severity > .notice }) { rules.insert(rule) }
         }
         picture.blindSpots += rules.sorted().map { "the rule \($0), because its findings are silenced" }
+    }
+}
+
+extension PlannedWork.Order {
+    /// The seconds after which a pause without an end counts as forgotten.
+    private static let pauseLimit = 3600.0
+
+    /// Returns a finding if this is a pause that was probably forgotten.
+    fileprivate func reminder(at now: CaptureTime) -> Finding? {
+        let start = CaptureTime(unixSeconds: time / 1000)
+        guard subject == .pause, until == nil, now.seconds(since: start) >= Self.pauseLimit else { return nil }
+        return Finding(
+            reported: DiagnosticRule.failoverStopped.name, .warning, Finding.Place(), since: start,
+            summary: "Failover has been paused for more than an hour, and the pause has no end.",
+            effect: "No server takes over after a failure.", evidence: [Finding.Evidence(start, nil, phrase)],
+            remedy: "If the work goes on, repeat the pause with --for. Otherwise end it:",
+            commands: ["sudo opensips-bin failover pause --end"])
     }
 }

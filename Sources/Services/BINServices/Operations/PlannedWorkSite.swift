@@ -73,6 +73,7 @@ struct PlannedWorkSite: Sendable {
         let unconfirmed = try await planner.confirm(subject, over: parts.gossip)
         return [
             "order": planner.order(for: subject)?.json ?? .null, "unconfirmed": .array(unconfirmed.map { .of($0) }),
+            "unsaved": planner.saveFailure.map { .string($0) } ?? .null,
         ]
     }
 
@@ -135,8 +136,9 @@ struct PlannedWorkSite: Sendable {
         }
         let planned = model.picture(at: nil).silenced.filter {
             $0.cause == order.phrase && $0.finding.severity > .notice
+                && !Maintenance.ofPast.contains($0.finding.rule)
         }
-        if let first = planned.first { return first.finding.summary }
+        if let first = planned.first { return "\(first.finding.summary) (\(first.finding.rule))" }
         guard case .running(let own, let others) = model.state.act({ $0 }) else { return nil }
         if others.hasJustStarted { return "This agent has just started." }
         // A finding needs some seconds, so its absence proves nothing just after a restart.

@@ -52,6 +52,9 @@ final class Planner: Sendable {
     var node: Int32? { state.value.node }
     var isPaused: Bool { order(for: .pause) != nil }
 
+    /// Why the file lacks the latest orders, as a sentence; nil if no write has failed.
+    var saveFailure: String? { files.failure(of: Self.fileName) }
+
     var drained: Set<Int32> {
         Set(active.compactMap { if case .drain(let node) = $0.subject { node } else { nil } })
     }

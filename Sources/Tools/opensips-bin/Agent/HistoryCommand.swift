@@ -10,7 +10,7 @@ import NIOHTTP1
 struct HistoryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
-        abstract: "List the past findings, takeovers, repairs and planned work of the whole cluster.",
+        abstract: "List the past findings, takeovers, restarts, repairs and planned work of the whole cluster.",
         discussion: """
             opensips-bin history
             opensips-bin history --since 22:00 --until 06:00
@@ -19,7 +19,7 @@ struct HistoryCommand: AsyncParsableCommand {
             Asks all agents in reach, and lists once what several have seen. Each keeps 30 days, and at most 5,000 entries.
 
             With --json each line is an entry, with kind (finding, silenced, takeover, repairs or planned), subject, from, to, \
-            open, summary, rule, severity, node, counts and seenBy.
+            open, summary, rule, severity, node, counts, seenBy and key. A restart or a downtime has that word as its rule.
 
             Exit status: 0 printed, 1 the agent does not answer, 2 wrong usage.
             """)
@@ -48,9 +48,12 @@ struct HistoryCommand: AsyncParsableCommand {
 
     private static func duration(of entry: HistoryEntry) -> String {
         guard !entry.isOpen else { return "goes on" }
-        let seconds = entry.to - entry.from
-        if entry.kind == .takeover { return "" }
-        return seconds < 120 ? "\(seconds) s" : seconds < 7200 ? "\(seconds / 60) min" : "\(seconds / 3600) h"
+        return entry.event != nil && entry.to == entry.from ? "" : HistoryEntry.text(ofSeconds: entry.to - entry.from)
+    }
+
+    private static func kind(of entry: HistoryEntry) -> String {
+        guard entry.kind == .finding else { return entry.kind.rawValue }
+        return entry.event?.rawValue ?? entry.severity ?? ""
     }
 
     func run() async throws {
@@ -64,7 +67,7 @@ struct HistoryCommand: AsyncParsableCommand {
         for entry in entries {
             let row = [
                 WallClock.local.text(CaptureTime(unixSeconds: entry.from)), Self.duration(of: entry),
-                entry.kind == .finding ? entry.severity ?? "" : entry.kind.rawValue, entry.rule ?? "",
+                Self.kind(of: entry), entry.rule ?? "",
                 entry.seenBy.sorted().map(String.init).joined(separator: ","), entry.summary,
             ]
             printer.print(row, entry.json)

@@ -34,7 +34,8 @@ struct OrderArguments: ParsableArguments {
 }
 
 extension AgentCall {
-    /// Gives an order, or ends it, and returns the order that is active afterwards.
+    /// Gives an order, or ends it, and returns the order that is active afterwards. Throws an error if the agent
+    /// cannot save the change.
     /// - Parameter subject: the end of its path, such as `drain/2`.
     @discardableResult
     func order(_ method: HTTPMethod, _ subject: String, _ query: Query) async throws -> PlannedWork.Order? {
@@ -44,7 +45,11 @@ extension AgentCall {
             Terminal.complain(
                 "warning: node \(unconfirmed.listed) has not confirmed this: it is cut off, or has an earlier version")
         }
-        return answer["order"].flatMap(PlannedWork.Order.init)
+        let order = answer["order"].flatMap(PlannedWork.Order.init)
+        guard let reason = answer["unsaved"]?.string else { return order }
+        throw CommandFailure(
+            "\(order?.sentence ?? "the order has ended"); that is in effect, but not saved, so a restart of the agent "
+                + "can undo it: \(reason)")
     }
 }
 

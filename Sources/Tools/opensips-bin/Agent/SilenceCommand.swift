@@ -16,7 +16,7 @@ struct SilenceCommand: AsyncParsableCommand {
             The findings stay visible as silenced, but cause no alert and no notification. While one of them is a warning or \
             critical, the status is at best unproved. To stop a server without an alarm, use 'failover drain'.
 
-            Exit status: 0 done, 1 the agent does not answer or refuses it, 2 wrong usage.
+            Exit status: 0 done, 1 the agent does not answer, refuses it or cannot save it, 2 wrong usage.
             """)
 
     @Argument(help: "The rule, as 'status' prints it.")

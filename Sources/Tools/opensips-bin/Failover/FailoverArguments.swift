@@ -42,6 +42,12 @@ struct FailoverArguments: ParsableArguments {
 /// The options that name a running agent or failover process.
 struct RunningFailoverArguments: ParsableArguments {
     @Option(
+        name: .customLong("config"),
+        help: ArgumentHelp(
+            "The configuration file of the agent, with its address and token.", valueName: "cluster-file"))
+    var file: String?
+
+    @Option(
         name: .customLong("http"),
         help: "The HTTP address of any agent or failover process. Default: the one on this machine.")
     var address: HostAndPort?
@@ -51,8 +57,12 @@ struct RunningFailoverArguments: ParsableArguments {
 
     /// Returns the client of the agent if that moves tags, or if no failover process answers at its usual port.
     func find() async throws -> AgentCall {
-        var arguments = try AgentArguments.usual(file: nil)
+        var arguments = try AgentArguments.usual(file: file)
         arguments.tokenFile = tokenFile
+        if file != nil {
+            arguments.http = address
+            return try arguments.client()
+        }
         if let address { return AgentCall(call: try HTTPCall(address).authorized(by: tokenFile)) }
         let (agent, other) = (
             try arguments.client(), AgentCall(call: try HTTPCall(GossipClient.defaultAddress).authorized(by: tokenFile))

@@ -20,7 +20,7 @@ struct FailoverDrainCommand: AsyncParsableCommand {
             With --reason or --for, which need agents, the command refuses a host that a tag cannot do without, and returns when \
             the tags have moved. Without them, it only passes the order on.
 
-            Exit status: 0 done, 1 the node does not answer or refuses the order, or a tag has not moved, 2 wrong usage.
+            Exit status: 0 done, 1 the node does not answer, refuses the order or cannot save it, or a tag has not moved, 2 wrong usage.
             """)
 
     @Argument(help: "The id of the node. Default: that of the agent. On a witness for several clusters: NODE/CLUSTER.")
@@ -87,9 +87,10 @@ struct FailoverResumeCommand: AsyncParsableCommand {
             sudo opensips-bin failover resume 1
 
             The server can have tags again, but takes none from their owners. Its findings raise alarms again. If the drain \
-            has a reason or an end, the command first waits up to three minutes until the silenced findings about the host have ended.
+            has a reason or an end, the command first waits up to three minutes until the silenced findings about the host have ended. \
+            It prints each of them.
 
-            Exit status: 0 the order was passed on, 1 the node does not answer or refuses the order, 2 wrong usage.
+            Exit status: 0 the order was passed on, 1 the node does not answer, refuses the order or cannot save it, 2 wrong usage.
             """)
 
     @Argument(help: "The id of the node. Default: that of the agent. On a witness for several clusters: NODE/CLUSTER.")
@@ -126,9 +127,9 @@ struct FailoverPauseCommand: AsyncParsableCommand {
             sudo opensips-bin failover pause --end
 
             During a pause, a server keeps its tags when its agent stops or sees no majority. No other server takes over after a \
-            failure. The pause holds for all agents, and outlasts their restarts.
+            failure. The pause holds for all agents, and outlasts their restarts. Without --for, it becomes a warning after an hour.
 
-            Exit status: 0 done, 1 the agent does not answer or refuses the order, 2 wrong usage.
+            Exit status: 0 done, 1 the agent does not answer, refuses the order or cannot save it, 2 wrong usage.
             """)
 
     @OptionGroup var terms: OrderArguments
@@ -158,7 +159,9 @@ struct FailoverPauseCommand: AsyncParsableCommand {
         if let order = try await agent.client().order(
             .PUT, "pause", terms.query + [("needed", ifNeeded ? "true" : nil)])
         {
-            Terminal.complain("\(order.sentence); no server takes over until 'opensips-bin failover pause --end'")
+            let reminder = order.until == nil ? ", and the agents warn of that after an hour" : ""
+            Terminal.complain(
+                "\(order.sentence); no server takes over until 'opensips-bin failover pause --end'\(reminder)")
         }
     }
 }

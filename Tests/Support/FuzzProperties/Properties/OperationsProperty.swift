@@ -11,6 +11,7 @@ extension FuzzProperty {
                 #"{"format":"opensips-bin planned work","version":1,"orders":[{"kind":"drain","node":2,"until":9,"given":1}]}"#,
                 #"{"kind":"finding","subject":"a","from":1,"to":2,"open":true,"severity":"warning","counts":{"a":1}}"#,
                 #"{"kind":"repairs","subject":"1 written","from":1,"to":2,"counts":{"a":1}}"#,
+                #"{"format":"opensips-bin presence","version":1,"seen":9,"node":2,"serverStart":1,"serverSeen":8,"owners":{"a":1}}"#,
                 #"{"version":1,"arguments":["a"],"files":{"b":{"hex":"ff"}}}"#, "agent:\n  http: 1\n# a\nheal: on\n",
             ].map { Array($0.utf8) })
     ) { input throws(Violation) in
@@ -33,6 +34,12 @@ extension FuzzProperty {
         guard case .replace(let file)? = history.takeWrite() else { throw Violation("the first write must be whole") }
         try require((try? copy.read(file)) == true && copy.entries.count == history.entries.count, "entries were lost")
         try require(copy.entries.joined.count <= copy.entries.count, "joining has added entries")
+        if let former = try? Presence(bytes: bytes) {
+            var present = Presence(boot: "", at: 20)
+            let entries = [present.follow(former), present.note(serverRun: 15...20)].compactMap(\.self)
+            try require(entries.allSatisfy { $0.from <= $0.to }, "an event ends before it begins")
+            try require((try? Presence(bytes: present.bytes)) == present, "a presence changed in its file")
+        }
         if let record = RunRecord(bytes: bytes) {
             try require(RunRecord(bytes: record.bytes) == record, "a record changed")
         }

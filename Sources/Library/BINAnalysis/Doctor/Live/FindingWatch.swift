@@ -14,8 +14,6 @@ public struct FindingWatch: Sendable {
     }
 
     private struct Known {
-        /// The finding with which the trouble began.
-        var first: Finding
         var finding: Finding
         var lastSeen: CaptureTime
     }
@@ -24,17 +22,12 @@ public struct FindingWatch: Sendable {
     private var order: [Subject] = []
 
     /// The time for which a finding must be absent before it is over, in seconds. So it does not come and go.
-    private static let patience = 5.0
+    static let patience = 5.0
 
     public init() {}
 
     /// The current findings, in the order in which they appeared.
     public var findings: [Finding] { order.compactMap { known[$0]?.finding } }
-
-    /// The current findings, each with the one that began its trouble, and the time at which it was last seen.
-    package var troubles: [(first: Finding, latest: Finding, seen: CaptureTime)] {
-        order.compactMap { known[$0] }.map { ($0.first, $0.finding, $0.lastSeen) }
-    }
 
     /// Lets a symptom of a failed link take the place of earlier ones, which changes as connections time out.
     private mutating func succeed(by subject: Subject, of severity: Finding.Severity, besides present: Set<Subject>) {
@@ -63,7 +56,7 @@ public struct FindingWatch: Sendable {
                 order.append(subject)
                 events.append(.found(finding))
             }
-            known[subject] = Known(first: known[subject]?.first ?? finding, finding: finding, lastSeen: time)
+            known[subject] = Known(finding: finding, lastSeen: time)
         }
         for subject in order {
             guard let old = known[subject], time.seconds(since: old.lastSeen) >= FindingWatch.patience else { continue }

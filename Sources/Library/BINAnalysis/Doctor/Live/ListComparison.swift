@@ -15,6 +15,8 @@ struct ExaminedServer: Sendable {
     var latest: ServerExamination { history[history.count - 1].result }
     var time: CaptureTime { history[history.count - 1].time }
     var start: CaptureTime? { latest.age.map { time.adding(seconds: -Double($0)) } }
+    /// The time from the start of the server to the latest reading.
+    var run: ClosedRange<CaptureTime>? { start.map { min($0, time)...time } }
 
     mutating func add(_ result: ServerExamination, at time: CaptureTime) {
         history = history.suffix(Self.readings - 1) + [(time, result)]

@@ -218,6 +218,9 @@ public struct LiveClusterObserver: Sendable {
 
     package mutating func note(_ sockets: RecordSockets) { live.recordSockets = sockets }
 
+    /// Replaces the periods in which each node was drained.
+    package mutating func note(drains: [Int32: [ClosedRange<CaptureTime>]]) { live.drains = drains }
+
     /// Records the sharing tags that agents move.
     package mutating func note(movedTags: Set<String>) { live.movedTags = movedTags }
 

@@ -65,7 +65,7 @@ extension DiagnosticRule {
         "failover-stopped",
         explanation: """
             An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the tag, or \
-            the agents have different settings for the tags.
+            the agents have different settings for the tags. A pause without an end counts, too, after an hour.
 
             That server cannot take over after a failure.
 

@@ -21,8 +21,12 @@ extension DiagnosticRule {
         var outages: [Int32: [NodePair: [ClosedRange<CaptureTime>]]] = [:]
         for (_, pair, link) in cluster.allLinks {
             let restart = cluster.nodes[pair.to]?.restartedAt
+            // Until a server has replaced its connection to a restarted peer, its answers to that peer are lost.
+            let recoveries = (cluster.live.restarts[pair.from]?.times ?? []).map { $0...$0.adding(seconds: 60) }
+            let excused = recoveries + [pair.from, pair.to].flatMap { cluster.live.drains[$0] ?? [] }
             let ended = link.outages.filter { outage in
-                restart.map { !outage.contains($0) && !outage.contains($0.adding(seconds: 1)) } ?? true
+                !excused.contains(where: outage.overlaps)
+                    && restart.map { !outage.contains($0) && !outage.contains($0.adding(seconds: 1)) } ?? true
             }
             if !ended.isEmpty { outages[pair.to, default: [:]][pair, default: []] += ended }
         }

@@ -5,7 +5,8 @@ extension DiagnosticRule {
         "restart-loop", consequences: ["flapping-node", "lost-updates"],
         explanation: """
             A server restarted three times within ten minutes. It probably crashes, and its service manager starts it again. \
-            Each start shows in the numbers of its topology updates, which begin at 0, or in its uptime.
+            Each start shows in the numbers of its topology updates, which begin at 0, or in its uptime. Agents do not count \
+            the restarts of a drained server.
 
             Each time it loses the requests in progress, and another node sends it all data.
 
@@ -14,16 +15,14 @@ extension DiagnosticRule {
     ) { cluster in
         cluster.ids.compactMap { id in
             guard cluster.roles[id] == .server, let node = cluster.nodes[id] else { return nil }
-            var runs = node.runs
-            if let server = cluster.live.examined[id], let start = server.start {
-                // The first link, and so the first update, can take a `node_timeout`.
-                runs.note(from: start.adding(seconds: 60), to: server.time.adding(seconds: -5))
+            func isUnplanned(_ start: CaptureTime) -> Bool {
+                cluster.live.drains[id]?.contains { $0.contains(start) } != true
             }
             // The first start in a capture may be that of the whole cluster.
-            let announced = node.starts.filter {
-                $0.seconds(since: node.firstSign ?? $0) > 4 && !runs.excludesStart(at: $0)
+            let announced = announcedStarts(of: node, in: cluster).filter {
+                $0.seconds(since: node.firstSign ?? $0) > 4 && isUnplanned($0)
             }
-            let reported = cluster.live.restarts[id]?.times.filter { isClose($0, cluster.end) } ?? []
+            let reported = cluster.live.restarts[id]?.times.filter { isClose($0, cluster.end) && isUnplanned($0) } ?? []
             let (starts, sign) =
                 reported.count > announced.count
                 ? (reported, "its uptime begins anew") : (announced, "first update of a new run")
@@ -40,6 +39,18 @@ extension DiagnosticRule {
                 remedy: "Find out on \(cluster.name(id)) why the server ends:",
                 commands: ["journalctl -u opensips --since -1h", "coredumpctl list opensips"])
         }
+    }
+
+    /// Returns the starts that the first updates of a node show. A reload of its table has a first update, too (CL-87).
+    private static func announcedStarts(of node: ObservedCluster.Node, in cluster: ObservedCluster) -> [CaptureTime] {
+        let runs = cluster.live.restarts[node.id]?.runs ?? []
+        // While a server answers, its next uptime decides about the latest updates.
+        let reading = cluster.live.examined[node.id]?.run?.upperBound
+        let starts = node.starts.filter { !node.runs.excludesStart(at: $0) && $0 <= reading ?? $0 }.map { update in
+            // An uptime has whole seconds, and may come late through another agent.
+            runs.last { update.seconds(since: $0.lowerBound) > -3 && update <= $0.upperBound }?.lowerBound ?? update
+        }
+        return Set(starts).sorted()
     }
 
     private static func isClose(_ start: CaptureTime, _ later: CaptureTime) -> Bool {
