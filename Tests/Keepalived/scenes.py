@@ -1,0 +1,355 @@
+"""The scenes. Each does its harm, and yields. After the measurement, it undoes the harm that is left."""
+
+import json
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import dataclass
+from time import sleep
+
+from machines import TrialError, shell
+from network import IPV6, NETWORKD, SEPARATE, SHARED, TWO_ADDRESSES, Host, Layout
+from pair import Pair
+
+Steps = Iterator[None]
+Script = Callable[[Pair], Steps]
+
+
+@dataclass(frozen=True)
+class Scene:
+    title: str
+    layout: Layout
+    play: Callable[[Pair], AbstractContextManager[None]]
+    # The length of the measurement in seconds, from the first step on.
+    window: int
+    loses_majority: bool
+
+
+SCENES: dict[str, Scene] = {}
+VARIANTS = {SEPARATE: ("-eth1", ", second interface"), IPV6: ("-ipv6", ", IPv6"), NETWORKD: ("-networkd", ", networkd")}
+
+
+def scene(title: str, *layouts: Layout, window: int = 15, loses_majority: bool = False) -> Callable[[Script], Script]:
+    """Adds a scene for each layout. Those after the first one get a suffix."""
+    def add(script: Script) -> Script:
+        for number, layout in enumerate(layouts or [SHARED]):
+            suffix, remark = VARIANTS[layout] if number else ("", "")
+            name = script.__name__.replace("_", "-") + suffix
+            SCENES[name] = Scene(title + remark, layout, contextmanager(script), window, loses_majority)
+        return script
+    return add
+
+
+# MARK: The server
+
+
+@scene("server crashes")
+def server_killed(pair: Pair) -> Steps:
+    pair.owner.run("systemctl kill --signal KILL opensips")
+    yield
+
+
+@scene("server stopped", SHARED, IPV6)
+def server_stopped(pair: Pair) -> Steps:
+    pair.owner.run("systemctl stop --no-block opensips")
+    yield
+    pair.owner.run("systemctl start opensips")
+
+
+@scene("server hangs")
+def server_hung(pair: Pair) -> Steps:
+    pair.owner.run("systemctl kill --signal STOP opensips")
+    yield
+    pair.owner.run("systemctl kill --signal CONT opensips")
+
+
+@scene("both servers hang for 15 s", window=25)
+def both_hung(pair: Pair) -> Steps:
+    for signal, seconds in (("STOP", 15), ("CONT", 0)):
+        for host in pair.servers:
+            host.run(f"systemctl kill --signal {signal} opensips")
+        sleep(seconds)
+    yield
+
+
+@scene("phones' workers hang", SEPARATE, IPV6)
+def workers_stopped(pair: Pair) -> Steps:
+    answer = pair.owner.run("""mkfifo -m 666 /tmp/trial; trap 'rm /tmp/trial' EXIT
+        echo ':trial:{"jsonrpc":"2.0","id":1,"method":"ps"}' >/run/opensips/opensips_fifo; cat /tmp/trial""")
+    processes = json.loads(answer)["result"]["Processes"]
+    workers = " ".join(str(process["PID"]) for process in processes if pair.address in process["Type"].lower())
+    pair.owner.run(f"kill -STOP {workers}")
+    yield
+    pair.owner.run(f"kill -CONT {workers}")
+
+
+@scene("last undrained server restarts", window=20)
+def last_server_restarted(pair: Pair) -> Steps:
+    pair.product.drain(pair.backup)
+    sleep(2)
+    # With the pause, each check of either product meets the stopped server.
+    pair.owner.run("systemctl stop opensips; sleep 2; systemctl start opensips")
+    yield
+    pair.product.resume(pair.backup)
+
+
+# MARK: The daemon, which is keepalived or the agent
+
+
+@scene("daemon crashes")
+def daemon_killed(pair: Pair) -> Steps:
+    pair.owner.run(f"systemctl kill --signal KILL {pair.product.unit}")
+    yield
+    pair.owner.run(f"systemctl start {pair.product.unit}")
+
+
+@scene("daemon hangs")
+def daemon_hung(pair: Pair) -> Steps:
+    pair.owner.run(f"systemctl kill --signal STOP {pair.product.unit}")
+    yield
+    pair.owner.run(f"systemctl kill --signal CONT {pair.product.unit}", check=False)
+
+
+@scene("daemon stopped")
+def daemon_stopped(pair: Pair) -> Steps:
+    pair.owner.run(f"systemctl stop {pair.product.unit}")
+    yield
+    pair.owner.run(f"systemctl start {pair.product.unit}")
+
+
+@scene("daemon restarts")
+def daemon_restarted(pair: Pair) -> Steps:
+    pair.owner.run(f"systemctl restart {pair.product.unit}")
+    yield
+
+
+@scene("daemon reloads")
+def daemon_reloaded(pair: Pair) -> Steps:
+    pair.owner.run(f"systemctl reload {pair.product.unit}")
+    yield
+
+
+@scene("planned move", SHARED, IPV6)
+def planned_move(pair: Pair) -> Steps:
+    pair.product.move("vip", pair.owner, pair.backup)
+    yield
+
+
+@scene("one of two addresses moves", TWO_ADDRESSES)
+def one_of_two_moved(pair: Pair) -> Steps:
+    primary = next(address for address in pair.layout.addresses
+                   if f" {address}/" in pair.owner.network("ip -o address show primary"))
+    tag = next(tag for tag, address in pair.layout.floating if address == primary)
+    pair.product.move(tag, pair.owner, pair.backup)
+    yield
+
+
+# MARK: The hosts
+
+
+@scene("power fails", SHARED, IPV6)
+def power_off(pair: Pair) -> Steps:
+    pair.owner.power_off()
+    yield
+    pair.owner.power_on()
+
+
+@scene("reboot", window=20)
+def reboot(pair: Pair) -> Steps:
+    pair.owner.shut_down()
+    sleep(3)
+    pair.owner.power_on()
+    yield
+
+
+@scene("host freezes for 8 s", window=20)
+def frozen(pair: Pair) -> Steps:
+    pair.owner.connect(False)
+    pair.owner.freeze(True)
+    sleep(8)
+    pair.owner.connect(True)
+    pair.owner.freeze(False)
+    yield
+
+
+@scene("disk full")
+def disk_full(pair: Pair) -> Steps:
+    disk = pair.owner.disk
+    used = int(shell(f"df --output=used -k {disk}").split()[-1])
+    shell(f"mount -o remount,size={used + 1024}k {disk}")
+    if "No space left" not in pair.owner.run("cat /dev/zero >/filler", check=False):
+        raise TrialError("the disk is not full")
+    yield
+    shell(f"rm {pair.owner.root}/filler; mount -o remount,size=50% {disk}")
+
+
+@scene("backup reboots")
+def backup_rebooted(pair: Pair) -> Steps:
+    pair.backup.shut_down()
+    pair.backup.power_on()
+    yield
+
+
+@scene("witness lost")
+def witness_lost(pair: Pair) -> Steps:
+    pair.witness.power_off()
+    yield
+    pair.witness.power_on()
+
+
+@scene("backup and witness lost for 15 s", window=35, loses_majority=True)
+def majority_lost(pair: Pair) -> Steps:
+    yield from power_cut([pair.backup, pair.witness], 15)
+
+
+@scene("all hosts boot", window=30)
+def all_boot(pair: Pair) -> Steps:
+    yield from power_cut(pair.hosts, 0)
+
+
+def power_cut(hosts: list[Host], seconds: float) -> Steps:
+    for host in hosts:
+        host.connect(False)
+    for host in hosts:
+        host.power_off()
+    sleep(seconds)
+    for host in hosts:
+        host.power_on()
+    yield
+
+
+# MARK: The interface
+
+
+@scene("carrier lost", SHARED, SEPARATE, IPV6, NETWORKD)
+def carrier_lost(pair: Pair) -> Steps:
+    pair.owner.set_carrier(False)
+    yield
+    pair.owner.set_carrier(True)
+
+
+@scene("backup's carrier lost", SEPARATE)
+def backup_carrier_lost(pair: Pair) -> Steps:
+    pair.backup.set_carrier(False)
+    sleep(7)
+    pair.backup.set_carrier(True)
+    yield
+
+
+@scene("both carriers lost for 15 s", SEPARATE, window=25)
+def both_carriers_lost(pair: Pair) -> Steps:
+    for present, seconds in ((False, 15), (True, 0)):
+        for host in pair.servers:
+            host.set_carrier(present)
+        sleep(seconds)
+    yield
+
+
+@scene("carrier flaps", SEPARATE, window=20)
+def carrier_flaps(pair: Pair) -> Steps:
+    for present in (False, True) * 5:
+        pair.owner.set_carrier(present)
+        sleep(1)
+    yield
+
+
+@scene("interface down and up", SEPARATE, IPV6)
+def interface_down(pair: Pair) -> Steps:
+    pair.owner.network(f"ip link set {pair.interface} down; sleep 1")
+    pair.owner.configure(pair.interface)
+    yield
+
+
+@scene("interface created anew", SEPARATE)
+def interface_recreated(pair: Pair) -> Steps:
+    pair.owner.network(f"ip link delete {pair.interface}; sleep 1")
+    pair.owner.create(pair.interface)
+    yield
+
+
+@scene("MAC address changes", SEPARATE, IPV6)
+def mac_changed(pair: Pair) -> Steps:
+    pair.owner.network(f"ip link set {pair.interface} address 02:00:00:00:ff:01")
+    yield
+    pair.owner.network(f"ip link set {pair.interface} address {pair.owner.mac(pair.interface)}")
+
+
+# MARK: The address
+
+
+def removing(pair: Pair) -> str:
+    return f"ip address delete {pair.layout.with_length(pair.address)} dev {pair.interface}"
+
+
+@scene("address deleted", SHARED, IPV6)
+def address_deleted(pair: Pair) -> Steps:
+    pair.owner.network(removing(pair))
+    yield
+
+
+@scene("addresses flushed", SEPARATE)
+def addresses_flushed(pair: Pair) -> Steps:
+    pair.owner.network(f"ip address flush dev {pair.interface} scope global")
+    yield
+    pair.owner.configure(pair.interface)
+
+
+@scene("networkd reconfigures", NETWORKD)
+def networkd_reconfigured(pair: Pair) -> Steps:
+    pair.owner.run(f"networkctl reconfigure {pair.interface}")
+    yield
+
+
+@scene("networkd restarts", NETWORKD)
+def networkd_restarted(pair: Pair) -> Steps:
+    pair.owner.run("systemctl restart systemd-networkd")
+    yield
+
+
+def announce(pair: Pair, host: Host) -> None:
+    host.network(f"""python3 -c 'if True:
+        import socket
+        link = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM)
+        mac, ip = bytes.fromhex("{host.mac(pair.interface).replace(":", "")}"), socket.inet_aton("{pair.address}")
+        request = bytes.fromhex("0001 0800 06 04 0001") + mac + ip + bytes(6) + ip
+        link.sendto(request, ("{pair.interface}", 0x806, 0, 0, bytes([255] * 6)))'""")
+
+
+@scene("backup gets the address by hand", SEPARATE)
+def added_on_backup(pair: Pair) -> Steps:
+    pair.backup.network(pair.layout.adding(pair.address, pair.interface))
+    announce(pair, pair.backup)
+    yield
+    pair.backup.network(removing(pair) + " || true")
+
+
+@scene("stranger announces the address", SEPARATE, window=20)
+def announced_elsewhere(pair: Pair) -> Steps:
+    announce(pair, pair.witness)
+    yield
+
+
+# MARK: The network
+
+
+@scene("partition for 8 s, router with owner", window=20)
+def partition(pair: Pair) -> Steps:
+    for bridge, seconds in (("island", 8), (f"switch-{pair.interface}", 0)):
+        shell(f"ip link set {pair.owner.port} master {bridge}; ip link set uplink master {bridge}")
+        sleep(seconds)
+    yield
+
+
+@scene("owner cut off for 8 s", window=20)
+def owner_cut_off(pair: Pair) -> Steps:
+    pair.owner.connect(False)
+    sleep(8)
+    pair.owner.connect(True)
+    yield
+
+
+@scene("firewall between daemons", window=20)
+def firewall(pair: Pair) -> Steps:
+    rules = "".join(f"{match} drop; " for match in pair.product.traffic)
+    chains = "".join(f"chain {hook} {{ type filter hook {hook} priority 0; {rules}}}; " for hook in ("input", "output"))
+    pair.owner.network(f"nft 'table inet trial {{ {chains}}}'; sleep 10; nft delete table inet trial")
+    yield
