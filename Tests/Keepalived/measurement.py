@@ -61,7 +61,8 @@ def measure(pair: Pair, scene: Scene, log: Path) -> Run:
 def write_log(pair: Pair, log: Path, start: float, notes: list[str]) -> None:
     """Writes the journals of all hosts, with the seconds since `start`."""
     lines = [line.split(" ", 1) for host in pair.hosts for line in host.journal(start - 2).splitlines()]
-    entries = sorted((float(stamp) - start, text) for stamp, text in (line for line in lines if line[0][:1].isdigit()))
+    entries = [(float(line[0]) - start, line[1]) for line in lines if line[0][:1].isdigit()]
+    entries.sort(key=lambda entry: entry[0])
     log.write_text("\n".join([*(f"{seconds:7.2f} {text}" for seconds, text in entries), *notes, ""]))
 
 
@@ -73,7 +74,7 @@ def main(folder: str, image: str, tree: str, logs: str, product: str, *names: st
             if number == 0:
                 pair.start()
             # A new pair is quicker than a long wait for one that a scene has left with a finding.
-            pair.settle(30 if number else 120)
+            pair.settle(30 if number else 60)
         except TrialError as error:
             log = Path(logs, f"{product}-before-{name}.log")
             write_log(pair, log, clock, [pair.product.status(host) for host in pair.hosts if host.is_running])

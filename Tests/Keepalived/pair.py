@@ -3,6 +3,7 @@
 import json
 import time
 from pathlib import Path
+from typing import Any
 
 from machines import shell, wait
 from network import Host, Layout, build_switches
@@ -39,6 +40,13 @@ def server_script(node: int, layout: Layout) -> str:
         *[f"modparam({json.dumps(parameter)[1:-1]})" for parameter in parameters], ROUTE])
 
 
+def ask(server: Host, method: str) -> Any:
+    """Returns the answer of a server's management interface."""
+    request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method})
+    return json.loads(server.run(f"""mkfifo -m 666 /tmp/trial; trap 'rm /tmp/trial' EXIT
+        echo ':trial:{request}' >/run/opensips/opensips_fifo; cat /tmp/trial"""))["result"]
+
+
 class Pair:
     """Must be made in namespaces of its own. `owner` is the server that has the addresses when a scene begins."""
 
@@ -60,6 +68,7 @@ class Pair:
             host.power_on()
         for host in self.hosts:
             host.await_boot()
+        wait("the servers have their links", self._has_links, 20, pause=1)
         self.product.set_up()
 
     def settle(self, seconds: float) -> None:
@@ -77,6 +86,11 @@ class Pair:
         time.sleep(CALM)
         wait("the product is ready", self.product.is_ready, seconds, pause=2)
         wait("the phone is served", self._is_served, 10)
+
+    def _has_links(self) -> bool:
+        listing = "clusterer_list" if "clusterer_list" in ask(self.owner, "which") else "clusterer:list"
+        return all(ask(host, listing)["Clusters"][0]["Nodes"][0]["link_state"].strip() == "Up"
+                   for host in self.servers)
 
     def _is_served(self) -> bool:
         end = time.monotonic() - PATIENCE

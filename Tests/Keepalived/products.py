@@ -42,16 +42,22 @@ class Agent(Product):
 
     def set_up(self) -> None:
         first, *others = self.hosts
-        for tag, address in self.layout.floating:
-            interface = "" if address.startswith(self.layout.prefix) else f"--interface {self.layout.interface}"
-            output = first.run(f"opensips-bin agent setup --tag {tag} --address {self.layout.with_length(address)} "
-                               f"{interface} --witness-ip {others[-1].addresses['eth0']} --yes")
-            printed = re.search(r"sudo (opensips-bin agent setup --key-file .*)", output)
-            if not printed:
-                raise TrialError(f"the set-up has printed no command for the other hosts: {output}")
-            for host in others:
-                host.write("/root/gossip.keys", first.run("cat /etc/opensips-bin/gossip.keys").strip())
-                host.run(f"cd /root; chmod 600 gossip.keys; {printed[1]} --yes; rm gossip.keys")
+        (tag, address), *further = self.layout.floating
+        interface = "" if address.startswith(self.layout.prefix) else f"--interface {self.layout.interface}"
+        output = first.run(f"opensips-bin agent setup --tag {tag} --address {self.layout.with_length(address)} "
+                           f"{interface} --witness-ip {others[-1].addresses['eth0']} --yes")
+        printed = re.search(r"sudo (opensips-bin agent setup --key-file .*)", output)
+        if not printed:
+            raise TrialError(f"the set-up has printed no command for the other hosts: {output}")
+        for host in others:
+            host.write("/root/gossip.keys", first.run("cat /etc/opensips-bin/gossip.keys").strip())
+            host.run(f"cd /root; chmod 600 gossip.keys; {printed[1]} --yes; rm gossip.keys")
+        # The set-up writes only one tag.
+        for tag, address in further:
+            for host in self.hosts:
+                place = f", address: {self.layout.with_length(address)}, interface: {self.layout.interface}"
+                line = f"  - {{name: {tag}/1, preference: [1, 2]{place if host in self.servers else ''}}}"
+                host.run(f"sed -i '/^tags:/a\\{line}' /etc/opensips-bin/config.yaml; systemctl restart opensips-bin")
 
     def is_ready(self) -> bool:
         return all(self.status(host).startswith("healthy") for host in self.servers)

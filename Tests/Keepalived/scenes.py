@@ -1,6 +1,5 @@
 """The scenes. Each does its harm, and yields. After the measurement, it undoes the harm that is left."""
 
-import json
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
@@ -8,7 +7,7 @@ from time import sleep
 
 from machines import TrialError, shell
 from network import IPV6, NETWORKD, SEPARATE, SHARED, TWO_ADDRESSES, Host, Layout
-from pair import Pair
+from pair import Pair, ask
 
 Steps = Iterator[None]
 Script = Callable[[Pair], Steps]
@@ -73,10 +72,10 @@ def both_hung(pair: Pair) -> Steps:
 
 @scene("phones' workers hang", SEPARATE, IPV6)
 def workers_stopped(pair: Pair) -> Steps:
-    answer = pair.owner.run("""mkfifo -m 666 /tmp/trial; trap 'rm /tmp/trial' EXIT
-        echo ':trial:{"jsonrpc":"2.0","id":1,"method":"ps"}' >/run/opensips/opensips_fifo; cat /tmp/trial""")
-    processes = json.loads(answer)["result"]["Processes"]
-    workers = " ".join(str(process["PID"]) for process in processes if pair.address in process["Type"].lower())
+    # The server writes an IPv6 address in full, and in capitals.
+    socket = pair.address.replace("::", ":0" * (8 - pair.address.count(":")) + ":").upper()
+    processes = ask(pair.owner, "ps")["Processes"]
+    workers = " ".join(str(process["PID"]) for process in processes if socket in process["Type"])
     pair.owner.run(f"kill -STOP {workers}")
     yield
     pair.owner.run(f"kill -CONT {workers}")
@@ -331,7 +330,7 @@ def announced_elsewhere(pair: Pair) -> Steps:
 # MARK: The network
 
 
-@scene("partition for 8 s, router with owner", window=20)
+@scene("owner and router cut off for 8 s", window=20, loses_majority=True)
 def partition(pair: Pair) -> Steps:
     for bridge, seconds in (("island", 8), (f"switch-{pair.interface}", 0)):
         shell(f"ip link set {pair.owner.port} master {bridge}; ip link set uplink master {bridge}")
