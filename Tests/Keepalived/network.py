@@ -76,7 +76,8 @@ class Host(Machine):
     def create(self, interface: str) -> None:
         shell(f"ip link add {self.name}-{interface} master switch-{interface} up type veth "
               f"peer name {interface} address {self.mac(interface)} netns {self.name}")
-        self.configure(interface)
+        if not (self.layout.has_networkd and interface == self.layout.interface):
+            self.configure(interface)
 
     def configure(self, interface: str) -> None:
         """Does what ifup does."""
