@@ -54,11 +54,16 @@ def recovers(runs: list[Run]) -> bool:
 
 
 def table(results: Results) -> str:
-    def cell(runs: list[Run] | None) -> str:
-        return "" if not runs else f"{seconds(runs):.1f}{'' if recovers(runs) else '+'}"
+    """Returns Markdown with one row for a scene and its variant for IPv6."""
+    def figure(name: str, product: str) -> str:
+        runs = results.get(name, {}).get(product)
+        return f"{seconds(runs):.1f}{'' if recovers(runs) else '+'}" if runs else "?"
 
-    rows = [f"| {scene.title} | {cell(results[name].get('keepalived'))} | {cell(results[name].get('agent'))} |"
-            for name, scene in SCENES.items() if name in results]
+    def cell(name: str, product: str) -> str:
+        return figure(name, product) + (f" ({figure(name + '-ipv6', product)})" if name + "-ipv6" in results else "")
+
+    rows = [f"| {scene.title} | {cell(name, 'keepalived')} | {cell(name, 'agent')} |" for name, scene in SCENES.items()
+            if not name.endswith("-ipv6") and (name in results or name + "-ipv6" in results)]
     return "\n".join(["| scene | keepalived | agent |", "|---|---|---|", *rows])
 
 
