@@ -61,7 +61,7 @@ def server_hung(pair: Pair) -> Steps:
     pair.owner.run("systemctl kill --signal CONT opensips")
 
 
-@scene("both servers hang for 15 s", window=25)
+@scene("both servers hang, 15 s", window=25)
 def both_hung(pair: Pair) -> Steps:
     for signal, seconds in (("STOP", 15), ("CONT", 0)):
         for host in pair.servers:
@@ -160,7 +160,7 @@ def reboot(pair: Pair) -> Steps:
     yield
 
 
-@scene("host freezes for 8 s", window=20)
+@scene("host freezes, 8 s", window=20)
 def frozen(pair: Pair) -> Steps:
     pair.owner.connect(False)
     pair.owner.freeze(True)
@@ -195,7 +195,7 @@ def witness_lost(pair: Pair) -> Steps:
     pair.witness.power_on()
 
 
-@scene("backup and witness lost for 15 s", window=35, loses_majority=True)
+@scene("backup and witness lost, 15 s", window=35, loses_majority=True)
 def majority_lost(pair: Pair) -> Steps:
     yield from power_cut([pair.backup, pair.witness], 15)
 
@@ -234,7 +234,7 @@ def backup_carrier_lost(pair: Pair) -> Steps:
     yield
 
 
-@scene("both carriers lost for 15 s", SEPARATE, window=25)
+@scene("both carriers lost, 15 s", SEPARATE, window=25)
 def both_carriers_lost(pair: Pair) -> Steps:
     for present, seconds in ((False, 15), (True, 0)):
         for host in pair.servers:
@@ -313,7 +313,7 @@ def announce(pair: Pair, host: Host) -> None:
         link.sendto(request, ("{pair.interface}", 0x806, 0, 0, bytes([255] * 6)))'""")
 
 
-@scene("backup gets the address by hand", SEPARATE)
+@scene("address added on backup", SEPARATE)
 def added_on_backup(pair: Pair) -> Steps:
     pair.backup.network(pair.layout.adding(pair.address, pair.interface))
     announce(pair, pair.backup)
@@ -321,7 +321,7 @@ def added_on_backup(pair: Pair) -> Steps:
     pair.backup.network(removing(pair) + " || true")
 
 
-@scene("stranger announces the address", SEPARATE, window=20)
+@scene("stranger announces address", SEPARATE, window=20)
 def announced_elsewhere(pair: Pair) -> Steps:
     announce(pair, pair.witness)
     yield
@@ -330,7 +330,7 @@ def announced_elsewhere(pair: Pair) -> Steps:
 # MARK: The network
 
 
-@scene("owner and router cut off for 8 s", window=20, loses_majority=True)
+@scene("owner and router cut off, 8 s", window=20, loses_majority=True)
 def partition(pair: Pair) -> Steps:
     for bridge, seconds in (("island", 8), (f"switch-{pair.interface}", 0)):
         shell(f"ip link set {pair.owner.port} master {bridge}; ip link set uplink master {bridge}")
@@ -338,7 +338,7 @@ def partition(pair: Pair) -> Steps:
     yield
 
 
-@scene("owner cut off for 8 s", window=20)
+@scene("owner cut off, 8 s", window=20)
 def owner_cut_off(pair: Pair) -> Steps:
     pair.owner.connect(False)
     sleep(8)
