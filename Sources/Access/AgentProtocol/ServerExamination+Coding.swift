@@ -16,6 +16,7 @@ extension ServerExamination {
             "held": holdings.map { [.of($0.contacts), .of($0.dialogs)] } ?? .null, "sockets": .texts(sockets.sorted()),
             "load": load.map { [.of($0.messages), .of($0.waitingBytes), .texts($0.saturated.sorted())] } ?? .null,
             "waiting": .sorted((load?.waiting ?? [:]).mapValues { .of($0) }),
+            "working": .texts((load?.working ?? []).sorted()),
         ]
     }
 
@@ -35,6 +36,7 @@ extension ServerExamination {
             load = WorkerLoad(
                 saturated: Set(parts[2].boundedTexts), waitingBytes: parts[1].integer ?? 0,
                 waiting: object.members(of: "waiting").compactMapValues(\.integer), messages: messages)
+            load?.working = Set(object.texts(of: "working"))
         }
         absentModules = Set(object.texts(of: "absent"))
         lists = object.members(of: "lists").mapValues(ListReading.init(json:))

@@ -4,6 +4,8 @@ package import BINFormats
 package struct WorkerLoad: Equatable, Sendable {
     /// The sockets of which no worker was idle in the last second, with the names of ``ServerProcesses``.
     package let saturated: Set<String>
+    /// The sockets of which a worker was both busy and idle in the last second. Such a worker reads its socket.
+    package var working: Set<String> = []
     /// The bytes that wait in all sockets of UDP.
     package let waitingBytes: Int64
     /// The same for each socket, with the names of ``ServerProcesses``; empty if only the sum is known.
@@ -28,13 +30,12 @@ package struct WorkerLoad: Equatable, Sendable {
             return nil
         }
         // The load is a percentage that is rounded down.
-        let busy = Set(
-            members.filter { $0.name.hasPrefix("load:load-proc-") && $0.value.integer ?? 0 >= 99 }.map(\.name))
-        let saturated = processes.workers.filter { _, ids in
-            !ids.isEmpty && ids.allSatisfy { busy.contains("load:load-proc-\($0)") }
-        }
+        let percentages = Dictionary(members.map { ($0.name, $0.value.integer ?? 0) }) { $1 }
+        let loads = processes.workers.mapValues { ids in ids.map { percentages["load:load-proc-\($0)"] ?? 0 } }
+        let saturated = loads.filter { !$1.isEmpty && $1.allSatisfy { $0 >= 99 } }
         self.init(
             saturated: Set(saturated.keys), waitingBytes: waiting.values.reduce(unplaced, &+), waiting: waiting,
             messages: requests &+ (result?["core:rcv_replies"]?.integer ?? 0))
+        working = Set(loads.filter { $1.contains { $0 > 0 && $0 < 99 } }.keys)
     }
 }

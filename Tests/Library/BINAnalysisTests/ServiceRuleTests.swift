@@ -301,6 +301,22 @@ extension [Finding] {
         #expect(pair.look().isEmpty)
     }
 
+    @Test(arguments: [false, true]) func `bytes that keep waiting are a stall although another socket is read`(
+        isWorking: Bool
+    ) {
+        var pair = Pair()
+        let socket = "udp:192.0.2.50:5060"
+        var findings: [Finding] = []
+        for round: Int64 in 0..<12 {
+            var load = WorkerLoad(saturated: [], waitingBytes: 900, waiting: [socket: 900], messages: round)
+            load.working = isWorking ? [socket] : []
+            pair.hosts[1]?.load = load
+            findings = pair.look()
+        }
+        #expect(findings.names == (isWorking ? [] : ["critical blocked-workers"]))
+        #expect(findings.allSatisfy { $0.summary.contains("answers no SIP on \(socket)") })
+    }
+
     @Test func `a socket is saturated only if all its workers are`() {
         let types = [
             "timer", "SIP receiver udp:[::1]:5060", "SIP receiver udp:[::1]:5060", "TCP receiver",
@@ -313,10 +329,9 @@ extension [Finding] {
             "load:load-proc-2": 40, "load:load-proc-3": 99, "load:load1m-proc-2": 100,
         ]
         #expect(processes.sockets == ["udp:[::1]:5060"])
-        #expect(
-            WorkerLoad(statistics: statistics, of: processes, unplaced: 5)
-                == .init(saturated: ["TCP"], waitingBytes: 5, messages: 7)
-        )
+        var expected = WorkerLoad(saturated: ["TCP"], waitingBytes: 5, messages: 7)
+        expected.working = ["udp:[::1]:5060"]
+        #expect(WorkerLoad(statistics: statistics, of: processes, unplaced: 5) == expected)
     }
 }
 

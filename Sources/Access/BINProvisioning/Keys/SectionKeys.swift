@@ -96,8 +96,8 @@ enum FailoverKey: String, SettingKey {
         case .lastResort: SettingHelp("a command that stops a server which does not give a tag up")
         case .sip:
             SettingHelp(
-                "the address to which the agent sends OPTIONS requests, or `none`",
-                default: "the server's host, port 5060")
+                "the server's own address for OPTIONS requests, or `none` for no probes at all",
+                default: "a UDP socket of the server")
         }
     }
 }

@@ -7,7 +7,7 @@ extension DiagnosticRule {
         "blocked-workers", needsRestart: true, consequences: ["failed-check"],
         explanation: """
             A server does not keep up with its SIP messages, or has stopped reading them. Either all workers of a socket \
-            are busy, or bytes wait in a socket while the count of messages stands still. Its links can stay up meanwhile.
+            are busy, or bytes keep waiting in a socket. Its links can stay up meanwhile.
 
             Phones and callers get late answers, or none. Mostly the workers wait for a database, DNS or an HTTP request in \
             the routing script. A deadlock and too much traffic look alike.
@@ -29,16 +29,16 @@ extension DiagnosticRule {
             case .blocked:
                 "\(name.capitalizedFirst) answers no SIP on \(sockets), because all its workers there are blocked."
             case .unread:
-                "\(name.capitalizedFirst) answers no SIP over UDP, because its workers do not read their socket."
+                "\(name.capitalizedFirst) answers no SIP \(sockets.isEmpty ? "over UDP" : "on \(sockets)"), because its workers do not read their socket."
             case .queued:
                 "SIP requests queue up on \(name), because all its workers for \(sockets) are busy or blocked."
             case .busy: "All workers of \(name) for \(sockets) are busy or blocked."
             }
         let facts = [
-            stall.sockets.isEmpty ? nil : "each worker for \(sockets) has a load of 100 %",
+            !stall.areWorkersBusy ? nil : "each worker for \(sockets) has a load of 100 %",
             stall.waitingBytes > 0 ? "\(stall.waitingBytes) bytes wait in its sockets" : nil,
             stall.hasProgress
-                ? nil : "it has read no SIP message for \(Int(stall.until.seconds(since: stall.since))) s",
+                ? nil : "the workers have read no SIP message for \(Int(stall.until.seconds(since: stall.since))) s",
         ]
         let hasTag = cluster.live.servers[id]?.tags.values.contains(true) == true
         return Finding(
