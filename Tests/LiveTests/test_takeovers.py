@@ -8,7 +8,7 @@ import time
 import pytest
 from harness import mutations
 from harness.floating import FLOATING, TAG, Pair
-from harness.hosts import NET
+from harness.hosts import NET, Host
 from harness.waiting import happens, holds, wait
 
 # Changes of the backup that only a pair with a floating address has.
@@ -137,3 +137,27 @@ def test_the_agents_judge_keepalived(cluster, fault):
         holds(20, "a correct takeover has no finding", lambda: not any(map(pair.faults, pair.hosts)))
     wait("the pair is healthy again", pair.is_healthy, 30, explain=lambda: pair.status(pair.backup))
     assert [one["node"] for one in pair.status(pair.master)["takeovers"]] == [2 if fault == "vrrp-dropped" else 1]
+
+
+@pytest.mark.skipif(not shutil.which("keepalived"), reason="needs keepalived")
+def test_the_agents_replace_keepalived_without_an_outage(cluster):
+    """Follows Guides/install.md. The agents prefer the backup, but must leave the address where it is."""
+    pair, witness = Pair(cluster), Host(cluster, 3)
+    mutations.start("none", pair.hosts)
+    keepalived = start_keepalived(pair.master, 100, notifies=False)
+    wait("the master has the address", lambda: has_address(pair.master))
+    plan = (f"tags: [{{name: {TAG}/1, preference: [2, 1], address: {FLOATING}/32, interface: eth0}}]\n"
+            f"failover: {{witnesses: [{{id: 3, ip: {NET}3}}]}}\n")
+    pair.start_agents("heal: on\n" + plan)
+    config = cluster.directory / "witness.yaml"
+    config.write_text(f"{plan}agent: {{key-file: {cluster.directory}/key}}\n")
+    witness.spawn(cluster.tool, "agent", "--config", config, "--state", cluster.directory / "witness")
+
+    def stays():
+        return has_address(pair.master) and not has_address(pair.backup)
+
+    holds(10, "the address stays while the agents start", stays)
+    wait("the pair is healthy", pair.is_healthy, 90, explain=lambda: pair.status(pair.backup))
+    keepalived.stop(signal.SIGTERM)
+    holds(5, "the address stays without keepalived", stays)
+    assert pair.register("Newcomer").get("status") == "200"
