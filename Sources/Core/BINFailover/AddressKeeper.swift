@@ -44,7 +44,7 @@ package struct AddressKeeper: Sendable {
     private var corrections: [(kind: Correction, time: Instant)] = []
 
     /// The time between two announcements. It limits the outage after a router has missed one, or has heard another host.
-    package static let interval = Duration.seconds(1)
+    package static let interval = Duration.milliseconds(800)
     private static let memory = Duration.seconds(60)
     /// The number of corrections within ``memory`` which show that something else keeps moving the address.
     private static let contest = 3

@@ -23,9 +23,9 @@ package struct NeighbourWatch: Sendable {
     private var askedAt: Instant?
 
     /// The time for which an interface may be silent, and the time between two looks at its neighbours.
-    private static let patience = Duration.milliseconds(450)
+    private static let patience = Duration.milliseconds(350)
     /// The time in which a neighbour answers. Linux repeats a lost request after a second.
-    private static let timeout = Duration.milliseconds(1350)
+    private static let timeout = Duration.milliseconds(1150)
     private static let mostAsked = 4
 
     package init() {}

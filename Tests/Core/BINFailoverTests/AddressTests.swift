@@ -22,7 +22,7 @@ private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> I
         #expect(announces(at: 0, voters: [1, 2]) && !announces(at: 100))
         #expect(announces(at: 200, voters: [1, 2]), "a voter has returned")
         #expect(!announces(at: 300, interface { $0.hasCarrier = false }) && announces(at: 400))
-        #expect(!announces(at: 1399) && announces(at: 1400))
+        #expect(!announces(at: 1199) && announces(at: 1200))
         #expect(announces(at: 1500, interface { $0.identity = [2] }), "the hardware address has changed")
     }
 

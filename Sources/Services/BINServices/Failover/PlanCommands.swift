@@ -71,7 +71,9 @@ package struct PlanCommands: Sendable {
 
     /// Ends the work of all tags at the same time, after the process that did it has ended.
     func endAll() async {
-        let leaseEnd = TimePoint.now + min(LeaseNote()?.rest ?? .zero, plan.lease)
+        // The voters keep their promises for a tenth of a lease longer than the owner relies on them (GS-33).
+        let rest = min(LeaseNote()?.rest ?? .zero, plan.lease)
+        let leaseEnd = TimePoint.now + (rest > .zero ? rest + plan.lease / 10 : .zero)
         await withDiscardingTaskGroup { tasks in
             for tag in plan.tags {
                 tasks.addTask {
