@@ -78,7 +78,7 @@ extension TagKeeper {
         TagReport(
             tags.map { tag in
                 let state: TagReport.State =
-                    tag.isStuck ? .stuck : tag.isActive.map { $0 ? .active : .backup } ?? .unknown
+                    tag.isStuck ? .stuck : .init(isActive: tag.isActive)
                 let isSound = health.isSound && tag.health.isSound && tag.silence == nil && tag.failedUntil.isEmpty
                 return (tag.name, TagReport.Entry(state: state, isSound: isSound))
             })

@@ -6,6 +6,8 @@ package struct TagReport: Hashable, Sendable {
         case active, backup, unknown
         /// Active, although the server was told to give the tag up.
         case stuck
+
+        init(isActive: Bool?) { self = isActive.map { $0 ? .active : .backup } ?? .unknown }
     }
 
     package struct Entry: Hashable, Sendable {
@@ -21,6 +23,12 @@ package struct TagReport: Hashable, Sendable {
     private var entries: [WireName: Entry]
 
     init(_ entries: [(WireName, Entry)]) { self.entries = Dictionary(entries) { $1 } }
+
+    /// Creates the report of a node that cannot move tags yet.
+    /// - Parameter tags: each with whether it is active on the server; nil if that is unknown.
+    package init(ofIdleNode tags: [(name: WireName, isActive: Bool?)]) {
+        self.init(tags.map { ($0, Entry(state: State(isActive: $1), isSound: true)) })
+    }
 
     /// Reads lines such as `active sound vip`, and skips all others.
     package init(_ value: [UInt8]) {

@@ -2,6 +2,7 @@ import BINFormats
 import BINMember
 import BINTransport
 import BINWire
+import ClusterProtocol
 import Foundation
 import ManagementProtocol
 import Scheduling
@@ -124,6 +125,21 @@ import Testing
             }
             await other.kill()
             try await site.expectAgreement()
+        }
+    }
+
+    @Test func `a backup without its loopback node does not keep the tag from its first owner`() async throws {
+        var options = options
+        // No server has the tag.
+        options.tagOwner = 99
+        try await AgentSite.run(options) { site in
+            let other = site.network.host(3).launch {
+                try? await Current.network.listen(on: SimulatedServer.loopbackNode.url, .init(), inbox: PacketInbox()).run()
+            }
+            try await Task.wait(for: .seconds(1))
+            for id in Self.all { try await site.startAgent(id) }
+            try await site.expectLease(at: 1)
+            await other.kill()
         }
     }
 

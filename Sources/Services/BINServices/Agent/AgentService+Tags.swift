@@ -108,7 +108,7 @@ extension AgentService {
         let stages = Duty<(FailoverPlan.Server, ClusterNode?)>(.failover, in: model.operations.failing) {
             if let stated { return (stated, try await service.listeningMember(plan, stated)) }
             try await gossip.set(FailoverNode.serverKey, to: Array(TagKeeper.Readiness.unknown.word.utf8))
-            return try await member(for: plan, of: model)
+            return try await member(for: plan, of: model, gossip)
         } use: { server, member in
             var services: [any Service] = []
             if stated == nil {
@@ -124,7 +124,7 @@ extension AgentService {
     }
 
     /// Waits until the agent is a member of its server, because only a member can take a tag away.
-    private func member(for plan: FailoverPlan, of model: AgentConsole) async throws -> (
+    private func member(for plan: FailoverPlan, of model: AgentConsole, _ gossip: GossipNode) async throws -> (
         FailoverPlan.Server, ClusterNode?
     ) {
         let own = try await model.hosts().own
@@ -138,6 +138,10 @@ extension AgentService {
                 return (planned(server, at: url, row), node)
             }
             model.parts.act { $0.tagObstacle = obstacle }
+            // A tag gets its first lease only when each server has said that it does not have the tag (FO-12).
+            let listed = own.report.listing == nil ? nil : own.server?.clusters[plan.cluster]?.tags
+            let report = TagReport(ofIdleNode: plan.tags.map { ($0.name, listed?["\($0.name)"]) }).value
+            if await gossip.value(TagReport.key, of: own.node) != report { try? await gossip.set(TagReport.key, to: report) }
             try await Task.wait(for: .milliseconds(200))
         }
     }
