@@ -8,6 +8,8 @@ package struct PeerView: Hashable, Sendable {
     package var hasAlternative = false
     /// Whether no such server has its data.
     package var lacksSyncedAlternative = false
+    /// Whether another server has its data, so that a sync may come soon.
+    package var hasDonor = false
     /// Whether all other servers say that they do not have the tag.
     package var isIdle = false
     /// Whether any node has asked for a lease on the tag.

@@ -10,7 +10,7 @@ extension TagKeeper {
 
     /// Whether the node may compete for a lease. A server without its data is better than none.
     func canOwn(_ index: Int) -> Bool {
-        let isNeeded = answers && hasAwaitedSync && tags[index].peers.lacksSyncedAlternative
+        let isNeeded = answers && tags[index].hasAwaitedSync && tags[index].peers.lacksSyncedAlternative
         return (readiness == .ready || isNeeded) && !isDrained && !isStopping
     }
 
@@ -79,8 +79,9 @@ extension TagKeeper {
 
     mutating func update(at now: Instant) {
         judgeHealth(at: now)
-        hasAwaitedSync = unsyncedSince.map { $0.advanced(by: timing.lease) <= now } ?? false
         for index in tags.indices {
+            let patience = tags[index].peers.hasDonor ? timing.lease * 3 / 2 : timing.lease / 4
+            tags[index].hasAwaitedSync = unsyncedSince.map { $0.advanced(by: patience) <= now } ?? false
             if tags[index].reservedUntil.map({ $0 <= now }) == true { tags[index].reservedUntil = nil }
             continueAdoption(index, at: now)
             if tags[index].isOffered != isCandidate(index) { offer(index) }

@@ -23,8 +23,6 @@ public struct TagKeeper: Sendable {
     let timing: Timing
     private var answeredAt: Instant?
     var unsyncedSince: Instant?
-    /// Whether the server has waited for its sync for as long as a tag without an owner can wait (FO-6).
-    var hasAwaitedSync = false
     var health = ServerHealth()
 
     public struct Timing: Hashable, Sendable {
@@ -77,6 +75,8 @@ public struct TagKeeper: Sendable {
         package internal(set) var isStuck = false
         /// The tag of the server that this name resembles, if the server does not have this one.
         package internal(set) var lookalike: String?
+        /// Whether the server has waited for its sync for as long as this tag can wait without an owner (FO-6).
+        var hasAwaitedSync = false
         /// The checks of the tag's address.
         var health = ServerHealth()
         /// The latest failure of the SIP probe at that address, as long as it counts.

@@ -290,9 +290,10 @@ extension Bench {
 
     @Test(arguments: [false, true]) func `a server without its data waits only for one that has them`(isNeeded: Bool) {
         var bench = Bench()
-        _ = bench.see { $0.lacksSyncedAlternative = isNeeded }
-        #expect(!bench.look(unsynced: ["usrloc"]).contains(.setCandidate("vip", true)))
-        #expect(bench.look(after: 2000, unsynced: ["usrloc"]).contains(.setCandidate("vip", true)) == isNeeded)
+        _ = bench.see { ($0.lacksSyncedAlternative, $0.hasDonor) = (isNeeded, true) }
+        let early = bench.look(unsynced: ["usrloc"]) + bench.look(after: 2500, unsynced: ["usrloc"])
+        #expect(!early.contains(.setCandidate("vip", true)))
+        #expect(bench.look(after: 500, unsynced: ["usrloc"]).contains(.setCandidate("vip", true)) == isNeeded)
     }
 
     @Test func `failed work moves the tag, and an order brings it back`() {

@@ -122,7 +122,7 @@ import Testing
             await pair.site.killServer(1)
             try await Task.wait(for: .seconds(1))
             try await pair.site.startServer(1)
-            #expect(try await pair.watch(for: 10).outage < 3.5 && pair.holders == [1])
+            #expect(try await pair.watch(for: 10).outage < 2 && pair.holders == [1])
         }
     }
 

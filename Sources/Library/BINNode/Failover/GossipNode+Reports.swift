@@ -14,6 +14,7 @@ extension GossipNode {
     func peerViews(isAlone: Bool) -> [(WireName, PeerView)] {
         let others = Set(tagFlags.flatMap(\.preferred)).subtracting([configuration.member.node]).filter(isAlive)
         let reports = Dictionary(uniqueKeysWithValues: others.compactMap { id in tagReport(of: id).map { (id, $0) } })
+        let ready = Array(TagKeeper.Readiness.ready.word.utf8)
         return tagFlags.map { flag in
             let servers = flag.preferred.filter { $0 != configuration.member.node }
             let readiness = servers.filter {
@@ -21,7 +22,8 @@ extension GossipNode {
                     && reports[$0]?[flag.name]?.isSound != false
             }.compactMap { value(FailoverNode.serverKey, of: $0) }
             var view = PeerView()
-            view.lacksSyncedAlternative = !readiness.contains(Array(TagKeeper.Readiness.ready.word.utf8))
+            view.lacksSyncedAlternative = !readiness.contains(ready)
+            view.hasDonor = others.contains { value(FailoverNode.serverKey, of: $0) == ready }
             view.hasAlternative =
                 !view.lacksSyncedAlternative || readiness.contains(Array(TagKeeper.Readiness.unsynced([]).word.utf8))
             view.isIdle = servers.allSatisfy { reports[$0]?[flag.name]?.state ?? (isAlone ? .backup : nil) == .backup }
