@@ -148,16 +148,20 @@ extension [HistoryEntry] {
             result[index].isOpen = result[index].isOpen || entry.isOpen
         }
         let outages = result.filter { $0.kind == .finding && $0.rule == "node-down" }
-        return result.filter { entry in !outages.contains { Self.isInside(entry, of: $0) } }
+        return result.filter { !Self.isViewFromInside($0, of: outages) }
     }
 
     /// Returns whether an entry is only the view of a host that was cut off while the others have seen it down.
-    private static func isInside(_ entry: HistoryEntry, of outage: HistoryEntry) -> Bool {
-        guard let node = outage.node, entry.seenBy.count == 1, entry.seenBy.contains(node),
-            !outage.seenBy.contains(node), entry.kind == .finding, !entry.isOpen || outage.isOpen
+    private static func isViewFromInside(_ entry: HistoryEntry, of outages: [HistoryEntry]) -> Bool {
+        guard entry.kind == .finding, entry.seenBy.count == 1, let node = entry.seenBy.first,
+            entry.rule == "tag-active-nowhere" || entry.rule == "missing-link" && entry.node == node
         else { return false }
-        return (entry.rule == "tag-active-nowhere" || entry.rule == "missing-link" && entry.node == node)
-            && entry.from >= outage.from - 3 * tolerance && entry.to <= outage.to + 3 * tolerance
+        // Each side notices the beginning and the end after its own timeouts.
+        let margin = 3 * tolerance
+        return outages.contains { outage in
+            outage.node == node && entry.from >= outage.from - margin && !outage.seenBy.contains(node)
+                && (outage.isOpen || !entry.isOpen && entry.to <= outage.to + margin)
+        }
     }
 
     private static func isSame(_ entry: HistoryEntry, as earlier: HistoryEntry) -> Bool {
