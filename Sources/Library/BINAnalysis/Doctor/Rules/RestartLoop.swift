@@ -43,9 +43,10 @@ extension DiagnosticRule {
 
     /// Returns the starts that the first updates of a node show. A reload of its table has a first update, too (CL-87).
     private static func announcedStarts(of node: ObservedCluster.Node, in cluster: ObservedCluster) -> [CaptureTime] {
-        let runs = cluster.live.restarts[node.id]?.runs ?? []
+        let present = cluster.live.examined[node.id]?.run
+        let runs = cluster.live.restarts[node.id]?.runs ?? present.map { [$0] } ?? []
         // While a server answers, its next uptime decides about the latest updates.
-        let reading = cluster.live.examined[node.id]?.run?.upperBound
+        let reading = present?.upperBound
         let starts = node.starts.filter { !node.runs.excludesStart(at: $0) && $0 <= reading ?? $0 }.map { update in
             // An uptime has whole seconds, and may come late through another agent.
             runs.last { update.seconds(since: $0.lowerBound) > -3 && update <= $0.upperBound }?.lowerBound ?? update
