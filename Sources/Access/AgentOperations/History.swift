@@ -37,6 +37,8 @@ package struct History: Sendable {
     private var savedEnds: [Identity: Int64] = [:]
     /// The latest owner of each tag.
     package var owners: [String: Int32] = [:]
+    /// The latest time at which this run has seen each tag with an owner.
+    private var ownerSightings: [String: Int64] = [:]
     private let start: Int64
 
     package static let limit = (entries: 5000, seconds: Int64(30 * 86_400), fileBytes: 16 << 20, tags: 1024)
@@ -44,6 +46,8 @@ package struct History: Sendable {
     private static let restartTime: Int64 = 60
     /// The seconds after which the file learns that an entry is still open.
     private static let heartbeat: Int64 = 300
+    /// The seconds in which a tag passes from one owner to the next.
+    private static let takeoverTime: Int64 = 30
     /// The seconds by which an agent may learn late that a drain has begun, or that a server has started.
     private static let drainMargin: Int64 = 5
     private static let format = "opensips-bin history"
@@ -147,10 +151,14 @@ package struct History: Sendable {
         savedLines = nil
     }
 
-    /// Notes the owner of a tag. Returns the former owner if the tag has moved.
-    package mutating func note(owner: Int32, of tag: String) -> Int32? {
+    /// Notes the owner of a tag. Returns the former owner if this is a takeover to record.
+    ///
+    /// An agent that was away or cut off does not know when the tag has moved, so it leaves that to the new owner.
+    /// - Parameter isOwn: whether the owner is the node of this agent.
+    package mutating func note(owner: Int32, of tag: String, isOwn: Bool, at now: Int64) -> Int32? {
         guard owners.count < Self.limit.tags || owners[tag] != nil else { return nil }
-        return owners.updateValue(owner, forKey: tag).flatMap { $0 == owner ? nil : $0 }
+        let isWitnessed = ownerSightings.updateValue(now, forKey: tag).map { now - $0 <= Self.takeoverTime } == true
+        return owners.updateValue(owner, forKey: tag).flatMap { $0 != owner && (isOwn || isWitnessed) ? $0 : nil }
     }
 
     /// Adds repairs to the sum of the latest ones, unless a minute has passed since.

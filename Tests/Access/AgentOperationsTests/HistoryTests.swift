@@ -76,7 +76,7 @@ func specimen(_ name: String) throws -> [UInt8] {
         for (node, delay) in [(Int32(1), Int64(0)), (2, 2), (3, 500)] {
             var history = History(startedAt: 0)
             for (owner, time) in [(Int32(1), Int64(0)), (2, 10 + delay), (1, 1000)] {
-                guard let former = history.note(owner: owner, of: "vip/1") else { continue }
+                guard let former = history.note(owner: owner, of: "vip/1", isOwn: true, at: time) else { continue }
                 let reason = node == 2 ? "it is drained" : nil
                 history.add(HistoryEntry(takeoverOf: "vip/1", by: owner, from: former, at: time, because: reason))
             }
@@ -86,6 +86,14 @@ func specimen(_ name: String) throws -> [UInt8] {
         }
         #expect(all.joined.map(\.from) == [10, 20, 520, 1000])
         #expect(all.joined.first?.summary == "Node 2 has taken the tag vip/1 from node 1, because it is drained.")
+    }
+
+    @Test func `an agent that was away records only its own takeovers`() {
+        var history = History(startedAt: 0)
+        history.owners = ["vip/1": 1]
+        let sightings: [(owner: Int32, time: Int64)] = [(2, 0), (1, 5), (2, 500), (3, 900)]
+        let formers = sightings.map { history.note(owner: $0.owner, of: "vip/1", isOwn: $0.owner == 3, at: $0.time) }
+        #expect(formers == [nil, 2, nil, 2])
     }
 
     @Test func `a finding keeps its key and its final cause, also in the file`() throws {

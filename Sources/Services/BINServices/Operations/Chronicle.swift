@@ -178,8 +178,9 @@ final class Chronicle: Sendable {
         for tag in view?.tags ?? [] {
             let name = "\(tag.text(of: "tag"))/\(tag["cluster"]?.text ?? "")"
             moved.insert(name)
-            guard let owner = tag["owner"]?.int32, history.act({ $0.owners[name] }) != owner else { continue }
-            let isOrdered = await hasOrder(.move(WireName(tag.text(of: "tag")), to: owner), model)
+            guard let owner = tag["owner"]?.int32 else { continue }
+            let isNew = history.act { $0.owners[name] } != owner
+            let isOrdered = isNew ? await hasOrder(.move(WireName(tag.text(of: "tag")), to: owner), model) : false
             note(owner: owner, of: name, isOrdered: isOrdered, model) { view?.reason(forLossOf: tag, by: $0, at: now) }
         }
         for tag in picture.tags where tag.nodes.count == 1 && !moved.contains(tag.name) {
@@ -189,14 +190,15 @@ final class Chronicle: Sendable {
 
     private func note(owner: Int32, of tag: String, isOrdered: Bool, _ model: AgentConsole, reason: (Int32) -> String?)
     {
-        guard let former = history.act({ $0.note(owner: owner, of: tag) }) else { return }
+        let isOwn = owner == presence.act { $0.node }
+        guard let former = history.act({ $0.note(owner: owner, of: tag, isOwn: isOwn, at: Self.now) }) else { return }
         let plan =
             isDrained(former, at: Self.now, model) ? "it is drained" : isOrdered ? "an operator has moved the tag" : nil
         var takeover = HistoryEntry(
             takeoverOf: tag, by: owner, from: former, at: Self.now, because: plan ?? reason(former))
         if plan != nil { takeover.markAsPlanned() }
         history.act { $0.add(takeover) }
-        if owner == presence.act({ $0.node }) { model.operations.notifier.tell(of: takeover) }
+        if isOwn { model.operations.notifier.tell(of: takeover) }
     }
 
     /// Returns whether an operator has just given an order.
