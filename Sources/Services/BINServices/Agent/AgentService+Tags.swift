@@ -1,3 +1,4 @@
+import AgentProtocol
 import AgentOperations
 import BINFailover
 import BINGossip
