@@ -23,6 +23,7 @@ extension AgentMessage {
         var bytes = Self.magic + JSONValue.object(head + members).text.utf8 + [UInt8(ascii: "\n")]
         if case .found(let found) = content { bytes += found.packets }
         if case .changes(let page) = content { bytes += page.changes.flatMap(\.packet) }
+        if case .askLedger(let request) = content { bytes += request.claims }
         if case .ledger(let page) = content { bytes += page.bytes }
         if case .snapshot(let part) = content { bytes += part }
         if case .askSite(_, _, _, let body, _) = content { bytes += body }
@@ -144,7 +145,7 @@ extension AgentMessage {
             guard let reader = object["reader"]?.int32 else { throw .malformed }
             return .askChanges(reader: reader, next: object["next"]?.integer, wait: object.milliseconds(of: "wait"))
         case "changes": return .changes(try ChangePage(object, packets: rest))
-        case "ask-ledger": return .askLedger(try LedgerRequest(object))
+        case "ask-ledger": return .askLedger(try LedgerRequest(object, bytes: rest))
         case "ledger": return .ledger(try LedgerPage(object, bytes: rest))
         case "ask-snapshot": return .askSnapshot(try SnapshotRequest(object))
         case "snapshot": return .snapshot(Array(rest))

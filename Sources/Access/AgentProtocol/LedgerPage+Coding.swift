@@ -17,7 +17,7 @@ extension LedgerRequest {
         return members + JSONValue.member("wait", milliseconds: wait)
     }
 
-    init(_ object: JSONValue) throws(AgentFault) {
+    init(_ object: JSONValue, bytes: ArraySlice<UInt8>) throws(AgentFault) {
         guard let reader = object["reader"]?.int32, let run = object["run"]?.int32, let next = object["next"]?.integer,
             let now = object["now"]?.integer, LedgerPage.numbers.contains(now)
         else { throw .malformed }
@@ -31,6 +31,7 @@ extension LedgerRequest {
         wait = object.milliseconds(of: "wait")
         cluster = object["cluster"]?.int32
         known = object["known"]?.integer
+        claims = Array(bytes)
     }
 }
 
@@ -49,7 +50,7 @@ extension LedgerPage {
     /// The members that all readers take for false, 0 or empty if they are absent.
     private static let optional: Set = [
         "more", "learned", "announcement", "restarted", "holds", "drains", "nextCount", "tags", "stopped", "taken",
-        "waited",
+        "waited", "disabled", "true", "false",
     ]
 
     var members: [(name: String, value: JSONValue)] {
@@ -67,8 +68,13 @@ extension LedgerPage {
             ("counts", .array(counts.map { .of($0.count) })), ("tags", .array(tags.map { .string($0) })),
             ("stopped", .bool(isStopped)), ("listenedFor", .of(listenedFor)),
             ("taken", .array(takenTags.sorted { $0.key < $1.key }.map { .array([.string($0), .of($1)]) })),
-            ("testimony", testimony?.json ?? .null), ("waited", .of(waited)),
+            ("testimony", testimony?.json ?? .null), ("waited", .of(waited)), ("disabled", .bool(link.isDisabled)),
+            ("true", numbers(answered: true)), ("false", numbers(answered: false)),
         ]
+    }
+
+    private func numbers(answered isTrue: Bool) -> JSONValue {
+        .array(answers.filter { $1 == isTrue }.keys.sorted().map { .of($0) })
     }
 
     var bytes: [UInt8] { (announcements + counts).joined() + entries }
@@ -93,6 +99,12 @@ extension LedgerPage {
         isStopped = object["stopped"] == .bool(true)
         link.holdsPackets = object["holds"] == .bool(true)
         link.drains = object["drains"]?.int32 ?? 0
+        link.isDisabled = object["disabled"] == .bool(true)
+        for isTrue in [true, false] {
+            for number in (object["\(isTrue)"]?.array ?? []).prefix(Self.answerLimit).compactMap(\.int32) {
+                answers[number] = isTrue
+            }
+        }
         waited = object.milliseconds(of: "waited")
         nextCount = object["nextCount"]?.integer ?? 0
         listenedFor = object["listenedFor"]?.integer.flatMap { Self.numbers.contains($0) ? $0 : nil } ?? 0

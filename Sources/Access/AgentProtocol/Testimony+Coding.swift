@@ -14,7 +14,7 @@ extension Testimony {
         return [
             "gap": .of(gaps.latest), "blind": .of(gaps.blind), "checks": .array(checks), "tenures": .array(tenures),
             "addresses": hasAddresses.map { .bool($0) } ?? .null, "age": .of(serverAge),
-            "outage": outage.map(Self.json) ?? .null, "writes": .bool(writes),
+            "outage": outage.map(Self.json) ?? .null, "writes": .bool(writes), "answers": .bool(answers),
             "unlogged": .array(unlogged.map { Int($0.rawValue) }.sorted().map { .of($0) }),
         ]
     }
@@ -24,6 +24,7 @@ extension Testimony {
         gaps = LogGaps(latest: try Self.time(object["gap"]), blind: try Self.time(object["blind"]))
         serverAge = try Self.time(object["age"])
         writes = object["writes"] != .bool(false)
+        answers = object["answers"] == .bool(true)
         if let kinds = object["unlogged"]?.array {
             unlogged = Set(
                 kinds.compactMap { $0.integer.flatMap(UInt8.init(exactly:)).flatMap(RecordVersion.Kind.init) })

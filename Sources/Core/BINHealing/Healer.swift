@@ -7,7 +7,7 @@ import BINWire
 /// own server ── packets ──► Ledger ◄── pages of the other agents ──► Evidence
 ///     │                      │  └──► RepairTriggers ──┐                 │
 ///     │                      ▼                        ▼                 ▼
-///     └──── snapshots ──► Reconciler ───────────► RepairQueue ───► WriteGate ──► own server
+///     └──── snapshots ──► Reconciler ───────────► RepairQueue ───► WriteGate ──► WriteGuard ──► own server
 /// ```
 ///
 /// A snapshot is due after each sign of trouble. So an undisturbed server gets no packet.
@@ -31,6 +31,7 @@ package struct Healer: Sendable {
         package var slice = 20_000
         /// A rule to leave out. Simulations use this to show that their checks need each rule.
         package var ignoredRule: HealingRule?
+        package var ignoredGuardRule: GuardRule?
 
         package init(node: Int32) { self.node = node }
     }
@@ -39,6 +40,7 @@ package struct Healer: Sendable {
     private(set) var evidence: Evidence
     private var agenda = Agenda()
     private var reconciler: Reconciler?
+    private var holdings = Holdings()
     private var triggers = RepairTriggers()
     private var writer = RepairWriter()
     private var removals = OwnRemovals()
@@ -74,7 +76,10 @@ package struct Healer: Sendable {
     /// Whether the end of a sync would drop the calls that begin at the server now.
     package var awaitsDialogs: Bool { evidence.syncs[.dialog] != .complete }
     /// Whether all snapshots are compared, and no repair is queued.
-    package var isSettled: Bool { obstacle == nil && agenda.snapshots.isSettled(kinds) && agenda.queue.count == 0 }
+    package var isSettled: Bool {
+        obstacle == nil && agenda.snapshots.isSettled(kinds) && agenda.queue.count == 0 && !agenda.inquiry.isOpen
+            && agenda.queue.answered.isEmpty
+    }
 
     /// Whether a write or a snapshot may become due. Each needs recent pages, so the peers must then answer at once (HE-9).
     package var needsRecentPages: Bool {
@@ -109,6 +114,7 @@ package struct Healer: Sendable {
         guard evidence.clock.advance(to: now) else { return }
         reconciler = nil
         watches.forget()
+        holdings.forget()
         agenda.snapshots.request([.gateway, .cache], for: .logGap, at: evidence.now)
     }
 
@@ -145,6 +151,7 @@ package struct Healer: Sendable {
     private mutating func log(_ version: RecordVersion, isWhole: Bool) {
         guard accepts(version) else { return }
         let id = ids.id(of: version.key)
+        holdings.noteChange(of: id, to: version, at: uptime)
         let known = ledger.outline(of: id)
         let sent = evidence.clock.sendingTime(of: version)
         var entry = LedgerEntry(version, origin: evidence.node, time: sent.lowerBound)
@@ -157,7 +164,7 @@ package struct Healer: Sendable {
         }
         switch version.kind {
         case .contact: TwinRules.judge(&entry, after: known, &ledger, &evidence)
-        case .gateway: watches.gateways.judge(&entry, as: id, at: uptime)
+        case .gateway: watches.gateways.judge(&entry, as: id)
         case .cache: watches.cache.note(entry, ledger, isDisturbed: evidence.disturbance != nil)
         case .dialog: if known == nil, awaitsDialogs { agenda.queue.urgent.append(id) }
         }
@@ -180,6 +187,7 @@ package struct Healer: Sendable {
         evidence.tags.noteGap(at: uptime)
         pages.announcement.forget()
         watches.forget()
+        holdings.forget()
         reconciler = nil
     }
 
@@ -214,8 +222,10 @@ package struct Healer: Sendable {
     package mutating func note(flags: [String]) { evidence.askedFlags = flags }
 
     /// Takes the sharing tags that are active on the server.
-    package mutating func note(tags: Set<String>) {
+    /// - Parameter all: the tags that it knows.
+    package mutating func note(tags: Set<String>, among all: Set<String>) {
         guard evidence.own.isListening else { return }
+        evidence.tags.all = all
         let (hasGained, hasLost) = evidence.tags.note(tags, at: uptime)
         if hasGained || hasLost {
             agenda.snapshots.requestSettled([.dialog, .gateway], for: .takeover, after: evidence.now)
@@ -268,8 +278,9 @@ package struct Healer: Sendable {
         if evidence.peers.note(links, evidence.clock) || removals.mistakes != mistakes { noteDisturbance() }
         evidence.peers.updateHeardLogs(own: evidence.node, isLarge: isLarge, at: uptime)
         triggers.tick(ledger, evidence, &agenda.queue)
-        watches.gateways.tick(&ledger, evidence, &agenda.snapshots)
+        watches.gateways.tick(evidence, &agenda.snapshots)
         reconcile()
+        holdings.sweep(at: uptime)
         if !upkeep.sweep(&ledger, evidence) { forgetAll() }
     }
 
@@ -292,6 +303,7 @@ package struct Healer: Sendable {
     private mutating func noteDisturbance() {
         let now = evidence.now
         evidence.disturbance = min(evidence.disturbance?.lowerBound ?? now, max(now - Periods.transit, 0))...now
+        holdings.expectQuestions(at: uptime)
         agenda.snapshots.request(for: .link, at: now)
         agenda.snapshots.requestSettled(for: .link, after: now)
     }
@@ -312,6 +324,13 @@ package struct Healer: Sendable {
         let expectsMore = evidence.peers.hasOverduePage(at: uptime) || triggers.isRepeating
         return agenda.snapshots.requests(
             among: kinds, readable: readableKinds, expectsMore: expectsMore, at: evidence.now)
+            + claimedKinds.map { SyncScheduler.Request($0, .claim) }
+    }
+
+    /// The kinds that must be read for a guard. That waits for no comparison, which may itself wait for a guard.
+    private var claimedKinds: [Kind] {
+        guard evidence.own.isListening, !evidence.clock.isPaused else { return [] }
+        return holdings.needed.filter { kinds.contains($0) && evidence.syncs[$0] == .complete }
     }
 
     private var readableKinds: [Kind] {
@@ -325,14 +344,22 @@ package struct Healer: Sendable {
     /// - Parameter offered: the kinds that a ``SyncScheduler`` has planned.
     package mutating func beginReading(of offered: [Kind], at now: Instant) -> [Kind] {
         advance(to: now)
-        let due = readableKinds.filter(offered.contains)
-        if !due.isEmpty { reconciler = Reconciler(reading: due, evidence.clock) }
+        let claimed = claimedKinds.filter(offered.contains)
+        // A comparison lets the peers ask again, so a claim alone must cause none.
+        let compared = readableKinds.filter {
+            offered.contains($0) && (!claimed.contains($0) || agenda.snapshots.isDue($0))
+        }
+        let due = kinds.filter { compared.contains($0) || claimed.contains($0) }
+        if !compared.isEmpty { reconciler = Reconciler(reading: compared, evidence.clock) }
+        if !due.isEmpty { holdings.beginReading(of: due, at: uptime) }
         return due
     }
 
     /// - Parameter records: nil if the snapshot has failed.
     package mutating func endReading(_ records: ServerRecords?, at now: Instant) {
         advance(to: now)
+        holdings.endReading(records, at: uptime)
+        guard reconciler?.isReading == true else { return }
         if let records { reconciler?.take(records, at: evidence.clock.uptime) } else { reconciler = nil }
     }
 
@@ -361,6 +388,7 @@ package struct Healer: Sendable {
         request.cluster = packets.routing.cluster
         request.now = evidence.now
         request.wait = needsRecentPages ? 0 : LedgerRequest.longestWait
+        if agenda.inquiry.isOpen { request.claims = AskedClaim.bytes(of: agenda.inquiry.questions(to: node)) }
         return request
     }
 
@@ -368,7 +396,11 @@ package struct Healer: Sendable {
         advance(to: now)
         // The reader must not get times that this agent corrects a moment later.
         if evidence.peers[request.reader] != nil { followClock(request.now) }
-        var page = pages.page(for: request, ledger, evidence)
+        var answers: [Int32: Bool] = [:]
+        for asked in evidence.own.isListening ? AskedClaim.list(in: request.claims) : [] {
+            answers[asked.number] = holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock)?.isTrue
+        }
+        var page = pages.page(for: request, answers: answers, ledger, evidence)
         page.isStopped = !writer.stopped.isEmpty
         page.link.breaks &+= removals.mistakes
         return page
@@ -392,6 +424,10 @@ package struct Healer: Sendable {
         followClock(page.now)
         evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: askedAt, evidence.clock))
         if let former, former.link != page.link { noteDisturbance() }
+        if agenda.inquiry.noteChecks(in: page, of: node) { agenda.queue.retryContradicted() }
+        for (number, isTrue) in page.answers.sorted(by: { $0.key < $1.key }) {
+            agenda.queue.answered += agenda.inquiry.take(Answer(isTrue: isTrue), to: number, of: node, at: askedAt)
+        }
         if !Set(page.tags).isSubset(of: former?.tags ?? []) {
             agenda.snapshots.request([.dialog], for: .takeover, at: evidence.now)
         }
@@ -406,7 +442,7 @@ package struct Healer: Sendable {
         if let former, former.run == page.run, former.link.drains != page.link.drains {
             triggers.noteLatePackets(ledger, evidence, &agenda.queue)
         }
-        guard evidence.settings.writes else { return [] }
+        guard evidence.settings.writes, evidence.peers[node]?.hasDisabledLink(at: uptime) != true else { return [] }
         // Counts that have waited would replace newer ones.
         let isFresh = uptime - askedAt < LedgerEntry.tolerance
         return page.announcements.filter { packets.update(in: $0, by: node) != nil }
@@ -432,36 +468,58 @@ package struct Healer: Sendable {
     /// Returns the next repairs. Call this as often as the server can take them, and has confirmed the earlier ones.
     package mutating func repairs(limit: Int, at now: Instant) -> [Repair] {
         advance(to: now)
-        var repairs: [Repair?] = []
+        let present = Present(evidence)
+        var written: [Repair] = []
         for id in exchange(&agenda.queue.urgent, with: [])
         where ledger.outline(of: id)?.state == .live && evidence.own.isListening {
-            repairs.append(writer.repair(id, .init(.dialog, .protected), &ledger, evidence, &agenda))
+            written += writer.repairs(id, .init(.dialog, .protected), present, &ledger, evidence, &agenda).map(\.repair)
         }
         for kind in kinds {
-            repairs.append(
-                evidence.syncs.takeDoubled(kind, at: uptime).map { packets.repair(completing: kind, chunks: $0) })
+            guard let chunks = evidence.syncs.takeDoubled(kind, at: uptime) else { continue }
+            written.append(packets.repair(completing: kind, chunks: chunks))
         }
-        var written = repairs.compactMap(\.self)
+        reviewQuestions(present)
         guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime),
             !evidence.peers.hasOverduePage(at: uptime)
         else { return written }
-        written += contests.repairs(evidence)
+        written += contests.repairs(evidence).filter { !present.hasDisabledLink(to: $0.origin ?? 0) }
         // A server that counts as synced becomes a donor, so it must have got all records that it can get.
         for kind in kinds where evidence.syncs.unfinished[kind] != nil && agenda.queue.hasRestored(kind) {
             written.append(
                 packets.repair(completing: kind, chunks: evidence.syncs.unfinished.removeValue(forKey: kind) ?? 0))
         }
         for _ in 0..<max(evidence.settings.slice, limit) {
-            guard written.count < limit, let (id, item) = agenda.queue.next(at: uptime) else { break }
-            guard let repair = writer.repair(id, item, &ledger, evidence, &agenda) else { continue }
-            written.append(repair)
-            guard evidence.settings.writes else { continue }
+            guard written.count < limit,
+                let (id, item) = agenda.queue.next(takesBulk: !agenda.inquiry.isFull, at: uptime)
+            else { break }
+            let repairs = writer.repairs(id, item, present, &ledger, evidence, &agenda)
+            written += repairs.map(\.repair)
+            guard evidence.settings.writes, !repairs.isEmpty else { continue }
+            for (id, _) in repairs { holdings.noteChange(of: id, to: nil, at: uptime) }
             evidence.syncs.noteRepair(of: item.kind)
             if item.kind == .gateway, let state = ledger[id]?.version.gatewayState {
                 watches.gateways.noteWrite(of: state, to: id)
             }
         }
         return written
+    }
+
+    /// Drops outdated questions and answers, and answers those about the own server.
+    private mutating func reviewQuestions(_ present: Present) {
+        agenda.inquiry.answers.dropOutdated(at: uptime)
+        guard agenda.inquiry.isOpen else { return }
+        agenda.inquiry.keep { [held = agenda.queue.held] question, records in
+            records.contains { held[$0]?.restraint == .awaitsWitness }
+                && (question.node == present.node
+                    || present.witnesses(of: question.claim.key.group.kind).contains(question.node))
+        }
+        for asked in agenda.inquiry.questions(to: present.node) {
+            guard let (isTrue, record) = holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock) else {
+                continue
+            }
+            let answer = Answer(isTrue: isTrue, tag: record.flatMap(packets.call)?.tag)
+            agenda.queue.answered += agenda.inquiry.take(answer, to: asked.number, of: present.node, at: uptime)
+        }
     }
 
     /// Returns the writes that the gate holds back, each with the reason.

@@ -19,6 +19,8 @@ struct Pair {
     var deaf: Set<Int> = []
     var serversAreLinked = true
     var agentsAreLinked = true
+    /// Whether an operator has disabled the second server on the first one.
+    var isLinkDisabled = false
     /// The number of times that the connections of the servers have delivered late packets.
     var drains: Int32 = 0
     /// False for pages as earlier versions send them.
@@ -121,9 +123,10 @@ struct Pair {
                 let other = Int32(2 - index)
                 var link = ServerLink(serversAreLinked ? .direct : .none)
                 link.drains = drains
+                link.isDisabled = isLinkDisabled && index == 0
                 agent.tick(links: [other: link], serverStart: deaf.contains(index) ? nil : starts[index], at: now)
                 agent.note(traits[index])
-                agent.note(tags: servers[index].tags)
+                agent.note(tags: servers[index].tags, among: Set(servers.flatMap(\.tags)))
                 agent.note(.complete, of: .cache)
                 if agentsAreLinked, var page = agents[1 - index]?.page(for: agent.request(to: other), at: now) {
                     if !sendsTestimony { page.testimony = nil }

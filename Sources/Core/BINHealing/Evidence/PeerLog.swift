@@ -37,6 +37,11 @@ struct PeerLog: Sendable {
         link.path != .direct || isCurrent(at: uptime) && page?.link.path != .direct
     }
 
+    /// Returns whether an operator has disabled the link between the servers at one of its ends.
+    func hasDisabledLink(at uptime: Uptime) -> Bool {
+        link.isDisabled || isRead(at: uptime) && page?.link.isDisabled == true
+    }
+
     var mayGetLatePackets: Bool { link.path == .stalled || page?.link.holdsPackets == true }
 
     /// Takes the present link, and returns whether it has changed.

@@ -17,7 +17,16 @@ struct SharingTags: Sendable {
     private(set) var areKnown = false
     /// The tags whose calls are all in the log (HE-4).
     var shared: Set<String> = []
+    /// The tags that the server knows, whichever server has them.
+    var all: Set<String> = []
     private var former: [String: ClosedRange<Uptime>] = [:]
+    /// The tags that the server has just announced, each with the time. Its list shows them only later.
+    private var announced: [String: Uptime] = [:]
+
+    /// Returns the tags that are active, or that the server has just taken.
+    func owned(at uptime: Uptime) -> Set<String> {
+        Set(active.keys).union(announced.filter { uptime - $1 < Periods.staleLog }.keys)
+    }
 
     /// Takes the active tags, and returns whether the server has gained or lost one.
     mutating func note(_ tags: Set<String>, at uptime: Uptime) -> (hasGained: Bool, hasLost: Bool) {
@@ -44,6 +53,8 @@ struct SharingTags: Sendable {
     mutating func noteAnnouncement(of tag: String, at uptime: Uptime) {
         active[tag]?.orderedAt = uptime
         active[tag]?.wasTaken = false
+        announced = announced.filter { uptime - $1 < Periods.staleLog }
+        if announced.count < LedgerPage.tagLimit { announced[tag] = uptime }
     }
 
     /// Returns the latest period in which a tag was active.

@@ -12,6 +12,8 @@ package struct Testimony: Hashable, Sendable {
     package var serverAge: Int64 = 0
     /// Whether the agent writes its repairs. Otherwise it only reports them.
     package var writes = true
+    /// Whether the agent answers claims about its server (HE-50). Earlier versions do not.
+    package var answers = false
     /// The latest period in which no packet of the server got to the server of the reader.
     package var outage: ClosedRange<ClusterTime>?
 

@@ -18,6 +18,8 @@ package struct LedgerRequest: Hashable, Sendable {
     package var wait: Int32 = 0
     /// The time of the latest page, if the reader can take a ``LedgerPage/Repetition`` of it.
     package var known: Int64?
+    /// The claims about the server that the reader's guard needs checked (HE-50).
+    package var claims: [UInt8] = []
 
     /// After one and a half seconds without a page, a reader assumes that it was cut off.
     package static let longestWait: Int32 = 1000
@@ -62,19 +64,22 @@ package struct LedgerPage: Hashable, Sendable {
     /// Nil for an agent of an earlier version.
     package var testimony: Testimony?
     package var entries: [UInt8] = []
+    /// Whether the claims of the request are true, by their numbers. Those that wait for a snapshot are left out.
+    package var answers: [Int32: Bool] = [:]
     /// The milliseconds between the arrival of the request and this answer.
     package var waited: Int32 = 0
 
     /// The values of times and positions.
     package static let numbers = LedgerEntry.numbers
     package static let tagLimit = 32
+    package static let answerLimit = 400
     package static let countLimit = CountLog.pageLimit
 
     package init(release: Release) { self.release = release }
 
     /// Returns whether the page tells a reader more than that time has passed since an earlier page.
     package func hasNews(since earlier: LedgerPage) -> Bool {
-        guard entries.isEmpty, announcements.isEmpty, counts.isEmpty, !hasMore else { return true }
+        guard entries.isEmpty, announcements.isEmpty, counts.isEmpty, answers.isEmpty, !hasMore else { return true }
         return timeless != earlier.timeless
     }
 
@@ -117,6 +122,7 @@ package struct LedgerPage: Hashable, Sendable {
         page.entries = []
         page.announcements = []
         page.counts = []
+        page.answers = [:]
         return page
     }
 
@@ -152,6 +158,8 @@ package struct ServerLink: Hashable, Sendable {
     package var holdsPackets = false
     /// A number that changes whenever such a connection has delivered some of them, or has ended.
     package var drains: Int32 = 0
+    /// Whether an operator has disabled the other node on this server.
+    package var isDisabled = false
 
     package init(_ path: Path, breaks: Int32 = 0) { (self.path, self.breaks) = (path, breaks) }
 

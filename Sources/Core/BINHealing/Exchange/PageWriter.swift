@@ -5,8 +5,12 @@ struct PageWriter: Sendable {
     var announcement = Announcement()
     var counts = CountLog()
 
-    func page(for request: LedgerRequest, _ ledger: Ledger, _ evidence: Evidence) -> LedgerPage {
+    func page(for request: LedgerRequest, answers: [Int32: Bool], _ ledger: Ledger, _ evidence: Evidence) -> LedgerPage
+    {
         var page = head(for: request.reader, evidence)
+        page.answers = answers
+        // A number has up to eleven characters.
+        let room = LedgerEntry.packetLimit - 12 * answers.count
         let isContinued = request.run == run
         if let packet = announcement.packet(after: isContinued ? request.announcement : nil) {
             page.announcements = [packet]
@@ -15,7 +19,7 @@ struct PageWriter: Sendable {
             if request.cluster == nil, $0.version.kind == .cache || !evidence.packets.hasOwnLayout($0.version) {
                 return true
             }
-            guard page.entries.isEmpty || page.entries.count + $0.version.packet.count < LedgerEntry.packetLimit
+            guard page.entries.isEmpty || page.entries.count + $0.version.packet.count < room
             else { return false }
             $0.append(to: &page.entries, forOwnUse: false)
             return true
@@ -26,7 +30,7 @@ struct PageWriter: Sendable {
         let isUnheard = evidence.peers[request.reader] != nil && (page.link.path != .direct || page.link.holdsPackets)
         (page.counts, page.nextCount) = counts.read(
             from: isUnheard && isContinued && !evidence.clock.isPaused ? request.nextCount : counts.end,
-            room: LedgerEntry.packetLimit - page.entries.count, at: evidence.clock.uptime.milliseconds)
+            room: room - page.entries.count, at: evidence.clock.uptime.milliseconds)
         return page
     }
 
@@ -58,6 +62,7 @@ struct PageWriter: Sendable {
     private func testimony(for reader: Int32, _ evidence: Evidence) -> Testimony {
         var testimony = Testimony()
         testimony.writes = evidence.settings.writes
+        testimony.answers = true
         testimony.unlogged = evidence.settings.unlogged
         testimony.gaps = evidence.gaps
         testimony.hasAddresses = evidence.traits.hasAddresses

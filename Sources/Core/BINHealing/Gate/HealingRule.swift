@@ -26,6 +26,8 @@ package enum Justification: Hashable, Sendable {
     case order(following: Int32)
     /// The server has missed a packet of the cluster protocol. No record changes.
     case missedPacket
+
+    var holder: Int32? { if case .held(let node) = self { node } else { nil } }
 }
 
 /// The reason why a difference is left alone.
@@ -45,13 +47,22 @@ package enum Restraint: String, CaseIterable, Sendable {
     case ambiguous
     case refused
     case removalLimit = "removal-limit"
+    case awaitsWitness = "awaits-witness"
+    case serving
+    case contradicted
+    case failedProbe = "failed-probe"
+    case disabledLink = "disabled-link"
 
     /// Whether the write can become possible without another snapshot of the own server.
     var isTransient: Bool {
         switch self {
-        case .awaitsSnapshot, .awaitsLog, .awaitsSync, .awaitsReplacement, .awaitsRetry, .unknownFlags, .ownerLacks:
+        case .awaitsSnapshot, .awaitsLog, .awaitsSync, .awaitsReplacement, .awaitsRetry, .unknownFlags, .ownerLacks,
+            .awaitsWitness:
             true
-        case .unlogged, .noHolder, .mayHaveEnded, .timeout, .operatorChange, .ambiguous, .refused, .removalLimit: false
+        case .unlogged, .noHolder, .mayHaveEnded, .timeout, .operatorChange, .ambiguous, .refused, .removalLimit,
+            .serving,
+            .contradicted, .failedProbe, .disabledLink:
+            false
         }
     }
 }

@@ -29,6 +29,8 @@ struct RepairQueue: Sendable {
     /// The held records that the gate judges again in this round, and the time at which it last judged one.
     private var review: [RecordID] = []
     private var reviewedAt = Uptime.distantPast
+    /// The held records whose questions have just been answered. They go first, because an answer is soon outdated.
+    var answered: [RecordID] = []
 
     /// The time for which a fresh change waits, in milliseconds. The packets of the servers come first.
     private static let delay: Int64 = 300
@@ -47,7 +49,8 @@ struct RepairQueue: Sendable {
     func hasRestored(_ kind: RecordVersion.Kind) -> Bool {
         !hasBulk
             && !held.values.contains { item, restraint in
-                item.kind == kind && item.reason == .restored && restraint != .ownerLacks
+                item.kind == kind && item.reason == .restored
+                    && ![.ownerLacks, .contradicted, .disabledLink].contains(restraint)
             }
     }
 
@@ -62,9 +65,20 @@ struct RepairQueue: Sendable {
         if item.isFresh { fresh.append((id, uptime + Self.delay)) } else { bulk.append(id) }
     }
 
-    mutating func next(at uptime: Uptime) -> (id: RecordID, item: Item)? {
+    /// Lets the records be judged again that a peer's server has contradicted, because that server has changed.
+    mutating func retryContradicted() {
+        bulk += held.compactMap { $1.restraint == .contradicted && items[$0] == nil ? $0 : nil }.sorted()
+        for (id, hold) in held where hold.restraint == .contradicted && items[id] == nil { items[id] = hold.item }
+    }
+
+    /// - Parameter takesBulk: whether the results of a snapshot may follow the fresh changes.
+    mutating func next(takesBulk: Bool, at uptime: Uptime) -> (id: RecordID, item: Item)? {
+        while let id = answered.popLast() {
+            if items[id] == nil, let item = release(id) { return (id, item) }
+        }
         while true {
             let isDue = fresh.first.map { $0.due <= uptime } ?? false
+            guard isDue || takesBulk else { return nil }
             guard let id = isDue ? fresh.popFirst()?.id : bulk.popLast() else { return nextHeld(at: uptime) }
             // A slice keeps the memory of the items that have left it.
             if isDue, fresh.startIndex > fresh.count + 1000 { fresh = ArraySlice(Array(fresh)) }

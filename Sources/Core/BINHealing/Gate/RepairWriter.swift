@@ -1,10 +1,11 @@
-/// The work that waits: records for the write gate, and snapshots.
+/// The work that waits: records for the write gate, snapshots, and the questions of the guard.
 struct Agenda: Sendable {
     var queue = RepairQueue()
     var snapshots = SnapshotSchedule()
+    var inquiry = Inquiry()
 }
 
-/// Passes queued records through the write gate, and keeps the accounts of the writes.
+/// Passes queued records through the write gate and the guard, and keeps the accounts of the writes.
 struct RepairWriter: Sendable {
     typealias Kind = RecordVersion.Kind
 
@@ -20,9 +21,12 @@ struct RepairWriter: Sendable {
     /// Queues the differences that a snapshot has shown. If their removals exceed the limit, none of these is written.
     mutating func accept(_ result: Reconciler.Result, _ ledger: Ledger, _ evidence: Evidence, _ agenda: inout Agenda) {
         agenda.queue.releaseAll(of: result.kinds)
+        let present = Present(evidence)
         for kind in result.kinds {
+            // The guard lets an owner lose nothing anyway.
+            let isOwner = present.owners(of: kind, withTag: nil)?.contains(present.node) == true
             let removals = result.differences.count { id, item in
-                item.kind == kind && item.reason != .missing
+                item.kind == kind && item.reason != .missing && !isOwner
                     && ledger[id].map { Self.isLimited($0, ledger, evidence) } == true
             }
             // Late packets of the servers may have done what the agent refused.
@@ -31,13 +35,14 @@ struct RepairWriter: Sendable {
         for (id, item) in result.differences { agenda.queue.add(id, item, at: evidence.clock.uptime) }
     }
 
-    /// Returns the repair of a record; nil if it needs none, or is held back.
-    mutating func repair(
-        _ id: RecordID, _ item: RepairQueue.Item, _ ledger: inout Ledger, _ evidence: Evidence, _ agenda: inout Agenda
-    ) -> Repair? {
+    /// Returns the repairs of a record and of those that it replaces; none if it needs none, or is held back.
+    mutating func repairs(
+        _ id: RecordID, _ item: RepairQueue.Item, _ present: Present, _ ledger: inout Ledger, _ evidence: Evidence,
+        _ agenda: inout Agenda
+    ) -> [(id: RecordID, repair: Repair)] {
         guard var entry = ledger[id],
             entry.state == .removed || !entry.version.hasExpired(at: evidence.clock.unixSeconds)
-        else { return nil }
+        else { return [] }
         if !item.isShown, Self.hasUndoneRemoval(entry, ledger, evidence) { entry.state = .removed }
         switch WriteGate(entry, item, ledger, evidence).verdict {
         case .leave(let restraint):
@@ -47,23 +52,64 @@ struct RepairWriter: Sendable {
             } else if item.isShown || restraint.isTransient {
                 agenda.queue.hold(id, item, because: restraint)
             }
-            return nil
-        case .write(let justification, let packets):
-            if Self.isLimited(entry, ledger, evidence) {
-                guard allows(1, item.kind, ledger, evidence) else {
-                    agenda.queue.hold(id, item, because: .removalLimit)
-                    return nil
-                }
-                budgets[item.kind]?.spend()
-            } else if item.reason.bringsNews, entry.state == .live, entry.isAbsent {
-                budgets[item.kind]?.credit()
-            }
+            return []
+        case .write(let justification, let proposed):
+            guard let writes = guarded(proposed, of: entry, as: id, item, justification, present, evidence, &agenda),
+                spendsBudget(on: entry, as: id, item, ledger, evidence, &agenda.queue)
+            else { return [] }
             if evidence.settings.writes { noteWrite(of: id, item, &ledger, evidence, &agenda) }
-            var repair = evidence.packets.repair(of: entry, item.reason)
-            repair.justification = justification
-            repair.packets = packets
-            return repair
+            let main = evidence.packets.repair(of: entry, item.reason)
+            return writes.map { write in
+                let subject = write.record.key == entry.key ? main.subject : evidence.packets.subject(of: write.record)
+                var repair = Repair(write.removes ? .remove : main.action, subject, item.reason, origin: main.origin)
+                repair.justification = justification
+                repair.packets = write.packets
+                return (ledger.ids.id(of: write.record.key), repair)
+            }
         }
+    }
+
+    /// Returns the writes that pass the guard; nil if the record is held back. The refused delete of a twin holds nothing up.
+    private func guarded(
+        _ writes: [Write], of entry: LedgerEntry, as id: RecordID, _ item: RepairQueue.Item,
+        _ justification: Justification, _ present: Present, _ evidence: Evidence, _ agenda: inout Agenda
+    ) -> [Write]? {
+        let verdicts = writes.map {
+            WriteGuard(
+                present: present, answers: agenda.inquiry.answers, ignoredRule: evidence.settings.ignoredGuardRule
+            )
+            .verdict(on: $0, from: entry.origin, justification)
+        }
+        for case (let write, .refuse(let restraint)) in zip(writes, verdicts) where write.record.key == entry.key {
+            if item.isShown || restraint.isTransient || restraint == .contradicted {
+                agenda.queue.hold(id, item, because: restraint)
+            }
+            return nil
+        }
+        let questions = verdicts.flatMap { if case .ask(let questions) = $0 { questions } else { [Question]() } }
+        guard questions.isEmpty else {
+            agenda.inquiry.ask(questions, about: id, at: evidence.now)
+            agenda.queue.hold(id, item, because: .awaitsWitness)
+            return nil
+        }
+        return zip(writes, verdicts).compactMap { $1 == .pass ? $0 : nil }
+    }
+
+    /// Returns false, and holds the record back, if its write would exceed the limit of removals.
+    private mutating func spendsBudget(
+        on entry: LedgerEntry, as id: RecordID, _ item: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence,
+        _ queue: inout RepairQueue
+    ) -> Bool {
+        if Self.isLimited(entry, ledger, evidence) {
+            guard allows(1, item.kind, ledger, evidence) else {
+                queue.hold(id, item, because: .removalLimit)
+                return false
+            }
+            budgets[item.kind]?.spend()
+        } else if item.reason.bringsNews, entry.state == .live, entry.isAbsent {
+            budgets[item.kind]?.credit()
+        }
+        return true
     }
 
     private func noteWrite(

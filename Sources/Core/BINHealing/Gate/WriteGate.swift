@@ -1,7 +1,7 @@
-/// Applies the five rules to one write of a record. Every such write passes ``verdict``.
+/// Applies the five rules to one write of a record. It proposes the write to the ``WriteGuard``.
 struct WriteGate {
     enum Verdict {
-        case write(Justification, packets: [[UInt8]])
+        case write(Justification, [Write])
         case leave(Restraint)
     }
 
@@ -27,19 +27,19 @@ struct WriteGate {
 
     var verdict: Verdict {
         if entry.state == .abandoned { return .leave(entry.isTimeout ? .timeout : policy.contradiction) }
-        guard let packets = policy.packets(for: entry, cause, ledger, evidence) else { return .leave(.ambiguous) }
+        guard let writes = policy.writes(for: entry, cause, ledger, evidence) else { return .leave(.ambiguous) }
         // The server has just sent this call, and the packet only keeps its sync from dropping it.
         if cause.reason == .protected {
             return evidence.hasRestarted(since: entry)
-                ? .leave(.noHolder) : .write(.held(by: evidence.node), packets: packets)
+                ? .leave(.noHolder) : .write(.held(by: evidence.node), writes)
         }
         if let restraint = obstacleOfServer { return .leave(restraint) }
-        if evidence.isOrder(entry) { return .write(.order(following: entry.origin), packets: packets) }
+        if evidence.isOrder(entry) { return .write(.order(following: entry.origin), writes) }
         if let restraint = doubt ?? policy.objection(to: entry, cause, ledger, evidence) {
             return .leave(restraint == .ownerLacks && justification == nil && !mayFindHolder ? .noHolder : restraint)
         }
         guard let justification else { return .leave(mayFindHolder ? .awaitsLog : .noHolder) }
-        return .write(justification, packets: packets)
+        return .write(justification, writes)
     }
 
     /// Whether the server's lack of a live record can be an end that no log has. The entry must then be abandoned.

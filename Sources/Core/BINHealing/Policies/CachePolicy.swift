@@ -10,9 +10,11 @@ struct CachePolicy: RecordPolicy {
         return rest > 0 ? rest : nil
     }
 
-    func packets(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [[UInt8]]? {
-        evidence.packets.packet(settingKey: entry.version, lifetime: Self.lifetime(of: entry, at: evidence.now))
-            .map { [$0] }
+    func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Write]? {
+        let lifetime = Self.lifetime(of: entry, at: evidence.now)
+        return evidence.packets.packet(settingKey: entry.version, lifetime: lifetime).map {
+            [Write(record: entry.version, removes: lifetime == nil, packets: [$0])]
+        }
     }
 
     /// A counter changes without a packet. So a snapshot must have shown the value, unless a repair may have overtaken a change.

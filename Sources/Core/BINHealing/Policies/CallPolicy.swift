@@ -6,9 +6,11 @@ struct CallPolicy: RecordPolicy {
     var contradiction: Restraint { .mayHaveEnded }
 
     /// A partition can give two dialogs one number (DL-40). A call that passes the cluster twice has two with the same names.
-    func packets(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
-        -> [[UInt8]]?
-    {
+    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Write]? {
+        func write(_ packet: [UInt8]) -> [Write] {
+            let tag = evidence.packets.call(entry.version)?.tag
+            return [Write(record: entry.version, removes: entry.state != .live, packets: [packet], tag: tag)]
+        }
         var match = RecordPackets.Match.names
         if evidence.follows(.exactWrites) {
             if entry.isOnTrial { return nil }
@@ -20,7 +22,7 @@ struct CallPolicy: RecordPolicy {
             }
         }
         guard entry.state == .live else {
-            return evidence.packets.packet(removingDialog: entry.version, by: match).map { [$0] }
+            return evidence.packets.packet(removingDialog: entry.version, by: match).map(write)
         }
         // An update replaces even a later state, which the server can have as the origin, or after a gap.
         let isLatest =
@@ -29,7 +31,7 @@ struct CallPolicy: RecordPolicy {
         let overwrites =
             cause.reason == .outdated || cause.reason == .ordered
             || isLatest && cause.reason != .restored
-        return evidence.packets.packet(storingDialog: entry.version, overwrites: overwrites, by: match).map { [$0] }
+        return evidence.packets.packet(storingDialog: entry.version, overwrites: overwrites, by: match).map(write)
     }
 
     /// Returns whether a restarted server has only the older copy of a call that its agent has restored.

@@ -5,45 +5,60 @@ import BINWire
 struct ContactPolicy: RecordPolicy {
     var contradiction: Restraint { .mayHaveEnded }
 
-    func packets(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
-        -> [[UInt8]]?
-    {
+    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Write]? {
         let packets = evidence.packets
         let match: RecordPackets.Match = usesParameters(entry, cause, ledger, packets) ? .asSent : .names
         let midRegistrar = evidence.registrar.midRegistrar
-        func removal(of gone: LedgerEntry, upTo sequence: Int64, isLast: Bool? = nil, by match: RecordPackets.Match)
-            -> [UInt8]?
-        {
-            guard let midRegistrar else {
-                return packets.packet(removingContact: gone.version, upTo: sequence, by: match)
+        func removal(of gone: LedgerEntry, upTo sequence: Int64, isLast: Bool? = nil) -> Write? {
+            let packet: [UInt8]?
+            if let midRegistrar {
+                let isLast =
+                    isLast ?? !ledger.siblings(of: gone.key).contains {
+                        $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
+                    }
+                packet = midRegistrar.packet(ending: gone.version, upTo: sequence, isLast: isLast, by: match, packets)
+            } else {
+                packet = packets.packet(removingContact: gone.version, upTo: sequence, by: match)
             }
-            let isLast =
-                isLast ?? !ledger.siblings(of: gone.key).contains {
-                    $0.state != .removed && !$0.version.hasExpired(at: evidence.clock.unixSeconds)
-                }
-            return midRegistrar.packet(ending: gone.version, upTo: sequence, isLast: isLast, by: match, packets)
+            let successor = successor(of: gone, beside: entry, ledger, evidence)
+            return packet.map { Write(record: gone.version, removes: true, packets: [$0], successor: successor) }
         }
-        var all: [[UInt8]?] = []
+        var all: [Write?] = []
         // The end of a contact of `mid_registrar` could overtake a following insert. So one write changes one copy.
         let replaces = cause.removesFirst && midRegistrar != nil
         if replaces, cause.isDoubled, entry.state == .live {
-            return removal(of: entry, upTo: entry.highestSequence, isLast: false, by: match).map { [$0] }
+            return removal(of: entry, upTo: entry.highestSequence, isLast: false).map { [$0] }
         }
         if entry.state == .removed || cause.removesFirst && !replaces {
-            all.append(removal(of: entry, upTo: entry.highestSequence, by: match))
+            all.append(removal(of: entry, upTo: entry.highestSequence))
         }
         if entry.state == .live {
             let flags = evidence.flagOrder ?? []
-            all.append(packets.packet(storingContact: entry.version, by: match, flags: flags, replaces: replaces))
+            guard
+                let packet = packets.packet(storingContact: entry.version, by: match, flags: flags, replaces: replaces)
+            else { return nil }
+            all.append(Write(record: entry.version, removes: false, packets: [packet]))
         }
         // A later packet of a server would change only one of two twins.
         for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
             // Without a gap since the entry, each version of a replaced twin is older, even one that no log has.
             let isOver = twin.state == .removed && entry.overruledAt > 0 && entry.time >= evidence.gaps.latest
-            let highest = isOver ? .max : twin.highestSequence
-            all.append(removal(of: twin, upTo: highest, by: .names))
+            all.append(removal(of: twin, upTo: isOver ? .max : twin.highestSequence))
         }
         return all.compactMap(\.self)
+    }
+
+    /// Returns the later registration of the same phone that the server has after a removal, or gets with it.
+    /// - Parameter written: the entry whose write has that removal.
+    private func successor(of gone: LedgerEntry, beside written: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence)
+        -> RecordVersion?
+    {
+        if written.state == .live, written.key == gone.key { return written.version }
+        let stored =
+            written.state == .live
+            ? [written] : ledger.twins(of: gone.version).filter { $0.state == .live && !$0.isAbsent }
+        // Two phones can have one URI. They are the same phone only if the registration has replaced the other contact.
+        return stored.first { $0.overruledAt > 0 && !$0.version.hasExpired(at: evidence.clock.unixSeconds) }?.version
     }
 
     /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.

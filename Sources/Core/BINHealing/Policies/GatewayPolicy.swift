@@ -1,9 +1,11 @@
-/// The rules for the states of gateways. ``GatewayWatch`` finds the changes of operators, and the probes that prove nothing.
+/// The rules for the states of gateways. ``GatewayWatch`` finds the changes of operators.
 struct GatewayPolicy: RecordPolicy {
     var contradiction: Restraint { .operatorChange }
 
-    func packets(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [[UInt8]]? {
-        evidence.packets.gateway(in: entry.version.packet).map(evidence.packets.packets(setting:))
+    func writes(for entry: LedgerEntry, _: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> [Write]? {
+        evidence.packets.gateway(in: entry.version.packet).map {
+            [Write(record: entry.version, removes: false, packets: evidence.packets.packets(setting: $0))]
+        }
     }
 
     /// A reload leaves no trace in a log. So snapshots of both servers must have shown the difference.

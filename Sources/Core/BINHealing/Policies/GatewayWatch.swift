@@ -9,25 +9,15 @@ struct GatewayWatch: Sendable {
     }
 
     private var seen: [RecordID: Seen] = [:]
-    /// The failures that the server saw while no other agent was in reach, or just before or after that.
-    private var withheld: Set<RecordID> = []
-    /// The times at which the server saw its present failures.
-    private var failedAt: [RecordID: Uptime] = [:]
-    /// The time since which another agent is in reach.
-    private var inReachSince: Uptime?
     /// The times at which to read a server that has lost a tag.
     private var checks: [Uptime] = []
 
-    /// Takes a change of the own server. A host without a network sees all gateways fail, so its failures are withheld.
-    mutating func judge(_ entry: inout LedgerEntry, as id: RecordID, at uptime: Uptime) {
+    /// Takes a change of the own server. A failure is logged as a timeout, because agents without a guard would pass it on.
+    mutating func judge(_ entry: inout LedgerEntry, as id: RecordID) {
         guard let state = entry.version.gatewayState else { return }
         if seen[id]?.state == .off, state != .off { entry.overruledAt = entry.time }
         seen[id] = Seen(state: state)
-        withheld.remove(id)
-        failedAt[id] = state == .failed ? uptime : nil
-        // A probe from the time without a network can time out just after its return.
-        guard state == .failed, inReachSince.map({ uptime - $0 < Periods.transit }) ?? true else { return }
-        withheld.insert(id)
+        guard state == .failed else { return }
         entry.state = .abandoned
         entry.isTimeout = true
     }
@@ -42,45 +32,17 @@ struct GatewayWatch: Sendable {
         let uptime = evidence.clock.uptime
         // The server's last probes can still time out, and it sends no packet about them.
         if !seen.isEmpty { checks = [uptime + Periods.transit, uptime + Periods.probingRound] }
-        withheld = []
-        for id in seen.keys.sorted() {
-            if let entry = probe(id, .live, ledger, evidence) { ledger.abandon(entry, isTimeout: true) }
+        for entry in seen.keys.sorted().compactMap({ ledger[$0] })
+        where entry.origin == evidence.node && entry.state == .live && entry.version.gatewayState != .off {
+            ledger.abandon(entry, isTimeout: true)
         }
     }
 
-    /// Passes a withheld failure on once the server has probed again, or if calls have another way.
-    mutating func tick(_ ledger: inout Ledger, _ evidence: Evidence, _ snapshots: inout SnapshotSchedule) {
-        let uptime = evidence.clock.uptime
-        if checks.first.map({ $0 <= uptime }) == true {
-            checks.removeFirst()
-            snapshots.request([.gateway], for: .takeover, at: evidence.now)
-        }
-        let isInReach = evidence.peers.all.values.contains(where: evidence.isCurrent)
-        if !isInReach, inReachSince != nil {
-            // A probe can fail before the agent notices that it reaches no other.
-            for (id, time) in exchange(&failedAt, with: [:]) where uptime - time < Periods.transit {
-                guard let entry = probe(id, .live, ledger, evidence) else { continue }
-                withheld.insert(id)
-                ledger.abandon(entry, isTimeout: true)
-            }
-        }
-        inReachSince = isInReach ? inReachSince ?? uptime : nil
-        guard let since = inReachSince, !withheld.isEmpty else { return }
-        let isHarmless = withheld.count == 1 && seen.values.contains { $0.state == .working }
-        guard isHarmless || uptime - since > Periods.probingRound else { return }
-        for id in exchange(&withheld, with: []).sorted() where seen[id]?.state == .failed {
-            guard let entry = probe(id, .abandoned, ledger, evidence) else { continue }
-            ledger.put(LedgerEntry(entry.version, origin: evidence.node, time: entry.time + 1))
-        }
-    }
-
-    /// Returns an entry if it can be the result of a probe of the own server.
-    private func probe(_ id: RecordID, _ state: LedgerEntry.State, _ ledger: Ledger, _ evidence: Evidence)
-        -> LedgerEntry?
-    {
-        ledger[id].flatMap {
-            $0.origin == evidence.node && $0.state == state && $0.version.gatewayState != .off ? $0 : nil
-        }
+    /// Asks for the snapshots that are due after the loss of a tag.
+    mutating func tick(_ evidence: Evidence, _ snapshots: inout SnapshotSchedule) {
+        guard checks.first.map({ $0 <= evidence.clock.uptime }) == true else { return }
+        checks.removeFirst()
+        snapshots.request([.gateway], for: .takeover, at: evidence.now)
     }
 
     /// Returns the gateways whose state differs from their entry. An entry that an operator has overruled is abandoned.
@@ -112,7 +74,7 @@ struct GatewayWatch: Sendable {
             if entry.isTimeout {
                 // The new owner of a tag probes now, so its result replaces that of the former owner.
                 let probesNow = evidence.clock.uptime - evidence.tags.tookTagAt < Periods.retention
-                guard probesNow, entry.origin != evidence.node, state != .off else { continue }
+                guard probesNow, entry.origin != evidence.node, state == .working else { continue }
                 ledger.put(LedgerEntry(gateway, origin: evidence.node, time: max(evidence.now, entry.time + 1)))
                 snapshots.requestSettled([.gateway], for: .takeover, after: evidence.now)
             } else if isLogged {

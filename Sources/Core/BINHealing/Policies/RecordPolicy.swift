@@ -3,9 +3,8 @@ protocol RecordPolicy: Sendable {
     /// The reason to report if a snapshot has contradicted an entry.
     var contradiction: Restraint { get }
 
-    /// Returns the packets that give the server the state of an entry; nil if they could hit another record.
-    func packets(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)
-        -> [[UInt8]]?
+    /// Returns the writes that give the server the state of an entry; nil if they could hit another record.
+    func writes(for entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence) -> [Write]?
 
     /// Returns a reason of this kind against a write.
     func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _ ledger: Ledger, _ evidence: Evidence)

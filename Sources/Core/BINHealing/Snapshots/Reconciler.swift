@@ -34,6 +34,7 @@ struct Reconciler: Sendable {
     }
 
     var kinds: [Kind] { result.kinds }
+    var isReading: Bool { records == nil }
 
     /// Returns whether the snapshot has waited for the logs too long to be of use.
     func isOutdated(at uptime: Uptime) -> Bool { records != nil && uptime - advancedAt >= 10_000 }

@@ -11,6 +11,8 @@ struct SnapshotSchedule: Sendable {
 
     func isSettled(_ kinds: [Kind]) -> Bool { kinds.allSatisfy { due[$0] == nil } }
 
+    func isDue(_ kind: Kind) -> Bool { due[kind] != nil }
+
     /// Returns a kind whose snapshot has been due for more than a minute.
     func overdue(among kinds: [Kind], at now: ClusterTime) -> Kind? {
         kinds.first { now - (due[$0]?.lowerBound ?? now) > 60_000 }

@@ -22,6 +22,8 @@ package enum SyncReason: Int, CaseIterable, Comparable, Sendable {
     case logGap
     /// Changes have arrived long after they were made, as at the end of a partition.
     case lateChanges
+    /// A write of some agent waits for the present state of this server.
+    case claim
     /// The replica has not been read yet.
     case start
     case `operator`

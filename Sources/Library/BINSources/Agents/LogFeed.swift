@@ -125,6 +125,7 @@ package final class LogFeed: Sendable {
             found[id] = ServerLink(path, breaks: links.breaks[id] ?? 0)
             found[id]?.holdsPackets = all?[id]?.latePorts.isEmpty == false
             found[id]?.drains = drains[id] ?? 0
+            found[id]?.isDisabled = !peer.isEnabled
         }
         return found
     }

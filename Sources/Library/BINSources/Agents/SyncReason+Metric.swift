@@ -20,6 +20,7 @@ extension SyncReason {
         case .program: "program"
         case .logGap: "log_gap"
         case .lateChanges: "late_changes"
+        case .claim: "claim"
         case .start: "start"
         case .operator: "operator"
         }

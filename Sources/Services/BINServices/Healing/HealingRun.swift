@@ -107,7 +107,7 @@ struct HealingRun: Sendable {
                 if place.healed.contains(.cache) {
                     healer.note(server.hasSyncedCache ? .complete : .waiting, of: .cache)
                 }
-                if let tags = server.tags { healer.note(tags: tags) }
+                if let tags = server.tags { healer.note(tags: Set(tags.filter(\.value).keys), among: Set(tags.keys)) }
                 if let mayBeFederated { healer.note(mayBeFederated: mayBeFederated) }
                 publish(healer, beside: server, isListening: start != nil)
                 return server.links.values.contains(where: \.holdsPackets) ? .milliseconds(25) : healer.longestPause

@@ -91,6 +91,12 @@ extension Restraint {
         case .operatorChange: "the state has changed without a packet, as by a reload or a command on a backup"
         case .ambiguous: "a packet could hit another record, or replace a newer one"
         case .refused: "the server has not taken three repairs; its own log may say why"
+        case .awaitsWitness: "another agent must first confirm that its server has this state"
+        case .serving: "this server serves the record, so no agent removes it here"
+        case .contradicted:
+            "the server that serves the record, or that has made the change, does not have this state now"
+        case .failedProbe: "the gateway has failed the probes of another server, and may work from here"
+        case .disabledLink: "an operator has disabled the link between the servers"
         case .removalLimit: "too many records would be removed; \(HealingStatus.Doubt.resuming)"
         }
     }

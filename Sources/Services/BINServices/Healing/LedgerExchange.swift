@@ -23,6 +23,8 @@ final class PageServer: Sendable {
         while true {
             let waited = TimePoint.now - start
             guard var page = try await thread.act({ $0.page(for: request, at: $1) }) else { return nil }
+            // A claim without an answer needs a snapshot.
+            if !request.claims.isEmpty, waited < .milliseconds(50) { thread.wake() }
             let earlier = sent.act { $0[request.reader] }.flatMap {
                 ($0.page.run, $0.page.next) == (request.run, request.next) ? $0 : nil
             }
@@ -67,7 +69,7 @@ struct PageReader: Sendable {
 
     init(run: HealingRun) { self.run = run }
 
-    /// Returns whether to ask again at once, because further entries or counts may wait, or the request was given up.
+    /// Returns whether to ask again at once, because further entries, counts or answers may wait, or the request was given up.
     private func readPage(of node: Int32, after latest: inout LedgerPage?) async throws -> Bool {
         guard let (request, askedAt) = try await run.thread.act({ ($0.request(to: node), $1) }) else { return false }
         let answer = await interrupting(by: run.needsRecentPages) { [peers = run.peers, known = latest?.now] mayWait in
@@ -96,8 +98,11 @@ struct PageReader: Sendable {
             return (passed, healer.request(to: node), healer.needsRecentPages)
         }
         guard let (passed, next, needsRecentPages) = taken else { return false }
-        if !page.entries.isEmpty || needsRecentPages != run.needsRecentPages.value { run.thread.wake() }
+        if !page.entries.isEmpty || !page.answers.isEmpty || needsRecentPages != run.needsRecentPages.value {
+            run.thread.wake()
+        }
         await run.pass(passed)
         return page.hasMore && (next.run, next.next) != (request.run, request.next) || !page.counts.isEmpty
+            || !page.answers.isEmpty && !next.claims.isEmpty
     }
 }

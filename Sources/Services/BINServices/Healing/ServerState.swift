@@ -28,8 +28,8 @@ struct ServerState: Equatable, Sendable {
 
     var place = Result<Place, HealingProblem>.failure(.justStarted)
     var links: [Int32: ServerLink] = [:]
-    /// The active sharing tags; nil while they are unknown.
-    var tags: Set<String>?
+    /// Whether each sharing tag is active; nil while the tags are unknown.
+    var tags: [String: Bool]?
     /// Whether the server and the agent's member have links to each other.
     var isLinked = false
     var loopbackObstacle: LoopbackObstacle?
@@ -52,7 +52,7 @@ struct ServerState: Equatable, Sendable {
         let member = members.source(in: place.cluster)
         let listing = local.server?.clusters[place.cluster]
         links = local.logs.links(in: listing, except: idleGuests.union([place.row]))
-        tags = listing?.activeTags
+        tags = listing?.tags
         isLinked = members.isLinked(in: place.cluster)
         loopbackObstacle = members.obstacle(in: place.cluster)
         mayBeFederated = member.map { $0.roster.possiblyFederated != nil }

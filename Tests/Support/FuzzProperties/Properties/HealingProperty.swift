@@ -40,7 +40,11 @@ extension FuzzProperty {
                 try require(notices.take(for: [8], at: now).isEmpty, "a reader is told of each single repair")
                 let subject = RepairNotices.subject(tag: Array("ext-repaired".utf8), message: bytes)
                 try require(subject?.capability.isEmpty != true, "a notice names no capability")
-            case 2: (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
+            case 2:
+                var request = healers[own].request(to: Int32(other + 1))
+                request.claims = bytes
+                page.answers = healers[other].page(for: request, at: now).answers
+                (page.entries, page.announcements, page.counts) = (bytes, [bytes], [bytes])
             case 3 where !healers[own].beginReading(of: Healer.Kind.allCases, at: now).isEmpty:
                 let records = ServerRecords([bytes], packets, healers[own].ids)
                 try require(
@@ -62,7 +66,7 @@ extension FuzzProperty {
                 _ = fresh.restore(
                     HealerMemory(), batches: [LedgerBatch(entries: bytes), LedgerBatch(forgotten: bytes)])
             case 7:
-                healers[own].note(tags: ["\(amount % 3)"])
+                healers[own].note(tags: ["\(amount % 3)"], among: amount < 8 ? [] : ["0", "1"])
                 healers[own].note(ServerSync(report: String(wire: bytes)), of: amount < 8 ? .contact : .dialog)
                 var servers = [RepairPlan.Server(packets), RepairPlan.Server(packets)]
                 servers[0].records = packets.version(in: bytes).map { [$0] } ?? []

@@ -1,0 +1,96 @@
+/// What the own server holds now, as its latest snapshot and its latest packets show. It answers the claims of guards (HE-50).
+///
+/// It keeps both only for some seconds, and takes packets only while questions are likely.
+struct Holdings: Sendable {
+    typealias Kind = RecordVersion.Kind
+
+    private struct Snapshot {
+        let records: ServerRecords
+        let start: Uptime
+        let validUntil: Uptime
+    }
+
+    /// The kinds that are being read, and the start of that.
+    private var reading: (kinds: [Kind], start: Uptime)?
+    private var snapshots: [Kind: Snapshot] = [:]
+    /// The latest change of each record. Its version is nil after a write of the agent, which the server may have refused.
+    private var changes: [RecordID: (version: RecordVersion?, time: Uptime)] = [:]
+    /// The latest time at which a claim of each kind had to wait for a snapshot.
+    private var neededAt: [Kind: Uptime] = [:]
+    private var askedAt = Uptime.distantPast
+    private var sweptAt = Uptime.distantPast
+
+    private static let changeLimit = 200_000
+
+    var isReading: Bool { reading != nil }
+
+    /// The kinds of which a claim waits for a snapshot.
+    var needed: [Kind] { Kind.allCases.filter { neededAt[$0] != nil } }
+
+    /// Notes that questions will probably come, because a link has changed.
+    mutating func expectQuestions(at uptime: Uptime) { askedAt = uptime }
+
+    /// - Parameter version: nil for a write of the agent.
+    mutating func noteChange(of id: RecordID, to version: RecordVersion?, at uptime: Uptime) {
+        guard isReading || !snapshots.isEmpty || uptime - askedAt < Periods.probingRound else { return }
+        if changes.count >= Self.changeLimit { forget() }
+        changes[id] = (version, uptime)
+    }
+
+    mutating func beginReading(of kinds: [Kind], at uptime: Uptime) { reading = (kinds, uptime) }
+
+    /// - Parameter records: nil if the snapshot has failed.
+    mutating func endReading(_ records: ServerRecords?, at uptime: Uptime) {
+        guard let (kinds, start) = reading.take(), let records else { return }
+        // A server rests for twice the time of a snapshot before it gives the next one.
+        let snapshot = Snapshot(
+            records: records, start: start, validUntil: uptime + Periods.staleLog + (uptime - start))
+        for kind in kinds {
+            snapshots[kind] = snapshot
+            neededAt[kind] = nil
+        }
+    }
+
+    /// Notes that the server can have changed unseen.
+    mutating func forget() {
+        reading?.kinds = []
+        snapshots = [:]
+        changes = [:]
+    }
+
+    /// Drops all that is no longer present.
+    mutating func sweep(at uptime: Uptime) {
+        guard uptime - sweptAt >= 1000 else { return }
+        sweptAt = uptime
+        if !snapshots.isEmpty { snapshots = snapshots.filter { $1.validUntil >= uptime } }
+        if !neededAt.isEmpty { neededAt = neededAt.filter { uptime - $1 < Periods.staleLog } }
+        guard !changes.isEmpty else { return }
+        let oldest = snapshots.values.reduce(reading?.start ?? uptime) { min($0, $1.start) }
+        changes = changes.filter { $1.time >= min(oldest, uptime + -Periods.staleLog) }
+    }
+
+    /// Returns whether a claim is true, and the version on the server; nil until a snapshot has shown that.
+    mutating func check(_ asked: AskedClaim, as id: RecordID, _ clock: ClusterClock) -> (
+        isTrue: Bool, record: RecordVersion?
+    )? {
+        let kind = asked.claim.key.group.kind
+        askedAt = clock.uptime
+        if let (version, time) = latest(id, kind, at: clock.uptime) {
+            let record = version.flatMap { $0.isRemoval || $0.hasExpired(at: clock.unixSeconds) ? nil : $0 }
+            // The packets of other servers do not reach the agent, and can have brought the state since.
+            let isTrue = asked.claim.isTrue(of: record)
+            if isTrue || clock.time(of: time) >= min(asked.since, clock.now) { return (isTrue, record) }
+        }
+        neededAt[kind] = clock.uptime
+        return nil
+    }
+
+    private func latest(_ id: RecordID, _ kind: Kind, at uptime: Uptime) -> (version: RecordVersion?, time: Uptime)? {
+        let snapshot = snapshots[kind].flatMap { $0.validUntil >= uptime ? $0 : nil }
+        if let change = changes[id], change.time >= snapshot?.start ?? .distantPast {
+            let isPresent = snapshot != nil || uptime - change.time <= Periods.staleLog
+            return isPresent && change.version != nil ? change : nil
+        }
+        return snapshot.map { ($0.records[id], $0.start) }
+    }
+}

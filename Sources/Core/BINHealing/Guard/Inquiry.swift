@@ -1,0 +1,102 @@
+/// A claim that the agent of one node must check against its server.
+struct Question: Hashable, Sendable {
+    let node: Int32
+    let claim: Claim
+
+    init(to node: Int32, _ claim: Claim) {
+        self.node = node
+        self.claim = claim
+    }
+}
+
+/// What an agent has said of a claim.
+struct Answer: Sendable {
+    let isTrue: Bool
+    /// The sharing tag of the call, if the own server was asked.
+    var tag: String?
+}
+
+/// The answers that still count.
+struct Answers: Sendable {
+    private var all: [Question: (answer: Answer, until: Uptime)] = [:]
+
+    subscript(question: Question) -> Answer? { all[question]?.answer }
+
+    var isEmpty: Bool { all.isEmpty }
+
+    /// A yes permits a write, so it counts only for a second. A no may wait for the other answers about its record.
+    fileprivate mutating func add(_ answer: Answer, to question: Question, at uptime: Uptime) {
+        all[question] = (answer, uptime + (answer.isTrue ? LedgerEntry.tolerance : Periods.transit))
+    }
+
+    mutating func dropOutdated(at uptime: Uptime) { if !isEmpty { all = all.filter { $1.until >= uptime } } }
+
+    fileprivate mutating func drop(of node: Int32) { if !isEmpty { all = all.filter { $0.key.node != node } } }
+}
+
+/// The questions of the ``WriteGuard`` that wait for an answer, and the answers (HE-50).
+struct Inquiry: Sendable {
+    private struct Open {
+        let question: Question
+        let since: ClusterTime
+        /// The records whose writes wait.
+        var records: [RecordID]
+    }
+
+    var answers = Answers()
+    private var open: [Int32: Open] = [:]
+    private var numbers: [Question: Int32] = [:]
+    private var next: Int32 = 0
+    /// The horizon of the latest snapshot that each peer has compared.
+    private var horizons: [Int32: ClusterTime] = [:]
+
+    var isOpen: Bool { !open.isEmpty }
+    /// Whether further differences of a snapshot must wait. Otherwise answers would be outdated before their turn.
+    var isFull: Bool { open.count >= 4000 }
+
+    mutating func ask(_ questions: [Question], about id: RecordID, at now: ClusterTime) {
+        for question in questions {
+            if let number = numbers[question] {
+                if open[number]?.records.contains(id) == false { open[number]?.records.append(id) }
+                continue
+            }
+            next = next == .max ? 1 : next + 1
+            numbers[question] = next
+            open[next] = Open(question: question, since: now, records: [id])
+        }
+    }
+
+    /// Returns the latest open questions to a node. Those about fresh changes then never wait behind the others.
+    func questions(to node: Int32) -> [AskedClaim] {
+        let numbers = open.compactMap { $1.question.node == node ? $0 : nil }.sorted(by: >).prefix(AskedClaim.limit)
+        return numbers.compactMap { number in
+            open[number].map { AskedClaim(number: number, claim: $0.question.claim, since: $0.since) }
+        }
+    }
+
+    /// Takes an answer, and returns the records that have waited for it.
+    mutating func take(_ answer: Answer, to number: Int32, of node: Int32, at uptime: Uptime) -> [RecordID] {
+        guard let asked = open[number], asked.question.node == node else { return [] }
+        open[number] = nil
+        numbers[asked.question] = nil
+        answers.add(answer, to: asked.question, at: uptime)
+        return asked.records
+    }
+
+    /// Returns whether a peer has compared a further snapshot. Repairs can have changed its server, so its answers are dropped.
+    mutating func noteChecks(in page: LedgerPage, of node: Int32) -> Bool {
+        let horizon = page.testimony?.checks.values.lazy.map(\.time).max() ?? 0
+        guard horizon > horizons[node] ?? 0 else { return false }
+        horizons[node] = horizon
+        answers.drop(of: node)
+        return true
+    }
+
+    /// Drops the questions for which no record waits any more, or that their node can no longer answer.
+    mutating func keep(where isNeeded: (Question, [RecordID]) -> Bool) {
+        for (number, asked) in open where !isNeeded(asked.question, asked.records) {
+            open[number] = nil
+            numbers[asked.question] = nil
+        }
+    }
+}

@@ -1,0 +1,41 @@
+/// One change of one record that the healer proposes, with its packets.
+struct Write: Sendable {
+    let record: RecordVersion
+    let removes: Bool
+    let packets: [[UInt8]]
+    /// The sharing tag of a call, if `record` names it.
+    var tag: String?
+    /// The later registration of the same phone that takes the place of a removed contact.
+    var successor: RecordVersion?
+
+    /// All that a server must show to have the state which this write brings about.
+    var claims: [Claim] {
+        guard let successor else { return [Claim(record.key, stamp: removes ? nil : record.stamp)] }
+        let stored = Claim(successor.key, stamp: successor.stamp)
+        return successor.key == record.key ? [stored] : [stored, Claim(record.key, stamp: nil)]
+    }
+}
+
+/// A statement about the state of one record on a server.
+struct Claim: Hashable, Sendable {
+    let key: RecordVersion.Key
+    /// Nil says that the server lacks the record.
+    let stamp: Int64?
+
+    init(_ key: RecordVersion.Key, stamp: Int64?) {
+        self.key = key
+        self.stamp = stamp
+    }
+
+    /// - Parameter record: the version on the server; nil if it has none.
+    func isTrue(of record: RecordVersion?) -> Bool {
+        guard let stamp, let record else { return stamp == nil && record == nil }
+        // Pings advance the CSeqs of a call all the time.
+        return key.group.kind == .dialog ? record.stamp >= stamp : record.stamp == stamp
+    }
+}
+
+extension RecordVersion {
+    /// The number that tells the states of a record apart, and that is equal on all servers.
+    var stamp: Int64 { kind == .cache ? modified : sequence }
+}
