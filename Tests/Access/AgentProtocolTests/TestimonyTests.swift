@@ -22,6 +22,12 @@ import Testing
         page.testimony?.tenures = ["vip": 6...7]
         page.testimony?.hasAddresses = false
         page.testimony?.outage = 8...9
+        page.testimony?.answers = true
+        page.answers = [7: true, 8: false]
+        page.link.isDisabled = true
+        var request = LedgerRequest(reader: 2)
+        request.claims = [1, 10, 3]
+        #expect(try sent(.askLedger(request)) == .askLedger(request))
         #expect(try sent(.ledger(page)) == .ledger(page))
         page.testimony?.serverAge = .max
         #expect(throws: AgentFault.malformed) { try sent(.ledger(page)) }

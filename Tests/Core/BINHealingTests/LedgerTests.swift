@@ -182,7 +182,7 @@ import Testing
         let id = RecordID(group: 1, record: 1)
         queue.add(id, .init(.contact, .repeated), at: Uptime(milliseconds: 0))
         queue.add(id, .init(.contact, .carried), at: Uptime(milliseconds: 0))
-        let first = queue.next(at: Uptime(milliseconds: 1000))
+        let first = queue.next(takesBulk: true, at: Uptime(milliseconds: 1000))
         #expect(first?.id == id && queue.count == 0 && !queue.hasBulk)
     }
 }

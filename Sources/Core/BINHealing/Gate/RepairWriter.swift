@@ -43,7 +43,7 @@ struct RepairWriter: Sendable {
         guard var entry = ledger[id],
             entry.state == .removed || !entry.version.hasExpired(at: evidence.clock.unixSeconds)
         else { return [] }
-        if !item.isShown, Self.hasUndoneRemoval(entry, ledger, evidence) { entry.state = .removed }
+        if !item.isShown, Self.hasUndoneRemoval(entry, ledger, evidence) { entry = entry.ended(.noTimeout) }
         switch WriteGate(entry, item, ledger, evidence).verdict {
         case .leave(let restraint):
             // All servers have answered, and none has the record. So they do not differ.

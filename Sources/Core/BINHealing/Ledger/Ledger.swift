@@ -141,12 +141,8 @@ struct Ledger: Sendable {
         guard let latest = twins.max(by: { $0.overruledAt < $1.overruledAt }) else { return [] }
         let end = latest.overruledAt
         return twins.filter { $0.state != .removed && $0.latestTime < end && $0.key != latest.key }.map { twin in
-            var removal = twin
-            (removal.state, removal.isFound) = (.removed, false)
-            (removal.origin, removal.time, removal.slack) = (latest.origin, end, 0)
+            var removal = twin.ended(.replaced(by: latest))
             removal.isMissing = twin.isMissing || entry.isMissing
-            removal.isTimeout = false
-            removal.isOrdered = false
             return put(removal)
         }
     }

@@ -48,7 +48,7 @@ package struct OperatorPlan: Sendable {
             }
             guard isWanted(packets.subject(of: version)), orders[id]?.repairs.last?.node != other else { continue }
             var order = orders[id] ?? Order(entry: LedgerEntry(version, origin: node, time: 0))
-            order.entry.state = right == nil ? .removed : .live
+            if right == nil { order.entry = order.entry.ended(.ordered) }
             order.entry.highestSequence = max(order.entry.highestSequence, held?.sequence ?? 0)
             order.entry.highestModified = max(order.entry.highestModified, held?.modified ?? 0)
             var repair = packets.repair(of: order.entry, right == nil ? .stale : held == nil ? .missing : .outdated)

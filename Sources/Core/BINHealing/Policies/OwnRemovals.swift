@@ -82,8 +82,7 @@ struct OwnRemovals: Sendable {
             if decides { ended += ids.compactMap { ledger[$0] }.filter(\.isTimeout) }
         }
         for entry in ended {
-            var removal = LedgerEntry(entry.version, origin: evidence.node, time: entry.time + 1)
-            removal.state = .removed
+            var removal = LedgerEntry(entry.version, origin: evidence.node, time: entry.time + 1).ended(.noTimeout)
             if entry.version.kind == .contact, !evidence.keepsTwins { TwinRules.endTwins(with: &removal) }
             RepairTriggers.merge(removal, &ledger, evidence, &agenda)
         }

@@ -26,9 +26,7 @@ struct SnapshotJudge {
                 let owner = evidence.firstPage(where: { $1.hasLoggedCalls(of: tag, for: age) }),
                 evidence.firstPage(where: { $0 != owner && $1.owns(tag) }) == nil
             else { return }
-            entry.origin = owner
-            entry.state = .removed
-            entry.isFound = true
+            entry = entry.ended(.unknownToOwner(owner))
         }
         ledger.put(entry)
     }
@@ -54,7 +52,7 @@ struct SnapshotJudge {
             var entry = LedgerEntry(record, origin: 0, time: end.time + 1)
             guard !record.kind.policy.canTimeOut(entry, evidence) else { return (id, .init(record.kind, .stale)) }
             // The agent that withheld this removal did not know the record. No timer watches it, so it has ended.
-            entry.state = .removed
+            entry = entry.ended(.noTimeout)
             entry.highestSequence = max(entry.highestSequence, end.highestSequence)
             ledger.put(entry)
             known = entry
@@ -94,10 +92,7 @@ struct SnapshotJudge {
         ),
             twin.state != .abandoned
         {
-            entry.origin = twin.origin
-            entry.state = .removed
-            entry.isMissing = true
-            return (ledger.put(entry), .init(.contact, .stale))
+            return (ledger.put(entry.ended(.outdatedCopy(of: twin))), .init(.contact, .stale))
         }
         if let known, !known.isFound {
             ledger.mark(id) {

@@ -1,0 +1,143 @@
+import BINMessages
+import BINSimulation
+import BINWire
+import Testing
+
+@testable import BINHealing
+
+/// Each story ends differently without the rule of the guard that it names.
+@Suite struct WriteGuardTests {
+    /// Returns a pair whose servers have these sharing tags.
+    private func pair(_ tags: [Set<String>] = [["vip"], []], without rule: GuardRule? = nil) -> Pair {
+        var pair = Pair { settings in
+            settings.ignoredGuardRule = rule
+            settings.kinds.append(.cache)
+        }
+        for index in 0...1 { pair.servers[index].tags = tags[index] }
+        pair.run(3)
+        return pair
+    }
+
+    // MARK: The serving server loses nothing
+
+    @Test(arguments: [nil, GuardRule.servingServerLosesNothing])
+    func `the owner of the only tag keeps a phone and a call that the backup has removed`(ignored: GuardRule?) {
+        var pair = pair(without: ignored)
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.change(at: 0) { $0.invite(ModelCall("call", tag: "vip")) }
+        pair.partition {
+            $0.remove("alice", at: 1)
+            $0.change(at: 1) { $0.end($0.dialogs[0]) }
+        }
+        #expect(pair.phones[0] + pair.calls[0] == (ignored == nil ? ["alice c 1", "call"] : []))
+        #expect(pair.restraints[0] == (ignored == nil ? [.serving] : []))
+    }
+
+    @Test(arguments: [true, false])
+    func `with a tag each, only the owner's end of a call travels, and phones have no owner`(areAgentsLinked: Bool) {
+        var pair = pair([["a"], ["b"]])
+        pair.register(Pair.contact("alice"), at: 0)
+        for (index, tag) in ["a", "b"].enumerated() { pair.change(at: index) { $0.invite(ModelCall(tag, tag: tag)) } }
+        pair.partition {
+            $0.agentsAreLinked = areAgentsLinked
+            $0.run(4)
+            $0.remove("alice", at: 1)
+            $0.change(at: 1) { server in server.dialogs.flatMap { server.end($0) } }
+        }
+        #expect(pair.calls == [["a"], []] && pair.phones == [[], []])
+    }
+
+    @Test func `a later registration of a phone replaces its contact on the owner, and the delete is a repair`() {
+        var pair = pair()
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.partition { $0.register(Pair.contact("alice", callID: "rebooted"), at: 1) }
+        #expect(pair.phones == [["alice rebooted 1"], ["alice rebooted 1"]])
+        #expect(pair.repairs.allSatisfy { $0.packets.count == 1 })
+        #expect(Set(pair.repairs.map { "\($0.action) \($0.subject.callID ?? "")" }) == ["store rebooted", "remove c"])
+    }
+
+    // MARK: No write contradicts the present
+
+    @Test(arguments: [nil, GuardRule.noContradiction])
+    func `a key that its origin has flushed is not copied`(ignored: GuardRule?) {
+        var pair = pair(without: ignored)
+        pair.partition {
+            $0.change(at: 0) { $0.set(key: "ban", to: "yes") }
+            $0.run(2)
+            $0.servers[0].cache = [:]
+        }
+        #expect(pair.servers[1].cache.isEmpty == (ignored == nil))
+    }
+
+    @Test func `a claim is confirmed by a recent packet, and refuted only by a later snapshot`() throws {
+        var server = ModelServer(1)
+        let version = try #require(server.register(Pair.contact("alice")).compactMap(Pair.packets.version).first)
+        let ids = RecordIDs(seed: 1)
+        let id = ids.id(of: version.key)
+        var clock = ClusterClock(at: Instant(nanoseconds: 0, unixSeconds: 0))
+        var holdings = Holdings()
+        holdings.expectQuestions(at: clock.uptime)
+        holdings.noteChange(of: id, to: version, at: clock.uptime)
+        _ = clock.advance(to: Instant(nanoseconds: 500_000_000, unixSeconds: 0))
+        let claims = [version.stamp, nil].map {
+            AskedClaim(number: 1, claim: Claim(version.key, stamp: $0), since: clock.now)
+        }
+        #expect(AskedClaim.list(in: AskedClaim.bytes(of: claims)) == claims)
+        #expect(claims.map { holdings.check($0, as: id, clock)?.isTrue } == [true, nil])
+        #expect(holdings.needed == [.contact])
+        holdings.beginReading(of: [.contact], at: clock.uptime)
+        holdings.endReading(ServerRecords([], Pair.packets, ids), at: clock.uptime)
+        #expect(claims.map { holdings.check($0, as: id, clock)?.isTrue } == [false, true])
+    }
+
+    @Test func `more differences than fit into the open questions heal in both directions`() {
+        var pair = pair([[], []])
+        pair.partition {
+            for number in 0..<9000 { $0.register(Pair.contact("user\(number)"), at: number % 2) }
+        }
+        #expect(pair.servers.map(\.contacts.count) == [9000, 9000] && pair.repairs.count == 9000)
+    }
+
+    @Test func `beside an agent that cannot answer, the owner still loses nothing, and gets new phones`() {
+        var pair = pair()
+        pair.sendsTestimony = false
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.partition {
+            $0.remove("alice", at: 1)
+            $0.register(Pair.contact("bob"), at: 1)
+        }
+        #expect(pair.phones[0] == ["alice c 1", "bob c 1"])
+    }
+
+    // MARK: Only decisions travel
+
+    @Test(arguments: [(Int32(4), Int32(0)), (12, 12)])
+    func `a gateway that is switched off follows, and one that fails its probes does not`(flags: Int32, result: Int32) {
+        var pair = pair()
+        pair.partition { $0.change(at: 0) { $0.set(gateway: "a", flags: flags) } }
+        pair.run(60)
+        #expect(pair.servers.map { $0.gateways["a"] } == [flags, result])
+    }
+
+    @Test func `the failed probe in the log of an earlier agent is refused`() throws {
+        let evidence = try #require(pair().agents[1]).evidence
+        var server = ModelServer(1)
+        let record = try #require(server.set(gateway: "a", flags: 4).compactMap(Pair.packets.version).first)
+        let verdict = WriteGuard(present: Present(evidence), answers: Answers(), ignoredRule: nil)
+            .verdict(on: Write(record: record, removes: false, packets: []), from: 1, .held(by: 1))
+        #expect(verdict == .refuse(.failedProbe))
+    }
+
+    @Test(arguments: [nil, GuardRule.onlyDecisionsTravel], [0, 1])
+    func `nothing goes around a link that is disabled at one end`(ignored: GuardRule?, origin: Int) {
+        var pair = pair(without: ignored)
+        (pair.isLinkDisabled, pair.serversAreLinked) = (true, false)
+        pair.run(3)
+        pair.register(Pair.contact("alice"), at: origin)
+        pair.run(15)
+        #expect(pair.phones[1 - origin].isEmpty == (ignored == nil))
+        (pair.isLinkDisabled, pair.serversAreLinked) = (false, true)
+        pair.run(15)
+        #expect(pair.phones == [["alice c 1"], ["alice c 1"]])
+    }
+}
