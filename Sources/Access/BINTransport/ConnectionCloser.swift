@@ -46,8 +46,13 @@ final class ConnectionCloser: ChannelDuplexHandler {
 
     func close(context: ChannelHandlerContext, mode: CloseMode, promise: EventLoopPromise<Void>?) {
         acknowledger?.prepareToClose()
-        if mode == .all, readsToEnd, reader.pendingBytes > 0 { onCutOff() }
         context.close(mode: mode, promise: promise)
+    }
+
+    /// If the peer closes, SwiftNIO ends the connection without asking the handlers.
+    func channelInactive(context: ChannelHandlerContext) {
+        if readsToEnd, reader.pendingBytes > 0 { onCutOff() }
+        context.fireChannelInactive()
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
