@@ -44,6 +44,9 @@ package struct NeighbourWatch: Sendable {
         return latest.time.advanced(by: Self.patience) <= now
     }
 
+    /// Call this if a neighbour could not be asked, so that its silence shows nothing. An earlier result stays.
+    package mutating func noteUnasked() { if !isCutOff { self = NeighbourWatch() } }
+
     /// Returns the neighbours that the caller must ask.
     /// - Parameter neighbours: those whose hardware addresses the system knows, the most recently used one first.
     package mutating func take(_ neighbours: [Neighbour], at now: Instant) -> [IPAddress] {
@@ -53,7 +56,8 @@ package struct NeighbourWatch: Sendable {
             return []
         }
         if asked.isEmpty { askedAt = now }
-        isCutOff = askedAt.map { $0.advanced(by: Self.timeout) <= now } ?? false
+        // A single neighbour may be the backup, and the fault may be there.
+        isCutOff = asked.count > 1 && askedAt.map { $0.advanced(by: Self.timeout) <= now } == true
         asked = Array((asked + neighbours.map(\.address).filter { !asked.contains($0) }).prefix(Self.mostAsked))
         return asked
     }

@@ -10,6 +10,8 @@ package struct ServerHealth: Hashable, Sendable {
         case sip
         /// A command of the operator.
         case command
+        /// A write of the memory file, without which the node gets no lease.
+        case memory
     }
 
     package enum Outcome: Hashable, Sendable {

@@ -5,6 +5,8 @@ package struct TagFault: Hashable, Sendable {
         case check
         /// The interface of an address fails.
         case link
+        /// The agent cannot store its votes.
+        case memory
         /// An address that another host has answers no longer.
         case unreachable
         /// The host cannot remove or announce an address.

@@ -47,6 +47,7 @@ private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> I
 
 @Suite struct NeighbourWatchTests {
     private let router = IPAddress(192, 0, 2, 1)
+    private let backup = IPAddress(192, 0, 2, 7)
 
     /// Returns the watch after some seconds in which the counter of the interface stands still.
     private func watch(isOwner: Bool = true, _ neighbours: [NeighbourWatch.Neighbour]) -> NeighbourWatch {
@@ -59,16 +60,18 @@ private func interface(_ change: (inout InterfaceState) -> Void = { _ in }) -> I
     }
 
     @Test func `silence alone is no fault`() {
-        #expect(!watch([]).isCutOff && !watch(isOwner: false, [.init(router, isReachable: false)]).isCutOff)
+        #expect(!watch([]).isCutOff && !watch([.init(backup, isReachable: false)]).isCutOff)
+        #expect(!watch(isOwner: false, [router, backup].map { .init($0, isReachable: false) }).isCutOff)
         #expect(
-            !watch([.init(IPAddress(192, 0, 2, 7), isReachable: false), .init(router, isReachable: true)]).isCutOff)
+            !watch([.init(backup, isReachable: false), .init(router, isReachable: true)]).isCutOff)
     }
 
     @Test func `an interface is cut off until it receives a packet, also after the tag has left`() {
-        var watch = watch([.init(router, isReachable: false)])
+        var watch = watch([router, backup].map { .init($0, isReachable: false) })
+        watch.noteUnasked()
         let asks = watch.needsNeighbours(of: interface(), isOwner: false, at: time(9000))
         let asked = watch.take([], at: time(9000))
-        #expect(asks && asked == [router] && watch.isCutOff)
+        #expect(asks && asked == [router, backup] && watch.isCutOff)
         _ = watch.needsNeighbours(of: interface { $0.received = 1 }, isOwner: false, at: time(9100))
         #expect(!watch.isCutOff)
     }

@@ -128,6 +128,17 @@ extension [Finding] {
         #expect(pair.look().names == ["critical missing-address"])
     }
 
+    @Test(arguments: [("udp:192.0.2.2:5060", true), ("udp:0.0.0.0:5060", false), ("udp:192.0.2.50:5070", false)])
+    func `a server needs a socket at the address of its tag`(socket: String, isMissing: Bool) {
+        var pair = Pair()
+        pair.hosts[2]?.sockets = [socket]
+        pair.look()
+        let findings = [1, 2].map {
+            pair.observer.cluster().missingSocket(of: $0, at: IPAddress(192, 0, 2, 50), forTag: "vip")?.severity
+        }
+        #expect(findings == [nil, isMissing ? .warning : nil])
+    }
+
     @Test func `a survivor that has the address needs the tag`() {
         var pair = Pair()
         pair.look()

@@ -134,7 +134,8 @@ import Testing
         options.tagOwner = 99
         try await AgentSite.run(options) { site in
             let other = site.network.host(3).launch {
-                try? await Current.network.listen(on: SimulatedServer.loopbackNode.url, .init(), inbox: PacketInbox()).run()
+                try? await Current.network.listen(on: SimulatedServer.loopbackNode.url, .init(), inbox: PacketInbox())
+                    .run()
             }
             try await Task.wait(for: .seconds(1))
             for id in Self.all { try await site.startAgent(id) }

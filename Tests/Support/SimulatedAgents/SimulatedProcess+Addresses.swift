@@ -28,7 +28,7 @@ extension SimulatedProcess: HostInterfaces {
     }
 
     package func neighbours(of floating: TagAddress) -> [NeighbourWatch.Neighbour] {
-        [NeighbourWatch.Neighbour(Self.router, isReachable: interface.isConnected)]
+        [Self.router, IPAddress(198, 51, 100, 1)].map { .init($0, isReachable: interface.isConnected) }
     }
 
     package func ask(_ neighbour: IPAddress, beside floating: TagAddress) {}

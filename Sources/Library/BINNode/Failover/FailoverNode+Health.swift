@@ -13,8 +13,10 @@ extension FailoverNode {
 
     private var failedChecks: [TagFault] {
         var known: Set<TagFault> = []
-        return keeper.failedChecks.map { TagFault($0.check == .link ? .link : .check, $0.cause) }
-            .filter { known.insert($0).inserted }
+        return keeper.failedChecks.map { check, cause in
+            TagFault(check == .link ? .link : check == .memory ? .memory : .check, cause)
+        }
+        .filter { known.insert($0).inserted }
     }
 
     package var faults: [TagFault] {
@@ -93,6 +95,9 @@ extension FailoverNode {
     }
 
     func exchangeReports() async {
+        if case let failure = await gossip.disk.failure, exchange(&reasons.diskFailure, with: failure) != failure {
+            act { $0.checked(.memory, failure.map { .failed("the agent \($0)") } ?? .passed, at: $1) }
+        }
         // Setting an equal value would still wake each reader of changes.
         if case let report = keeper.report.value, await gossip.value(TagReport.key, of: configuration.server) != report
         {

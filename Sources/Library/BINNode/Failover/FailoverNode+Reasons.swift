@@ -12,6 +12,7 @@ struct TagReasons: Sendable {
     /// When each reason for a failed candidacy was last logged. A node without a majority fails several times a second.
     var logged: [String: Instant] = [:]
     var isDiskSlow = false
+    var diskFailure: String?
 }
 
 // Each lost lease and failed candidacy has a reason (FO-11).

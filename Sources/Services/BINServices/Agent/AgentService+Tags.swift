@@ -1,5 +1,5 @@
-import AgentProtocol
 import AgentOperations
+import AgentProtocol
 import BINFailover
 import BINGossip
 import BINManagement
@@ -142,7 +142,9 @@ extension AgentService {
             // A tag gets its first lease only when each server has said that it does not have the tag (FO-12).
             let listed = own.report.listing == nil ? nil : own.server?.clusters[plan.cluster]?.tags
             let report = TagReport(ofIdleNode: plan.tags.map { ($0.name, listed?["\($0.name)"]) }).value
-            if await gossip.value(TagReport.key, of: own.node) != report { try? await gossip.set(TagReport.key, to: report) }
+            if await gossip.value(TagReport.key, of: own.node) != report {
+                try? await gossip.set(TagReport.key, to: report)
+            }
             try await Task.wait(for: .milliseconds(200))
         }
     }

@@ -31,7 +31,9 @@ struct LoneOrder {
         guard planner.order(for: .alone(node)) == nil else { return nil }
         let tags = view.tags.filter { $0["preference"]?.array?.contains(.of(node)) == true && $0["policy"] == "quorum" }
         if tags.isEmpty { return "it can have no tag that needs a majority" }
-        if tags.allSatisfy({ $0["owner"] != .null }) { return "each of its tags has an owner" }
+        if tags.allSatisfy({ $0["owner"] != .null }) {
+            return "each of its tags has an owner; if that has just failed, try again in a few seconds"
+        }
         if planner.isPaused { return "failover is paused; 'opensips-bin failover pause --end --force' ends that" }
         if planner.drained.contains(node) { return "it is drained; 'opensips-bin failover resume --force' ends that" }
         return nil

@@ -45,7 +45,10 @@ struct FailoverAloneCommand: AsyncParsableCommand {
             throw CommandFailure("the agent does not know its server yet; 'opensips-bin agent check' says why")
         }
         let order = try await client.order(.PUT, "alone/\(node)", terms.query)
-        if let order { Terminal.complain("\(order.sentence)\nwarning: \(Self.risk)") }
+        if let order {
+            Terminal.complain(order.sentence)
+            Terminal.complain("warning: \(Self.risk)")
+        }
         try await awaitTags(on: node, client)
     }
 

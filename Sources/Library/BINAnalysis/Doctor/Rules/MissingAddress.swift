@@ -116,7 +116,13 @@ extension DiagnosticRule {
     private static func unheldAddresses(
         _ addresses: [FloatingAddress], isAnyHeld: Bool, in cluster: ObservedCluster
     ) -> [Finding] {
-        let unheld = addresses.filter(\.holders.isEmpty)
+        // A host reports only the addresses of its sockets. So an owner without such a socket may have the address.
+        let owners = cluster.live.servers.filter { $1.tags.values.contains(true) }.keys
+        let unheld = addresses.filter { floating in
+            floating.holders.isEmpty
+                && !(cluster.isKeptByAgents([floating])
+                    && owners.contains { cluster.sockets(of: $0)?.lacks(floating.address) == true })
+        }
         guard !unheld.isEmpty, cluster.knowsAllHosts else { return [] }
         let isKept = cluster.isKeptByAgents(unheld)
         return [

@@ -47,6 +47,14 @@ struct ObservedSockets: Sendable {
     /// The addresses at which the server takes BIN. They stay with their host.
     var fixedAddresses: Set<IPAddress> { configuredAddresses(where: \.isBIN) }
 
+    /// Returns whether the server certainly takes no SIP at an address. Without its configuration, only UDP is judged.
+    func lacks(_ address: IPAddress) -> Bool {
+        let hasWildcard =
+            running.contains { $0.endpoint.address.high == 0 && $0.endpoint.address.low == 0 }
+            || configured?.contains { $0.isSIP && IPAddress($0.host) == nil || $0.isWildcard } == true
+        return !running.isEmpty && !hasWildcard && !addresses.contains(address)
+    }
+
     var isConfigurationKnown: Bool { configured != nil }
 
     /// Returns whether the server may send a socket of its own by a tag. Its lists name that socket by its address.

@@ -6,6 +6,7 @@ import BINProvisioning
 import BINQuestions
 import BINReplica
 import BINSources
+import BINWire
 import Scheduling
 
 /// Turns the picture of one host into that of the whole service. It runs once a second.
@@ -56,6 +57,12 @@ final class AgentDiagnosis: Sendable {
             }
         }
         picture.findings += failures.map(\.finding)
+        for tag in parts.tags where tag.preference.contains(own.node) {
+            let finding = tag.address.flatMap {
+                cluster.missingSocket(of: own.node, at: $0.address, forTag: "\(tag.name)")
+            }
+            if let finding { picture.findings.append(finding) }
+        }
         others.complete(&picture, of: cluster)
         picture.blindSpots += parts.blindSpots(
             besides: Set(failures.filter { $0.finding.severity > .notice }.map(\.duty)))

@@ -1,7 +1,9 @@
 import BINAnalysis
 import BINCapture
 import BINFailover
+import BINProvisioning
 import BINWeb
+import BINWire
 
 /// Turns the failures of failover on one host into findings.
 struct FailoverReview {
@@ -60,7 +62,9 @@ struct FailoverReview {
             hasMajority
                 ? "The sharing tag \(tag) has no owner, because no server takes it."
                 : "The sharing tag \(tag) has no known owner, because the agent of \(node) sees no majority of the voters.",
-            effect: DiagnosticRule.idleDuties,
+            effect: (parts.tags.contains { "\($0.name)" == tag && $0.address != nil }
+                ? "Without an owner, phones reach no server at its floating address. " : "")
+                + DiagnosticRule.idleDuties,
             evidence: causes.isEmpty ? "no agent has a lease" : causes.joined(separator: "; "),
             remedy: (hasMajority ? "" : absence)
                 + "The agents would undo an activation by hand. This shows the voters and their reasons:",
@@ -111,6 +115,12 @@ struct FailoverReview {
                 .failedCheck, .critical, effect: unsound,
                 remedy: "Check the cable, the switch and the VLAN of that interface, and its state on that host:",
                 ["ip link"])
+        case .memory:
+            make(
+                .failoverStopped, .warning, effect: "That host neither votes nor gets a sharing tag.",
+                remedy:
+                    "Make that file writable. If no other server is left, 'opensips-bin failover alone' needs no votes."
+            )
         case .unreachable:
             make(
                 .unreachableAddress, .critical, after: 3,
@@ -136,7 +146,7 @@ struct FailoverReview {
         case .noSocket:
             make(
                 .unprobedServer, .notice, effect: unnoticed,
-                remedy: "Give the server such a socket. For a backup, udp:127.0.0.1:5060 is enough.")
+                remedy: "Give the server UDP sockets at its floating address, and at a fixed one such as 127.0.0.1.")
         }
     }
 }

@@ -95,8 +95,7 @@ struct AddressDuty: Sendable {
                     try await Self.call { [address] host throws(SystemError) in try host.ask(neighbour, beside: address)
                     }
                 } catch {
-                    // The silence of a neighbour that was not asked shows nothing.
-                    watch = NeighbourWatch()
+                    watch.noteUnasked()
                 }
             }
         }
