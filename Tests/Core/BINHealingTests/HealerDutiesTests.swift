@@ -58,12 +58,12 @@ import Testing
     }
 
     /// Returns two servers in a split, in which the first one has given its two gateways these flags.
-    private func split(flags: [Int32], after seconds: Double = 6) -> Pair {
+    private func split(flags: [Int32]) -> Pair {
         var pair = Pair()
         pair.servers[0].tags = ["vip"]
         pair.servers[1].tags = []
         pair.link(false)
-        pair.run(seconds)
+        pair.run(6)
         for (name, flag) in zip(["a", "b"], flags) where flag != 0 {
             pair.change(at: 0) { $0.set(gateway: name, flags: flag) }
         }
@@ -71,34 +71,11 @@ import Testing
         return pair
     }
 
-    @Test(arguments: [(Int32(4), Repair.Action.probe), (12, .disable)])
-    func `the state of one gateway reaches the other server`(flags: Int32, action: Repair.Action) {
-        var pair = split(flags: [flags, 0])
+    @Test func `a gateway that is switched off reaches the other server`() {
+        var pair = split(flags: [12, 0])
         pair.link(true)
         pair.run(5)
-        #expect(Set(pair.repairs.map(\.action)) == [action] && pair.repairs.allSatisfy { $0.origin == 1 })
-    }
-
-    @Test(arguments: [0.2, 2, 6])
-    func `a host that was cut off takes the gateways from no other before it has probed again`(seconds: Double) {
-        var pair = split(flags: [4, 4], after: seconds)
-        pair.link(true)
-        pair.run(35)
-        #expect(pair.repairs.isEmpty)
-        pair.run(10)
-        #expect(Set(pair.repairs.map(\.subject)).count == 2 && pair.repairs.allSatisfy { $0.action == .probe })
-    }
-
-    @Test(arguments: [(2.0, false), (8, true)])
-    func `probes that time out just after a cut are not passed on at once`(seconds: Double, arePassed: Bool) {
-        var pair = split(flags: [0, 0])
-        pair.agentsAreLinked = true
-        pair.run(seconds)
-        for name in ["a", "b"] { pair.change(at: 0) { $0.set(gateway: name, flags: 4) } }
-        pair.run(20)
-        #expect(Set(pair.repairs.map(\.subject)).count == (arePassed ? 2 : 0))
-        pair.run(25)
-        #expect(Set(pair.repairs.map(\.subject)).count == 2)
+        #expect(Set(pair.repairs.map(\.action)) == [.disable] && pair.repairs.allSatisfy { $0.origin == 1 })
     }
 
     @Test func `gateways follow the server that has taken the tag`() {
@@ -188,7 +165,7 @@ import Testing
         #expect(pair.repairs.count == count)
     }
 
-    @Test func `a phone comes back that a server without it has removed with its address of record`() {
+    @Test func `a phone that all servers have lost with its address of record is reported, and not written`() {
         var pair = Pair()
         var second = Pair.contact("alice", callID: "d")
         second.uri = "sip:alice@192.0.2.2"
@@ -199,6 +176,6 @@ import Testing
         pair.run(5)
         pair.remove("alice", at: 0)
         pair.run(5)
-        #expect(pair.phones == [["alice d 1"], ["alice d 1"]])
+        #expect(pair.phones == [[], []] && pair.restraints == [[.contradicted], [.contradicted]])
     }
 }

@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct HealerGapTests {
     @Test(arguments: [true, false])
-    func `a sync that overtakes the log of its donor revives no phone`(leavesBeforeGap: Bool) {
+    func `a phone that the own sync has revived is reported, and its removal is not forgotten`(leavesBeforeGap: Bool) {
         var pair = Pair()
         pair.register(Pair.contact("alice"), at: 1)
         pair.run(4)
@@ -30,7 +30,7 @@ import Testing
         pair.run(2)
         pair.link(true)
         pair.run(10)
-        #expect(isRestored && pair.phones == [[], []])
+        #expect(isRestored && pair.repairs.isEmpty && pair.restraints == [[.contradicted], [.contradicted]])
     }
 
     @Test func `a call and a phone that end during a split while their agent is down do not return`() {

@@ -53,12 +53,13 @@ import Testing
         #expect(pair.phones == Array(repeating: ["alice c0 1", "alice c1 1"], count: 2))
     }
 
-    @Test func `no twin survives if the operator has named the other matching mode`() throws {
+    @Test func `twins that all servers hold stay, even if the operator has named the other matching mode`() throws {
         var pair = Pair(keepsTwins: false)
         for index in 0...1 { try register("c\(index)", at: index, in: &pair) }
         for index in 0...1 { pair.agents[index]?.noteDifference() }
         pair.run(8)
-        #expect(pair.phones == [["alice c1 1"], ["alice c1 1"]])
+        #expect(pair.phones == Array(repeating: ["alice c0 1", "alice c1 1"], count: 2))
+        #expect(pair.restraints == [[.contradicted], [.contradicted]])
     }
 
     @Test func `a contact that is inserted where its twin was lost replaces it`() {

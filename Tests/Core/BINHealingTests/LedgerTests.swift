@@ -135,7 +135,7 @@ import Testing
         #expect(update(60, at: 600, third: nil) == [2: 30, 3: 1] && heard.nodes == [1, 2])
     }
 
-    @Test mutating func `no repair is written until the logs are read again`() throws {
+    @Test mutating func `no repair is proposed until the logs are read again`() throws {
         pair.link(true)
         pair.run(15)
         var agent = try #require(pair.agents[0])
@@ -154,10 +154,11 @@ import Testing
         for packet in pair.servers[0].register(Pair.contact("late")) { agent.log(packet, at: pair.now) }
         agent.note(.timedOut(chunks: 1), of: .contact)
         let early = agent.repairs(limit: 100, at: pair.now)
-        #expect(agent.status.obstacle == nil && early.isEmpty)
+        #expect(agent.status.obstacle == nil && early.isEmpty && agent.leftAlone(limit: 1).isEmpty)
         try step(reading: [2])
-        let later = agent.repairs(limit: 100, at: pair.now)
-        #expect(later.map(\.subject.aor) == ["late"])
+        _ = agent.repairs(limit: 100, at: pair.now)
+        let asked = agent.leftAlone(limit: 100) { $1 == .awaitsWitness }
+        #expect(asked.contains { $0.repair.subject.aor == "late" })
     }
 
     @Test mutating func `a reader that is behind does not get its own entries back`() throws {

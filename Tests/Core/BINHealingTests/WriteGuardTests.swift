@@ -95,6 +95,7 @@ import Testing
         pair.partition {
             for number in 0..<9000 { $0.register(Pair.contact("user\(number)"), at: number % 2) }
         }
+        pair.run(15)
         #expect(pair.servers.map(\.contacts.count) == [9000, 9000] && pair.repairs.count == 9000)
     }
 

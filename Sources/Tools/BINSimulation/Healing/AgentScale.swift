@@ -103,6 +103,7 @@ package struct AgentScale {
                 (Int32($0 + 1), ServerLink(areLinked(index, $0) ? .direct : .none))
             }
             agent.tick(links: Dictionary(uniqueKeysWithValues: links), serverStart: "start", at: now)
+            agent.note(tags: [], among: [])
             for other in servers.indices where areLinked(index, other) {
                 let request = agent.request(to: Int32(other + 1))
                 guard let page = agents[other]?.page(for: request, at: now) else { continue }
