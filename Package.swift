@@ -213,7 +213,7 @@ let checks = [
     executable("Tests/Support/StoreVictim", ["BINStore", "TestSupport"]),
     // It needs declarations that the package in Benchmarks/ cannot reach.
     executable("Benchmarks/AgentWork", as: "agent-work", ["BINHealing"]),
-    executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINSimulation", "LibC"]),
+    executable("Tests/Support/FaultRuns", as: "fault-runs", ["BINHealing", "BINSimulation", "LibC"]),
 ]
 
 let package = Package(

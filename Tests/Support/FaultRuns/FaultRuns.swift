@@ -8,8 +8,8 @@ import LibC
 ///     fault-runs voters 1000000  the same, while the voters change
 ///     fault-runs healing 20000   histories of servers, each with agents that heal and without
 ///     fault-runs healing cache 2000  the same with a cache; the other shapes are mixedReleases and midRegistrar
-///     fault-runs traceless 2000  the same, with ends that leave no trace; it only counts the outcomes
-///     fault-runs story 17        all that happens in one of these histories
+///     fault-runs healing heedless from=5001 2000  only with careful or heedless users, and from another seed on
+///     fault-runs story heedless 17  all that happens in one of these histories
 ///     fault-runs agents 128      one split among that many agents, and their traffic
 ///
 /// `make test-long` builds this program with optimization, which would take many minutes for `bin-dev`. `bin-dev simulate
@@ -19,10 +19,8 @@ import LibC
         let arguments = CommandLine.arguments.dropFirst()
         if arguments.first == "agents" { return measureAgents(arguments.compactMap { Int($0) }) }
         let runs = arguments.last.flatMap { UInt64($0) } ?? 2000
-        let shape = HealingScenario.Shape.allCases.first { arguments.contains("\($0)") } ?? .plain
-        if arguments.first == "healing" { return await heal(runs, shape, hidesEnds: false) }
-        if arguments.first == "traceless" { return await heal(runs, shape, hidesEnds: true) }
-        if arguments.first == "story" { return tell(runs, shape) }
+        if arguments.first == "healing" { exit(await HealingRuns(arguments).run(runs) ? 0 : 1) }
+        if arguments.first == "story" { return HealingRuns(arguments).tell(runs) }
         let changesVoters = arguments.first == "voters"
         let runsLeases = arguments.first == "leases" || changesVoters
         // Short runs are grouped, because a task costs more than one of them.
@@ -66,40 +64,5 @@ import LibC
             print(result.healing.map { "a split heals within \($0) s" } ?? "a split does not heal")
             if result.healing == nil { exit(1) }
         }
-    }
-
-    private static func heal(_ runs: UInt64, _ shape: HealingScenario.Shape, hidesEnds: Bool) async {
-        let results = await withTaskGroup { group in
-            for first in 1...UInt64(16) {
-                group.addTask {
-                    stride(from: first, through: runs, by: 16).map { seed in
-                        var scenario = HealingScenario(seed: seed)
-                        scenario.hidesEnds = hidesEnds
-                        scenario.shape = shape
-                        return (seed, scenario.run())
-                    }
-                }
-            }
-            return await group.reduce([], +).sorted { $0.0 < $1.0 }
-        }
-        for (seed, result) in results {
-            if let text = result.violations.first { print("seed \(seed): \(text)") }
-            if let text = result.mishaps.first { print("seed \(seed), after true writes: \(text)") }
-        }
-        let broken = results.count { !$1.violations.isEmpty }
-        print("\(runs) runs, \(broken) broke a rule, \(results.count { !$1.mishaps.isEmpty }) had a mishap")
-        let wrong = results.map(\.1.wrong).reduce((0, 0)) { ($0.0 + $1.withAgents, $0.1 + $1.alone) }
-        print("wrong records: \(wrong.0) with agents, \(wrong.1) without")
-        let harmed = results.map(\.1.harmedCalls).reduce((0, 0)) { ($0.0 + $1.withAgents, $0.1 + $1.alone) }
-        print("calls that were hung up, billed by a timer or refused: \(harmed.0) with agents, \(harmed.1) without")
-        if broken > 0, !hidesEnds { exit(1) }
-    }
-
-    private static func tell(_ seed: UInt64, _ shape: HealingScenario.Shape) {
-        var scenario = HealingScenario(seed: seed)
-        scenario.shape = shape
-        scenario.tellsStory = true
-        let result = scenario.run()
-        for line in result.story + result.violations + result.mishaps { print(line) }
     }
 }

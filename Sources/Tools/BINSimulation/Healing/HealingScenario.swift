@@ -6,11 +6,15 @@ package struct HealingScenario: Sendable {
     package struct Result: Sendable {
         /// The checks that have failed, as sentences.
         package var violations: [String] = []
-        /// The records that end worse than without agents although each write of them was true. A later fault has then hit the
-        /// repaired copy, as it would have hit a replicated one.
+        /// The writes that break a rule of the guard.
+        package var breaches: [Breach] = []
+        /// The other outcomes that are worse than without agents. With careful users, each write of such a record was true, and a
+        /// later fault has hit the repaired copy.
         package var mishaps: [String] = []
         /// The numbers of wrong records at the end, summed over the servers.
         package var wrong = (withAgents: 0, alone: 0)
+        /// The number of records that are wrong on a server only with agents, and the number that are wrong only without.
+        package var changed = (worse: 0, better: 0)
         /// The numbers of calls that were hung up, billed by a timer, or refused.
         package var harmedCalls = (withAgents: 0, alone: 0)
         /// The faults, deeds, repairs and changes of records, if ``tellsStory`` is set.
@@ -22,10 +26,18 @@ package struct HealingScenario: Sendable {
         case plain, mixedReleases, midRegistrar, cache
     }
 
+    /// The behaviour of phones, callers and operators.
+    package enum Conduct: CaseIterable, Sendable {
+        /// Users make only changes that leave a trace. So no write may be false, and complete logs must heal each difference.
+        case careful
+        /// Users act without regard to agents or faults. Calls also end by MI, phones expire and change their URIs, operators flush
+        /// caches, and the site has ``ModelCircumstances``. No healer that copies records can be right in all such histories.
+        case heedless
+    }
+
     package var shape = Shape.plain
+    package var conduct = Conduct.careful
     package var ignoredRule: HealingRule?
-    /// Whether users also make changes that leave no trace. No healer that copies records can be right in all such histories.
-    package var hidesEnds = false
     package var tellsStory = false
     private let seed: UInt64
 
@@ -33,18 +45,20 @@ package struct HealingScenario: Sendable {
 
     package func run() -> Result {
         var random = SeededRandom(seed: seed)
-        var site = ModelSite(shape, &random)
+        var site = ModelSite(shape, conduct, seed: seed, &random)
         var settings = Healer.Settings(node: 0)
         settings.ignoredRule = ignoredRule
         if shape == .cache { settings.kinds.append(.cache) }
-        settings.restore = random.happens(1, of: 4) ? .none : .contacts
+        // Beside a limit of contacts, an agent restores nothing by default.
+        settings.restore = random.happens(1, of: 4) || site.circumstances.contactLimit != nil ? .none : .contacts
         // These agents treat the few phones as they would a million.
         if random.happens(1, of: 10) { settings.slice = 4 }
         var agents = ModelAgents(site, settings, seed: random.next())
-        var users = ModelUsers(site, hidesEnds: hidesEnds, seed: random.next())
+        var users = ModelUsers(site, seed: random.next())
         var clusters = [ModelCluster(site), ModelCluster(site)]
         var story = tellsStory ? Story(site) : nil
         var result = Result()
+        var audit = WriteAudit()
         var miswritten: Set<ModelUsers.Subject> = []
         var repairedAt: Int64 = 0
         let calm = ModelSite.faultyPeriod.upperBound + 10_000
@@ -55,10 +69,14 @@ package struct HealingScenario: Sendable {
             }
             site.advance()
             users.act(on: &clusters, site, isBusy: site.now < calm)
+            audit.note(clusters[0], site)
             for world in clusters.indices { clusters[world].advance(in: site, isLive: users.isLive) }
+            audit.note(clusters[0], site)
             story?.note(users.deeds, site)
             for host in site.hosts {
-                for repair in agents.advance(host, &clusters[0], site) {
+                let repairs = agents.advance(host, &clusters[0], site)
+                audit.check(repairs, at: host, clusters[0], site)
+                for repair in repairs {
                     miswritten.formUnion(apply(repair, to: &clusters[0].servers[host], at: host, users))
                     if shape == .midRegistrar, repair.packets.contains(where: ModelServer.unregisters) {
                         result.violations.append("a repair reaches the main registrar")
@@ -66,10 +84,12 @@ package struct HealingScenario: Sendable {
                     repairedAt = site.now
                     story?.note(repair, at: host, site)
                 }
+                if !repairs.isEmpty { audit.note(clusters[0], site) }
             }
             story?.note(clusters, users, site)
         }
         judge(clusters[0], beside: clusters[1], users, site, miswritten, into: &result)
+        result.breaches = audit.breaches
         result.story = story?.lines ?? []
         return result
     }
@@ -98,17 +118,34 @@ package struct HealingScenario: Sendable {
         let hasOnlyCuts = site.faults.allSatisfy { $0.kind == .partition || $0.kind == .brokenLinks }
         for subject in users.subjects {
             var harms: [String] = []
-            defer { if miswritten.contains(subject) { result.violations += harms } else { result.mishaps += harms } }
+            defer {
+                if conduct == .careful, miswritten.contains(subject) {
+                    result.violations += harms
+                } else {
+                    result.mishaps += harms
+                }
+            }
+            func expected(at host: Int, in cluster: ModelCluster) -> [String] {
+                if case .call(let index) = subject, cluster.effects[ModelUsers.callID(index)]?.endsAlone(site) == true {
+                    return []
+                }
+                return users.truth(of: subject, at: host)
+            }
             for host in site.hosts {
-                let truth = users.truth(of: subject, at: host)
+                let isRightAlone =
+                    users.forms(of: subject, on: control.servers[host]) == expected(at: host, in: control)
+                let truth = expected(at: host, in: healed)
                 let forms = users.forms(of: subject, on: healed.servers[host])
-                let isRightAlone = users.forms(of: subject, on: control.servers[host]) == truth
+                if !isRightAlone, forms == truth { result.changed.better += 1 }
                 if !isRightAlone { result.wrong.alone += 1 }
                 guard forms != truth else { continue }
                 result.wrong.withAgents += 1
                 if isRightAlone {
+                    result.changed.worse += 1
                     harms.append("\(subject) is worse: node \(host + 1) has \(forms), not \(truth)")
-                } else if hasOnlyCuts, !hidesEnds, users.mustHeal(subject) {
+                } else if hasOnlyCuts, conduct == .careful, users.mustHeal(subject),
+                    !mustStay(subject, healed, users, site)
+                {
                     result.violations.append("\(subject) is unhealed: node \(host + 1) has \(forms), not \(truth)")
                 }
             }
@@ -127,6 +164,20 @@ package struct HealingScenario: Sendable {
             }
         }
     }
+
+    /// Returns whether the guard forbids the writes that would set a record right: its owner would lose it, or no server is right.
+    private func mustStay(
+        _ subject: ModelUsers.Subject, _ cluster: ModelCluster, _ users: ModelUsers, _ site: ModelSite
+    ) -> Bool {
+        let states = cluster.servers.enumerated().map { host, server in
+            (
+                isOwner: !server.tags.isDisjoint(with: users.owningTags(of: subject, site)),
+                forms: users.forms(of: subject, on: server), truth: users.truth(of: subject, at: host)
+            )
+        }
+        return states.contains { $0.isOwner && $0.truth.isEmpty && !$0.forms.isEmpty }
+            || states.allSatisfy { $0.forms != $0.truth }
+    }
 }
 
 /// The account of a history, for those who look into a violation.
@@ -140,6 +191,7 @@ private struct Story {
             let retry = fault.retry.flatMap { fault.cuts ? ", packets \($0) late" : nil }
             return "site: \(fault.kind) of node \(fault.host + 1) in \(fault.period)\(retry ?? "")"
         }
+        if site.conduct == .heedless { lines.append("site: \(site.circumstances)") }
     }
 
     mutating func note(_ deeds: [String], _ site: ModelSite) {

@@ -87,7 +87,7 @@ struct ModelAgents {
         var traits = ServerTraits()
         traits.pingedContacts = .flagged(ModelCluster.pingFlag)
         traits.loadsContacts = site.hasSQL
-        traits.keepsTwins = knowsMatching ? false : nil
+        traits.keepsTwins = knowsMatching ? site.circumstances.keepsTwins : nil
         traits.hasAddresses = site.hasAddress(host)
         healer.advance(to: now)
         healer.note(traits)

@@ -10,6 +10,9 @@ struct ModelCluster {
         /// The number of CDRs that timers have caused. The BYE of a party causes a further one.
         var timedOut = 0
         var isRefused = false
+
+        /// Returns whether the call is over in this cluster, while heedless parties go on in the other one.
+        func endsAlone(_ site: ModelSite) -> Bool { isHungUp && site.conduct == .heedless }
     }
 
     private struct Connection {
@@ -37,6 +40,8 @@ struct ModelCluster {
     private var answeredAt: [Int64]
 
     static let gateways: [String: Int32] = ["east": 0, "west": 0]
+    /// The flags of a gateway that has answered no probe.
+    static let failedProbe: Int32 = 4
     static let pingFlag = "REMOVE"
     private static let pingTimeout: Int64 = 5000
 
@@ -51,7 +56,8 @@ struct ModelCluster {
     }
 
     private static func emptyServer(_ host: Int, _ site: ModelSite) -> ModelServer {
-        var server = ModelServer(Int32(host + 1), release: site.release(of: host))
+        var server = ModelServer(
+            Int32(host + 1), keepsTwins: site.circumstances.keepsTwins, release: site.release(of: host))
         server.gateways = gateways
         server.tags = site.isPair ? [] : [ModelSite.tag(host)]
         return server
@@ -79,6 +85,7 @@ struct ModelCluster {
             if !isSynced[host] { sync(host, site) }
             if site.isPlugged(host), site.hasAddress(host) { answeredAt[host] = site.now }
             if site.now.isMultiple(of: 1000) { runTimers(of: host, site, isLive) }
+            if site.circumstances.probesGateways, site.now.isMultiple(of: 2000) { probeGateways(from: host, site) }
             if site.hasSQL, site.now.isMultiple(of: 2000) { tables[host] = servers[host] }
         }
     }
@@ -133,7 +140,20 @@ struct ModelCluster {
         servers[host].cache = donor.cache
     }
 
+    private mutating func probeGateways(from host: Int, _ site: ModelSite) {
+        guard !servers[host].tags.isEmpty else { return }
+        for (name, flags) in servers[host].gateways.sorted(by: <) where flags == 0 || flags == Self.failedProbe {
+            let found = site.reaches(host, gateway: name) && site.hasAddress(host) ? 0 : Self.failedProbe
+            if found != flags { perform(at: host) { $0.set(gateway: name, flags: found) } }
+        }
+    }
+
     private mutating func runTimers(of host: Int, _ site: ModelSite, _ isLive: (String) -> Bool) {
+        // A server sends no packet when a contact expires.
+        for contact in site.conduct == .heedless ? servers[host].contacts : [] where site.hasExpired(contact, at: host)
+        {
+            _ = servers[host].remove(contact, withAoR: false)
+        }
         let isDeaf = site.now - answeredAt[host] > Self.pingTimeout
         for call in servers[host].dialogs {
             let hasExpired = call.timeout != 0 && call.timeout <= site.unixSeconds(at: host)
@@ -142,9 +162,11 @@ struct ModelCluster {
                 continue
             }
             let isPingDue = site.now.isMultiple(of: Self.pingTimeout)
-            guard hasExpired || call.isPinged && isPingDue && (isDeaf || !isLive(call.callID)) else { continue }
+            let isLive = isLive(call.callID) && effects[call.callID]?.endsAlone(site) != true
+            let lacksMedia = site.circumstances.hasMediaRelay && isDeaf && !servers[host].tags.isEmpty
+            guard hasExpired || lacksMedia || call.isPinged && isPingDue && (isDeaf || !isLive) else { continue }
             effects[call.callID, default: Effects()].timedOut += 1
-            if site.isPlugged(host), isLive(call.callID) { effects[call.callID]?.isHungUp = true }
+            if site.isPlugged(host), isLive { effects[call.callID]?.isHungUp = true }
             perform(at: host) { $0.end(call) }
         }
         guard isDeaf, !site.isPlugged(host), !servers[host].tags.isEmpty else { return }

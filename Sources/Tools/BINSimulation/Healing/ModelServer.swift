@@ -46,6 +46,12 @@ package struct ModelServer: Sendable {
         replica.contacts.siblings(of: contact).filter { $0.uri == contact.uri && !$0.isDeleted }
     }
 
+    /// Returns the stored contacts that a REGISTER of a phone would match.
+    func contacts(matching contact: Contact) -> [Contact] {
+        let keepsTwins = replica.configuration.matchingMode == .uriAndCallID
+        return contacts(like: contact).filter { !keepsTwins || $0.callID == contact.callID }
+    }
+
     // MARK: Packets of other nodes
 
     package mutating func apply(_ packet: [UInt8]) {
@@ -197,9 +203,18 @@ package struct ModelServer: Sendable {
     }
 
     package mutating func register(_ contact: Contact) -> [[UInt8]] {
-        let keepsTwins = replica.configuration.matchingMode == .uriAndCallID
-        let isKnown = contacts(like: contact).contains { !keepsTwins || $0.callID == contact.callID }
+        let isKnown = !contacts(matching: contact).isEmpty
         return perform { [isKnown ? try $0.update(contact) : try $0.insert(contact)] }
+    }
+
+    /// Registers a contact under `max_contacts`.
+    /// - Parameter evicts: whether the oldest contacts of a full address of record make room. Otherwise the phone is refused.
+    mutating func register(_ contact: Contact, limit: Int?, evicts: Bool) -> [[UInt8]] {
+        guard let limit, contacts(matching: contact).isEmpty else { return register(contact) }
+        let others = replica.contacts.siblings(of: contact).filter { !$0.isDeleted }
+        let surplus = others.sorted { $0.lastModified < $1.lastModified }.dropLast(limit - 1)
+        guard evicts || surplus.isEmpty else { return [] }
+        return surplus.flatMap { remove($0, withAoR: false) } + register(contact)
     }
 
     /// Removes the stored form of a contact.

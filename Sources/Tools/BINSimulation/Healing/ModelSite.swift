@@ -39,6 +39,8 @@ struct ModelSite {
     }
 
     let shape: HealingScenario.Shape
+    let conduct: HealingScenario.Conduct
+    let circumstances: ModelCircumstances
     let hosts: Range<Int>
     /// Whether two servers share one floating address. Otherwise each has an address and a sharing tag of its own.
     let isPair: Bool
@@ -58,11 +60,14 @@ struct ModelSite {
     static let step: Int64 = 250
     static let faultyPeriod: Range<Int64> = 8000..<48_000
 
-    init(_ shape: HealingScenario.Shape, _ random: inout SeededRandom) {
+    init(_ shape: HealingScenario.Shape, _ conduct: HealingScenario.Conduct, seed: UInt64, _ random: inout SeededRandom)
+    {
         self.shape = shape
+        self.conduct = conduct
         isPair = random.happens(1, of: 2)
         let count = isPair ? 2 : random.happens(1, of: 50) ? 8 : 2 + random.below(3)
         hosts = 0..<count
+        circumstances = conduct == .heedless ? ModelCircumstances(hosts: count, seed: seed) : ModelCircumstances()
         hasSQL = random.happens(1, of: 4)
         serving = isPair ? [0] : Array(hosts)
         servedAt = serving.map { _ in 0 }
@@ -71,23 +76,43 @@ struct ModelSite {
         skews = hosts.map { _ in hasSkew ? Int64(random.below(3000) - 1500) : 0 }
         let cuts: [Fault.Kind] = [.partition, .partition, .brokenLinks]
         let kinds = random.happens(1, of: 5) ? cuts : cuts + [.unplugged] + Fault.Kind.allCases
-        func time(below limit: Int64) -> Int64 { Int64(random.below(Int(limit / Self.step))) * Self.step }
         faults = (0...random.below(5)).map { _ in
-            let start = Self.faultyPeriod.lowerBound + time(below: 36_000)
-            let end = min(start + 2000 + time(below: 16_000), Self.faultyPeriod.upperBound)
+            let period = Self.period(&random)
             return Fault(
-                kind: kinds[random.below(kinds.count)], host: random.below(count), period: start..<end,
-                retry: random.happens(1, of: 2) ? time(below: 8000) : nil, reconnect: time(below: 2500))
+                kind: kinds[random.below(kinds.count)], host: random.below(count), period: period,
+                retry: random.happens(1, of: 2) ? Self.time(below: 8000, &random) : nil,
+                reconnect: Self.time(below: 2500, &random))
         }
     }
 
+    /// Draws the period of a fault.
+    static func period(_ random: inout SeededRandom) -> Range<Int64> {
+        let start = faultyPeriod.lowerBound + time(below: 36_000, &random)
+        return start..<min(start + 2000 + time(below: 16_000, &random), faultyPeriod.upperBound)
+    }
+
+    private static func time(below limit: Int64, _ random: inout SeededRandom) -> Int64 {
+        Int64(random.below(Int(limit / step))) * step
+    }
+
     static func tag(_ index: Int) -> String { "tag\(index)" }
+
+    var tags: Set<String> { Set(serving.indices.map(Self.tag)) }
+
+    /// The sharing tag of a cluster that has only one. Its server also owns the phones, and the calls without a tag.
+    var onlyTag: String? { serving.count == 1 ? Self.tag(0) : nil }
+
+    var clocksAgree: Bool { skews.allSatisfy { $0 == 0 } }
 
     func release(of host: Int) -> Release {
         shape == .mixedReleases && host % 2 == 1 ? ModelServer.oldRelease : ModelServer.release
     }
 
     func unixSeconds(at host: Int) -> Int64 { 1_800_000_000 + skews[host] + now / 1000 }
+
+    func hasExpired(_ contact: Contact, at host: Int) -> Bool {
+        contact.expires != Contact.permanent && contact.expires <= unixSeconds(at: host)
+    }
 
     func has(_ host: Int, _ isMeant: (Fault) -> Bool) -> Bool { active.contains { $0.host == host && isMeant($0) } }
 
@@ -101,8 +126,30 @@ struct ModelSite {
 
     var beginsFullStop: Bool { active.contains { $0.kind == .fullStop && $0.period.lowerBound == now } }
 
+    /// Returns whether an operator has disabled the link to a peer on a server.
+    func disables(_ host: Int, _ peer: Int) -> Bool {
+        isRunning(host)
+            && circumstances.disabledLinks.contains {
+                $0.host == host && $0.peer ?? peer == peer && $0.period.contains(now)
+            }
+    }
+
+    func reaches(_ host: Int, gateway: String) -> Bool {
+        isPlugged(host)
+            && !circumstances.outages.contains {
+                $0.gateway == gateway && $0.host ?? host == host && $0.period.contains(now)
+            }
+    }
+
+    /// Returns whether the agent of a peer can tell the agent of a host about a running server.
+    func hears(_ host: Int, _ peer: Int) -> Bool {
+        now >= ModelAgents.start && linksAgents(host, peer) && isRunning(peer) && now - startedAt[peer] >= 1000
+            && !has(peer) { $0.endsAgent || $0.kind == .agentPause }
+    }
+
     /// Returns what happens to a packet between two servers.
     func path(_ one: Int, _ other: Int) -> Path {
+        if disables(one, other) || disables(other, one) { return .lost }
         var path = Path.open
         for fault in faults where fault.cuts && (fault.host == one || fault.host == other) {
             guard fault.period.lowerBound <= now, now < fault.period.upperBound + (fault.retry ?? 0) else { continue }

@@ -50,7 +50,7 @@ struct ModelUsers {
     private var operatedAt: Int64 = ModelAgents.start
     private var cache: ModelCache
     private var random: SeededRandom
-    private let hidesEnds: Bool
+    private let isHeedless: Bool
     /// Whether a server removes an AoR with its last contact. With SQL, it does not.
     private let removesAoRs: Bool
     /// The deeds of the latest step, as sentences.
@@ -58,15 +58,15 @@ struct ModelUsers {
 
     private static let pause: Int64 = 1500
 
-    init(_ site: ModelSite, hidesEnds: Bool, seed: UInt64) {
-        self.hidesEnds = hidesEnds
+    init(_ site: ModelSite, seed: UInt64) {
+        isHeedless = site.conduct == .heedless
         removesAoRs = !site.hasSQL
         random = SeededRandom(seed: seed)
         gateways = site.hosts.map { _ in ModelCluster.gateways }
         cache = ModelCache(site, seed: seed)
         phones = (0..<12).map { index in
             // The first six share three addresses of record. Servers ping two phones, and two use TCP.
-            let uri = "sip:\(index)@192.0.2.1" + (index >= 10 ? ";transport=tcp" : "")
+            let uri = Self.uri(of: site.circumstances.keepsTwins && index == 1 ? 0 : index)
             var contact = Contact(
                 AddressOfRecord("user\(index < 6 ? index / 2 : index)"), uri: uri, expires: Contact.permanent)
             if index == 8 || index == 9 { contact.branchFlags = ModelServer.flags(named: [ModelCluster.pingFlag]) }
@@ -78,7 +78,17 @@ struct ModelUsers {
         }
     }
 
+    private static func uri(of phone: Int, port: Int? = nil) -> String {
+        "sip:\(phone)@192.0.2.1" + (port.map { ":\($0)" } ?? "") + (phone >= 10 ? ";transport=tcp" : "")
+    }
+
     // MARK: The truth
+
+    /// Returns the time at which a phone has made a Call-ID. That of a heedless phone, which can share its URI, also names it.
+    static func boot(of callID: String) -> (time: Int, phone: Substring?) {
+        let parts = callID.split(separator: "-")
+        return (parts.first.flatMap { Int($0) } ?? 0, parts.dropFirst().first)
+    }
 
     var subjects: [Subject] {
         phones.indices.map(Subject.phone) + calls.indices.map(Subject.call)
@@ -108,10 +118,19 @@ struct ModelUsers {
         }
     }
 
-    /// Returns the forms in which a server has a record.
+    /// Returns the sharing tags whose servers own a record.
+    func owningTags(of subject: Subject, _ site: ModelSite) -> [String] {
+        switch subject {
+        case .phone: site.onlyTag.map { [$0] } ?? []
+        case .call(let index): calls[index].dialogs.compactMap { $0.dialog.tag ?? site.onlyTag }
+        case .gateway, .key: []
+        }
+    }
+
+    /// Returns the forms in which a server has a record. The contacts that a phone has left behind do not count.
     func forms(of subject: Subject, on server: ModelServer) -> [String] {
         switch subject {
-        case .phone(let index): server.contacts(like: phones[index].contact).map(Self.form).sorted()
+        case .phone(let index): server.contacts(matching: phones[index].contact).map(Self.form).sorted()
         case .call(let index): server.dialogs.filter { $0.callID == Self.callID(index) }.map(Self.form).sorted()
         case .gateway(let name): ["\(server.gateways[name] ?? 0)"]
         case .key(let name): server.cache[name].map { [$0] } ?? []
@@ -143,7 +162,7 @@ struct ModelUsers {
     mutating func act(on clusters: inout [ModelCluster], _ site: ModelSite, isBusy: Bool) {
         deeds = []
         for index in calls.indices where calls[index].isLive {
-            if site.beginsFullStop || clusters[0].effects[Self.callID(index)]?.isHungUp == true {
+            if site.beginsFullStop || !isHeedless && clusters[0].effects[Self.callID(index)]?.isHungUp == true {
                 calls[index].isLive = false
             } else if calls[index].hasSessionTimer, site.now - calls[index].changedAt >= 5000 {
                 change(call: index, ends: false, &clusters, site)
@@ -152,6 +171,7 @@ struct ModelUsers {
         for index in phones.indices where site.beginsFullStop && (site.hasSQL || index >= 10) {
             phones[index].isLive = false
         }
+        for index in phones.indices where site.hasExpired(phones[index].contact, at: 0) { phones[index].isLive = false }
         if site.beginsFullStop { sharedGateways = ModelCluster.gateways }
         for host in site.hosts where !site.isRunning(host) { gateways[host] = sharedGateways }
         deeds += cache.act(on: &clusters, site, isBusy: isBusy)
@@ -164,6 +184,10 @@ struct ModelUsers {
         case 8...10 where !calls.isEmpty:
             change(call: random.below(calls.count), ends: random.happens(1, of: 2), &clusters, site)
         case 11 where site.now - operatedAt > 4000 && site.isUsable(anyHost): operate(at: anyHost, &clusters, site)
+        case 12 where isHeedless && !calls.isEmpty && random.happens(1, of: 3):
+            endByMI(call: random.below(calls.count), at: anyHost, &clusters, site)
+        case 13 where isHeedless && random.happens(1, of: 2):
+            removeByMI(phone: random.below(phones.count), at: anyHost, &clusters, site)
         default: break
         }
     }
@@ -172,7 +196,7 @@ struct ModelUsers {
     ///
     /// A server sends no packet about a record that it lacks. Without a log, only a record that was right everywhere shows its end.
     private func leavesTrace(_ subject: Subject, at host: Int, _ clusters: [ModelCluster], _ site: ModelSite) -> Bool {
-        if hidesEnds { return true }
+        if isHeedless { return true }
         if site.keepsLog(of: host) {
             return forms(of: subject, on: clusters[0].servers[host]).count == truth(of: subject, at: host).count
         }
@@ -192,7 +216,13 @@ struct ModelUsers {
         guard site.now - phone.changedAt >= Self.pause,
             !leaves && !replacesUnlogged || leavesTrace(.phone(index), at: host, clusters, site)
         else { return }
-        if reboots { phone.contact.callID = "\(site.now)" }
+        if reboots { phone.contact.callID = "\(site.now)" + (isHeedless ? "-\(index)" : "") }
+        if isHeedless, !leaves {
+            // A NAT gives a phone another port, whether or not the phone has restarted.
+            if random.happens(1, of: 8) { phone.contact.uri = Self.uri(of: index, port: 1024 + random.below(60_000)) }
+            let isBrief = site.clocksAgree && random.happens(1, of: 3)
+            phone.contact.expires = isBrief ? UInt64(site.unixSeconds(at: host) + 15) : Contact.permanent
+        }
         phone.contact.cseq = reboots ? 1 : phone.contact.cseq + 1
         phone.contact.lastModified = UInt64(site.unixSeconds(at: host))
         phone.isLive = !leaves
@@ -201,8 +231,39 @@ struct ModelUsers {
         deeds.append("phone(\(index)) \(leaves ? "leaves" : "registers") at node \(host + 1)")
         for world in clusters.indices {
             clusters[world].perform(at: host) { server in
-                guard leaves else { return server.register(phone.contact) }
-                return server.contacts(like: phone.contact).first.map { server.remove($0, withAoR: removesAoRs) } ?? []
+                guard !leaves else { return remove(phone.contact, from: &server) }
+                return server.register(
+                    phone.contact, limit: site.circumstances.contactLimit, evicts: site.circumstances.evicts)
+            }
+        }
+    }
+
+    private func remove(_ contact: Contact, from server: inout ModelServer) -> [[UInt8]] {
+        server.contacts(matching: contact).first.map { server.remove($0, withAoR: removesAoRs) } ?? []
+    }
+
+    /// Removes a contact as `ul_rm_contact` does. On a server with a disabled link, the operator means only that server.
+    private mutating func removeByMI(
+        phone index: Int, at host: Int, _ clusters: inout [ModelCluster], _ site: ModelSite
+    ) {
+        guard phones[index].isLive, site.isRunning(host) else { return }
+        phones[index].isLive = site.hosts.allSatisfy { $0 == host || site.disables(host, $0) }
+        deeds.append("phone(\(index)) is removed by MI at node \(host + 1)")
+        for world in clusters.indices { clusters[world].perform(at: host) { remove(phones[index].contact, from: &$0) } }
+    }
+
+    /// Ends a call as `dlg_end_dlg` does, which a backup refuses. The parties hear of that only from a plugged server.
+    private mutating func endByMI(call index: Int, at host: Int, _ clusters: inout [ModelCluster], _ site: ModelSite) {
+        guard calls[index].isLive, site.isRunning(host) else { return }
+        let serves = calls[index].dialogs.contains { site.serving[$0.tag] == host }
+        guard serves || !site.isPlugged(host) else { return }
+        calls[index].isLive = !site.isPlugged(host)
+        deeds.append("call(\(index)) is ended by MI at node \(host + 1)")
+        for world in clusters.indices {
+            clusters[world].perform(at: host) { server in
+                let tags = server.tags
+                return server.dialogs.filter { $0.callID == Self.callID(index) && $0.tag.map(tags.contains) != false }
+                    .flatMap { server.end($0) }
             }
         }
     }
@@ -212,7 +273,7 @@ struct ModelUsers {
         let tags = (0..<(kind == 0 ? 2 : 1)).map { _ in random.below(site.serving.count) }
         guard tags.allSatisfy({ site.isUsable(site.serving[$0]) }) else { return }
         let dialogs = tags.enumerated().map { passage, tag in
-            var dialog = ModelCall(Self.callID(calls.count), tag: ModelSite.tag(tag))
+            var dialog = ModelCall(Self.callID(calls.count), tag: isHeedless && kind == 5 ? nil : ModelSite.tag(tag))
             dialog.passage = passage
             dialog.variables["hop"] = "\(passage)"
             dialog.cseq = 0
@@ -220,7 +281,7 @@ struct ModelUsers {
             dialog.start = site.unixSeconds(at: site.serving[tag])
             return (dialog, tag)
         }
-        let hasSessionTimer = kind == 3 && site.skews.allSatisfy { $0 == 0 }
+        let hasSessionTimer = kind == 3 && site.clocksAgree
         calls.append(
             Call(dialogs: dialogs, bucket: kind == 4 ? 0 : Int32(calls.count + 1), hasSessionTimer: hasSessionTimer))
         change(call: calls.count - 1, ends: false, &clusters, site)
@@ -242,7 +303,7 @@ struct ModelUsers {
             if call.hasSessionTimer { call.dialogs[passage].dialog.timeout = site.unixSeconds(at: host) + 14 }
             let dialog = call.dialogs[passage].dialog
             deeds.append("call(\(index)) \(ends ? "ends" : isNew ? "begins" : "goes on") at node \(host + 1)")
-            for world in clusters.indices {
+            for world in clusters.indices where clusters[world].effects[dialog.callID]?.endsAlone(site) != true {
                 let stored = clusters[world].servers[host].dialogs.first {
                     ($0.callID, $0.passage) == (dialog.callID, passage)
                 }
@@ -262,10 +323,10 @@ struct ModelUsers {
     /// Switches a gateway for all servers, or without a packet for one, as a reload or a command on a backup does.
     private mutating func operate(at host: Int, _ clusters: inout [ModelCluster], _ site: ModelSite) {
         let name = random.happens(1, of: 2) ? "east" : "west"
-        let flags: Int32 = clusters[0].servers[host].gateways[name] == 0 ? 12 : 0
+        let flags: Int32 = (isHeedless ? gateways[host] : clusters[0].servers[host].gateways)[name] == 0 ? 12 : 0
         let isSilent = random.happens(1, of: 3) || !site.hasAddress(host)
         // No look at a server can find a change that undoes one which nobody has seen yet.
-        guard !isSilent || hidesEnds || clusters[0].seenGateways[host] == clusters[0].servers[host].gateways else {
+        guard !isSilent || isHeedless || clusters[0].seenGateways[host] == clusters[0].servers[host].gateways else {
             return
         }
         operatedAt = site.now
