@@ -9,6 +9,7 @@ import LibC
 ///     fault-runs healing 20000   histories of servers, each with agents that heal and without
 ///     fault-runs healing cache 2000  the same with a cache; the other shapes are mixedReleases and midRegistrar
 ///     fault-runs healing heedless from=5001 2000  only with careful or heedless users, and from another seed on
+///     fault-runs healing without=noContradiction 100  with agents that ignore one rule of the gate or the guard
 ///     fault-runs story heedless 17  all that happens in one of these histories
 ///     fault-runs agents 128      one split among that many agents, and their traffic
 ///

@@ -33,9 +33,12 @@ struct HealingRuns: Sendable {
                 return await group.reduce([], +).sorted { $0.0 < $1.0 }
             }
             for (seed, result) in results {
-                guard let text = result.breaches.first?.text ?? result.violations.first else { continue }
-                print("\(conduct) seed \(seed): \(text)")
-                passes = false
+                if let text = result.breaches.first?.text ?? result.violations.first {
+                    print("\(conduct) seed \(seed): \(text)")
+                    passes = false
+                } else if let text = result.errors.first {
+                    print("\(conduct) seed \(seed), counted: \(text)")
+                }
             }
             summarize(results.map(\.1), conduct)
         }
@@ -52,7 +55,7 @@ struct HealingRuns: Sendable {
             \(results.count) histories with \(conduct) users
               \(results.count { !$0.breaches.isEmpty }) broke a rule of the guard; writes against its three rules: \(breaches)
               \(results.count { !$0.violations.isEmpty }) failed another check
-              \(results.count { !$0.mishaps.isEmpty }) had another outcome that is worse than without agents
+              \(results.count { !($0.errors + $0.mishaps).isEmpty }) had an outcome that is worse than without agents
               wrong records: \(wrong.withAgents) with agents, \(wrong.alone) without (\(share))
               of these, wrong only with agents: \(sum(\.changed.worse)), only without: \(sum(\.changed.better))
               calls that were hung up, billed by a timer or refused: \(sum(\.harmedCalls.withAgents)) with agents, \
@@ -64,6 +67,6 @@ struct HealingRuns: Sendable {
         var scenario = scenario(seed, named(HealingScenario.Conduct.self) ?? .careful)
         scenario.tellsStory = true
         let result = scenario.run()
-        for line in result.story + result.breaches.map(\.text) + result.violations + result.mishaps { print(line) }
+        for line in result.story + result.failures + result.mishaps { print(line) }
     }
 }

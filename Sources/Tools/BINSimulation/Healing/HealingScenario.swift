@@ -8,6 +8,8 @@ package struct HealingScenario: Sendable {
         package var violations: [String] = []
         /// The writes that break a rule of the guard.
         package var breaches: [Breach] = []
+        /// The outcomes that are worse than without agents after a false write, although the users were careful.
+        package var errors: [String] = []
         /// The other outcomes that are worse than without agents. With careful users, each write of such a record was true, and a
         /// later fault has hit the repaired copy.
         package var mishaps: [String] = []
@@ -19,6 +21,9 @@ package struct HealingScenario: Sendable {
         package var harmedCalls = (withAgents: 0, alone: 0)
         /// The faults, deeds, repairs and changes of records, if ``tellsStory`` is set.
         package var story: [String] = []
+
+        /// All that must not happen, and the errors.
+        package var failures: [String] { breaches.map(\.text) + violations + errors }
     }
 
     /// The things that a cluster has besides contacts, calls and gateways of one release.
@@ -120,7 +125,7 @@ package struct HealingScenario: Sendable {
             var harms: [String] = []
             defer {
                 if conduct == .careful, miswritten.contains(subject) {
-                    result.violations += harms
+                    result.errors += harms
                 } else {
                     result.mishaps += harms
                 }

@@ -119,7 +119,8 @@ struct WriteAudit {
             let loadsRecord = if case .contact = record { view.site.hasSQL } else { false }
             return peer != host && view.site.hears(host, peer) && (view.isSynced[peer] || loadsRecord)
         }
-        let owners = peers.filter { owns($0, record, view) }
+        // The agent of an owner follows the origin.
+        let owners = owns(host, record, view) ? [] : peers.filter { owns($0, record, view) }
         guard owners.isEmpty else { return owners }
         guard let source = source(of: repair), source != host else { return peers }
         return peers.filter { $0 == source }
