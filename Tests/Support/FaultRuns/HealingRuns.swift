@@ -16,6 +16,7 @@ struct HealingRuns: Sendable {
         scenario.conduct = conduct
         scenario.shape = named(HealingScenario.Shape.self) ?? .plain
         scenario.ignoredRule = named(HealingRule.self, after: "without=")
+        scenario.ignoredGuardRule = named(GuardRule.self, after: "without=")
         return scenario
     }
 

@@ -12,10 +12,12 @@ enum TwinRules {
         let twins = liveTwins(of: entry, ledger, evidence)
         let isDefault = matching == .inserted || matching == .updated
         guard entry.state == .live else {
-            if entry.state == .removed, !isDefault || !evidence.keepsTwins,
+            if entry.state == .removed || entry.isTimeout, !isDefault || !evidence.keepsTwins,
                 twins.allSatisfy({ $0.isAbsent && $0.latestTime < entry.time - LedgerEntry.tolerance })
             {
-                return endTwins(with: &entry)
+                // A withheld removal ends them once it counts (``OwnRemovals``).
+                if entry.state == .removed { endTwins(with: &entry) }
+                return
             }
             // The packet removes the first contact that matches, which can be another one on each server.
             for twin in twins where !isDefault || !evidence.keepsTwins || twin.key.name != entry.key.name {

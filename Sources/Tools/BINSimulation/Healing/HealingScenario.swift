@@ -43,6 +43,7 @@ package struct HealingScenario: Sendable {
     package var shape = Shape.plain
     package var conduct = Conduct.careful
     package var ignoredRule: HealingRule?
+    package var ignoredGuardRule: GuardRule?
     package var tellsStory = false
     private let seed: UInt64
 
@@ -53,6 +54,7 @@ package struct HealingScenario: Sendable {
         var site = ModelSite(shape, conduct, seed: seed, &random)
         var settings = Healer.Settings(node: 0)
         settings.ignoredRule = ignoredRule
+        settings.ignoredGuardRule = ignoredGuardRule
         if shape == .cache { settings.kinds.append(.cache) }
         // Beside a limit of contacts, an agent restores nothing by default.
         settings.restore = random.happens(1, of: 4) || site.circumstances.contactLimit != nil ? .none : .contacts

@@ -96,7 +96,7 @@ struct ModelAgents {
         if let start { healer.noteRunning(start: start, age: Int32(age / 1000)) }
         healer.tick(links: hosts[host].links, serverStart: start, at: now)
         guard start != nil else { return }
-        healer.note(tags: hosts[host].tags, among: Set(site.serving.indices.map(ModelSite.tag)))
+        healer.note(tags: hosts[host].tags, among: site.tags)
         if site.shape == .mixedReleases, healer.flagProbe != nil { healer.note(flags: ModelServer.flags) }
         if site.shape == .cache { healer.note(cluster.isSynced[host] ? .complete : .waiting, of: .cache) }
         healer.note(cluster.isSynced[host] || site.hasSQL ? .complete : .waiting, of: .contact)

@@ -110,6 +110,7 @@ struct ModelCluster {
         let former = connection.link
         connection.link.path = path == .lost || !site.isRunning(sender) ? .none : path == .open ? .direct : .stalled
         connection.link.holdsPackets = !connection.packets.isEmpty
+        connection.link.isDisabled = site.disables(sender, receiver)
         if former.path != connection.link.path { connection.link.breaks += 1 }
         if former.holdsPackets, connection.packets.isEmpty { connection.link.drains += 1 }
         if connection.link.path == .none {
