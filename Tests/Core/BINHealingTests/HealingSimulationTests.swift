@@ -6,7 +6,7 @@ import Testing
     @Test(arguments: 1...UInt64(30))
     func `no record and no caller is worse off with agents`(seed: UInt64) {
         let result = HealingScenario(seed: seed).run()
-        #expect(result.violations + result.mishaps == [])
+        #expect(result.failures + result.mishaps == [])
     }
 
     @Test(arguments: [HealingScenario.Shape.mixedReleases, .midRegistrar, .cache], 1...UInt64(12))
@@ -14,14 +14,14 @@ import Testing
         var scenario = HealingScenario(seed: seed)
         scenario.shape = shape
         let result = scenario.run()
-        #expect(result.violations + result.mishaps == [])
+        #expect(result.failures + result.mishaps == [])
     }
 
     /// In these histories, an agent abandons the removal of a key after a gap.
     @Test(arguments: [316, 598] as [UInt64]) func `an abandoned removal leaves the log readable`(seed: UInt64) {
         var scenario = HealingScenario(seed: seed)
         scenario.shape = .cache
-        #expect(scenario.run().violations == [])
+        #expect(scenario.run().failures == [])
     }
 
     /// These histories have rare orders of events, which the first seeds do not reach.
@@ -31,14 +31,59 @@ import Testing
             18638, 18905, 19311, 19595, 19708, 19974,
         ] as [UInt64])
     func `overlapping faults cause no false write`(seed: UInt64) {
-        #expect(HealingScenario(seed: seed).run().violations == [])
+        #expect(HealingScenario(seed: seed).run().failures == [])
     }
 
     @Test(arguments: zip(HealingRule.allCases, [23, 25, 14, 2, 31] as [UInt64]))
     func `a history fails without each of the five rules`(rule: HealingRule, seed: UInt64) {
         var scenario = HealingScenario(seed: seed)
-        #expect(scenario.run().violations == [])
+        #expect(scenario.run().failures == [])
         scenario.ignoredRule = rule
-        #expect(scenario.run().violations != [])
+        #expect(scenario.run().failures != [])
+    }
+
+    @Test(arguments: HealingScenario.Shape.allCases, 1...UInt64(10))
+    func `no write breaks a rule of the guard, whatever the users do`(shape: HealingScenario.Shape, seed: UInt64) {
+        #expect(heedless(seed, shape).run().failures == [])
+    }
+
+    @Test(arguments: zip(GuardRule.allCases, 1...3))
+    func `the audit finds a guard that lacks one of its rules`(rule: GuardRule, number: Int) {
+        let isFound = (1...UInt64(100)).contains { seed in
+            var scenario = heedless(seed, .cache)
+            scenario.ignoredGuardRule = rule
+            return scenario.run().breaches.contains { $0.rule == number }
+        }
+        #expect(isFound)
+    }
+
+    @Test(
+        arguments: [
+            // A call goes on with requests after a former owner has logged its end.
+            (91, .plain),
+            // An older contact with the same URI is stored beside a later one.
+            (157, .plain),
+            // A call returns to a server between the guard's question and its removal.
+            (194, .plain),
+            // The owner has a contact for two more seconds.
+            (287, .plain),
+            // Two phones have one URI, and the agents do not know the matching mode.
+            (1063, .mixedReleases),
+        ] as [(UInt64, HealingScenario.Shape)])
+    func `rare events break no rule of the guard`(seed: UInt64, shape: HealingScenario.Shape) {
+        #expect(heedless(seed, shape).run().failures == [])
+    }
+
+    @Test func `a withheld removal also ends the later contact that its server has missed`() {
+        var scenario = HealingScenario(seed: 325)
+        scenario.shape = .mixedReleases
+        #expect(scenario.run().failures == [])
+    }
+
+    private func heedless(_ seed: UInt64, _ shape: HealingScenario.Shape) -> HealingScenario {
+        var scenario = HealingScenario(seed: seed)
+        scenario.conduct = .heedless
+        scenario.shape = shape
+        return scenario
     }
 }

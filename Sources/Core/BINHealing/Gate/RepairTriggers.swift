@@ -27,7 +27,9 @@ struct RepairTriggers: Sendable {
         let known = before.first { $0.key == entry.key }
         let changed = ledger.merge(entry, into: known)
         guard !changed.isEmpty else { return }
-        for id in changed where agenda.queue.release(id)?.isShown == true {
+        // A call can go on after a server has logged its end. Its requests tell nothing that another snapshot could use.
+        let staysEnded = kind == .dialog && known?.state == .removed && entry.state == .live && !entry.isOrdered
+        for id in changed where !staysEnded && agenda.queue.release(id)?.isShown == true {
             agenda.snapshots.requestSettled([kind], for: .conflict, after: evidence.now)
         }
         if evidence.isOrder(entry), entry.origin != evidence.node {

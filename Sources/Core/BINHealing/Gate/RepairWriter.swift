@@ -21,6 +21,7 @@ struct RepairWriter: Sendable {
     /// Queues the differences that a snapshot has shown. If their removals exceed the limit, none of these is written.
     mutating func accept(_ result: Reconciler.Result, _ ledger: Ledger, _ evidence: Evidence, _ agenda: inout Agenda) {
         agenda.queue.releaseAll(of: result.kinds)
+        agenda.inquiry.answers.drop(of: evidence.node)
         let present = Present(evidence)
         for kind in result.kinds {
             // The guard lets an owner lose nothing anyway.

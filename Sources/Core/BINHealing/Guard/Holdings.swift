@@ -76,7 +76,9 @@ struct Holdings: Sendable {
         let kind = asked.claim.key.group.kind
         askedAt = clock.uptime
         if let (version, time) = latest(id, kind, at: clock.uptime) {
-            let record = version.flatMap { $0.isRemoval || $0.hasExpired(at: clock.unixSeconds) ? nil : $0 }
+            let record = version.flatMap {
+                $0.isRemoval || $0.expires != 0 && $0.expires <= clock.unixSeconds ? nil : $0
+            }
             // The packets of other servers do not reach the agent, and can have brought the state since.
             let isTrue = asked.claim.isTrue(of: record)
             if isTrue || clock.time(of: time) >= min(asked.since, clock.now) { return (isTrue, record) }

@@ -31,7 +31,7 @@ struct Answers: Sendable {
 
     mutating func dropOutdated(at uptime: Uptime) { if !isEmpty { all = all.filter { $1.until >= uptime } } }
 
-    fileprivate mutating func drop(of node: Int32) { if !isEmpty { all = all.filter { $0.key.node != node } } }
+    mutating func drop(of node: Int32) { if !isEmpty { all = all.filter { $0.key.node != node } } }
 }
 
 /// The questions of the ``WriteGuard`` that wait for an answer, and the answers (HE-50).

@@ -40,6 +40,8 @@ struct WriteGuard {
             // The end of a call does not name its tag, but the copy on the own server does.
             let question = Question(to: present.node, Claim(write.record.key, stamp: 0))
             guard let copy = answers[question] else { return .ask([question]) }
+            // A copy that arrives meanwhile could belong to any tag.
+            guard copy.isTrue else { return .refuse(.noHolder) }
             tag = copy.tag
         }
         guard let owners = present.owners(of: write.record.kind, withTag: tag) else { return .refuse(.awaitsSnapshot) }

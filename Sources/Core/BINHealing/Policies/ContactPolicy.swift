@@ -58,7 +58,13 @@ struct ContactPolicy: RecordPolicy {
             written.state == .live
             ? [written] : ledger.twins(of: gone.version).filter { $0.state == .live && !$0.isAbsent }
         // Two phones can have one URI. They are the same phone only if the registration has replaced the other contact.
-        return stored.first { $0.overruledAt > 0 && !$0.version.hasExpired(at: evidence.clock.unixSeconds) }?.version
+        let earliest = gone.state == .removed ? max(gone.time, 1) : 1
+        return stored.first { later in
+            // Without the server's `matching_mode`, that is only a guess, unless the packet names a mode.
+            let isKnown =
+                evidence.traits.keepsTwins == false || ![.inserted, .updated].contains(later.version.matching)
+            return isKnown && later.overruledAt >= earliest && !later.version.hasExpired(at: evidence.clock.unixSeconds)
+        }?.version
     }
 
     /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.

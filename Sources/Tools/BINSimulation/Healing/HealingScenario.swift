@@ -95,7 +95,7 @@ package struct HealingScenario: Sendable {
             }
             story?.note(clusters, users, site)
         }
-        judge(clusters[0], beside: clusters[1], users, site, miswritten, into: &result)
+        judge(clusters[0], beside: clusters[1], users, site, agents, miswritten, into: &result)
         result.breaches = audit.breaches
         result.story = story?.lines ?? []
         return result
@@ -119,7 +119,7 @@ package struct HealingScenario: Sendable {
 
     private func judge(
         _ healed: ModelCluster, beside control: ModelCluster, _ users: ModelUsers, _ site: ModelSite,
-        _ miswritten: Set<ModelUsers.Subject>, into result: inout Result
+        _ agents: ModelAgents, _ miswritten: Set<ModelUsers.Subject>, into result: inout Result
     ) {
         result.harmedCalls = (healed.effects.count, control.effects.count)
         let hasOnlyCuts = site.faults.allSatisfy { $0.kind == .partition || $0.kind == .brokenLinks }
@@ -151,7 +151,7 @@ package struct HealingScenario: Sendable {
                     result.changed.worse += 1
                     harms.append("\(subject) is worse: node \(host + 1) has \(forms), not \(truth)")
                 } else if hasOnlyCuts, conduct == .careful, users.mustHeal(subject),
-                    !mustStay(subject, healed, users, site)
+                    !mustStay(subject, healed, users, site, agents)
                 {
                     result.violations.append("\(subject) is unhealed: node \(host + 1) has \(forms), not \(truth)")
                 }
@@ -174,7 +174,8 @@ package struct HealingScenario: Sendable {
 
     /// Returns whether the guard forbids the writes that would set a record right: its owner would lose it, or no server is right.
     private func mustStay(
-        _ subject: ModelUsers.Subject, _ cluster: ModelCluster, _ users: ModelUsers, _ site: ModelSite
+        _ subject: ModelUsers.Subject, _ cluster: ModelCluster, _ users: ModelUsers, _ site: ModelSite,
+        _ agents: ModelAgents
     ) -> Bool {
         let states = cluster.servers.enumerated().map { host, server in
             (
@@ -182,7 +183,10 @@ package struct HealingScenario: Sendable {
                 forms: users.forms(of: subject, on: server), truth: users.truth(of: subject, at: host)
             )
         }
-        return states.contains { $0.isOwner && $0.truth.isEmpty && !$0.forms.isEmpty }
+        // Without the `matching_mode`, two contacts with one URI can be two phones.
+        return states.contains {
+            $0.isOwner && $0.forms.count > $0.truth.count && ($0.truth.isEmpty || !agents.knowsMatching)
+        }
             || states.allSatisfy { $0.forms != $0.truth }
     }
 }

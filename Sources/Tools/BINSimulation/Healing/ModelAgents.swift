@@ -26,7 +26,8 @@ struct ModelAgents {
     private var hosts: [Host]
     private var random: SeededRandom
     private let settings: Healer.Settings
-    private let knowsMatching: Bool
+    /// Whether the agents know the `matching_mode` of their servers.
+    let knowsMatching: Bool
 
     /// The time at which the agents start. Earlier records are in no log.
     static let start: Int64 = 3000
