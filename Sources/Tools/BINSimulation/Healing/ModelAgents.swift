@@ -26,7 +26,8 @@ struct ModelAgents {
     private var hosts: [Host]
     private var random: SeededRandom
     private let settings: Healer.Settings
-    private let knowsMatching: Bool
+    /// Whether the agents know the `matching_mode` of their servers.
+    let knowsMatching: Bool
 
     /// The time at which the agents start. Earlier records are in no log.
     static let start: Int64 = 3000
@@ -87,7 +88,7 @@ struct ModelAgents {
         var traits = ServerTraits()
         traits.pingedContacts = .flagged(ModelCluster.pingFlag)
         traits.loadsContacts = site.hasSQL
-        traits.keepsTwins = knowsMatching ? false : nil
+        traits.keepsTwins = knowsMatching ? site.circumstances.keepsTwins : nil
         traits.hasAddresses = site.hasAddress(host)
         healer.advance(to: now)
         healer.note(traits)
@@ -96,7 +97,7 @@ struct ModelAgents {
         if let start { healer.noteRunning(start: start, age: Int32(age / 1000)) }
         healer.tick(links: hosts[host].links, serverStart: start, at: now)
         guard start != nil else { return }
-        healer.note(tags: hosts[host].tags, among: Set(site.serving.indices.map(ModelSite.tag)))
+        healer.note(tags: hosts[host].tags, among: site.tags)
         if site.shape == .mixedReleases, healer.flagProbe != nil { healer.note(flags: ModelServer.flags) }
         if site.shape == .cache { healer.note(cluster.isSynced[host] ? .complete : .waiting, of: .cache) }
         healer.note(cluster.isSynced[host] || site.hasSQL ? .complete : .waiting, of: .contact)
