@@ -9,6 +9,7 @@ extension ServerTraits {
         // A server that loads its contacts from SQL asks for no sync when it starts (MI-17).
         loadsContacts = examination.syncReports[CapabilityName.contacts]?.isEmpty
         guard let settings = examination.settings, !settings.isNewer else { return }
+        registrar = Registrar(settings)
         isFederated = settings.locationMode?.hasPrefix("federation") == true
         keepsTwins = settings.value("usrloc.matching_mode", default: "0").map { $0 == "1" }
         pingedContacts =
@@ -18,5 +19,19 @@ extension ServerTraits {
             let source = preset.isEmpty ? settings.value("usrloc.restart_persistency") : preset, !source.isEmpty
         else { return }
         loadsContacts = source.lowercased().split(separator: "-").contains("sql")
+    }
+}
+
+extension ServerTraits.Registrar {
+    fileprivate init(_ settings: ServerSettings) {
+        if settings.loads("mid_registrar") {
+            self = .midRegistrar
+        } else if settings.limitsContacts == true {
+            self = .limited
+        } else if settings.limitsContacts == nil || settings.all(ServerSettings.modules) == nil {
+            self = .unknown
+        } else {
+            self = settings.loads("registrar") ? .plain : .absent
+        }
     }
 }

@@ -44,7 +44,7 @@ extension Provisioning {
         return [
             AgentSetting("heal", heal.mode != .off),
             AgentSetting("heal.mode", heal.mode, isReloadable: true),
-            AgentSetting("heal.restore", heal.restore, isReloadable: true),
+            AgentSetting("heal.restore", heal.restore, shown: heal.restore?.rawValue ?? "not set", isReloadable: true),
             AgentSetting("heal.removal-limit", heal.removalLimit, isReloadable: true),
             AgentSetting("heal.kinds", heal.kinds, shown: heal.kinds.map { "\($0)" }.joined(separator: ", ")),
             AgentSetting("heal.readers", heal.readers),

@@ -13,7 +13,8 @@ package struct HealSettings: Hashable, Sendable {
     /// The share of the records of one kind that repairs may remove within ten minutes, in percent.
     package var removalLimit: Int32 = 20
 
-    package var restore = RestoreScope.contacts
+    /// The records that return after a restart of all servers; nil if the configuration of the server decides.
+    package var restore: RestoreScope?
 
     /// The kinds of records to heal. The others are only compared.
     package var kinds = RecordVersion.Kind.allCases

@@ -24,7 +24,8 @@ package struct Healer: Sendable {
         package var flags: [String]?
         /// The share of the records of one kind that repairs may remove, in percent.
         package var removalShare = 20
-        package var restore = RestoreScope.contacts
+        /// The setting `restore`; nil if the registrar of the server decides.
+        package var restore: RestoreScope?
         /// Whether repairs reach the server. Otherwise they are only reported.
         package var writes = true
         /// The number of records that one call looks at closely. A server with more phones counts as large.

@@ -9,6 +9,8 @@ extension ServerSettings {
         case byeOnTimeout = "create_dialog with BYE"
         case taggedPhones = "save with tag"
         case untaggedPhones = "save without tag"
+        case limitedContacts = "save with a limit"
+        case computedSaveFlags = "save with flags of a variable"
         case untaggedWatchers = "handle_subscribe without tag"
         case keepalives = "nat_keepalive"
         case sharedPipes = "rl_check with /b"
@@ -97,6 +99,13 @@ extension ServerSettings {
         guard isBefore(3, 3) == true else { return items(of: key, suffix: "/r") }
         guard let cluster = number("cachedb_local.cluster_id", default: 0) else { return nil }
         return cluster > 0 ? items(of: key, suffix: "").map { Set($0 + ["default"]).subtracting([""]).sorted() } : []
+    }
+
+    /// Whether `registrar` limits the contacts of an AoR, by its parameter or by a flag of `save`; nil if that is unknown.
+    package var limitsContacts: Bool? {
+        let limit = number("registrar.max_contacts", default: 0)
+        if limit ?? 0 != 0 || uses(.limitedContacts) == true { return true }
+        return limit == nil || uses(.computedSaveFlags) != false ? nil : false
     }
 
     /// The mode of `usrloc`, such as `full-sharing`, from its preset or its single parameters.

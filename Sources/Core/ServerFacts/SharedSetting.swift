@@ -252,7 +252,7 @@ package struct SharedSetting: Sendable {
         let nodes = ["my_node_id", "db_mode", "my_node_info", "neighbor_node_info", "sharing_tag", "node_timeout"]
         let further = [
             "usrloc.cluster_mode", "usrloc.restart_persistency", "proto_bin.bin_port", "proto_bins.bins_port",
-            "nathelper.remove_on_timeout_bflag",
+            "nathelper.remove_on_timeout_bflag", "registrar.max_contacts",
         ]
         let timers = counterTimers.flatMap { [$0.interval, $0.expiry] }
         return laterKeys.union([all.map(\.key), clusters, nodes.map { "clusterer.\($0)" }, further, timers].joined())

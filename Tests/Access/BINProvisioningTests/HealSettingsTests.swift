@@ -16,11 +16,13 @@ import Testing
         #expect(settings.mode == mode && settings.removalLimit == 20)
     }
 
-    @Test(arguments: [
-        ("on", RestoreScope.contacts), ("{restore: }", .contacts), ("{restore: None}", .none),
-        ("{restore: 'all'}", .all),
-    ])
-    func `only contacts are restored unless the file says otherwise`(text: String, scope: RestoreScope) throws {
+    @Test(
+        arguments: [
+            ("on", nil), ("{restore: }", nil), ("{restore: None}", RestoreScope.none),
+            ("{restore: contacts}", .contacts),
+            ("{restore: 'all'}", .all),
+        ] as [(String, RestoreScope?)])
+    func `restore stays unset unless the file names a value`(text: String, scope: RestoreScope?) throws {
         #expect(try read("heal: \(text)").restore == scope)
     }
 

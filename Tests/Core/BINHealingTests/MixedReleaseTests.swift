@@ -52,7 +52,7 @@ import Testing
     /// A seed whose link comes up late gives up its sync. In a rollback, it could not read a later one either.
     @Test(arguments: [ServerSync.skipped, .complete])
     func `a seed without a donor gets back the contacts from before its agent`(sync: ServerSync) {
-        var pair = Pair(restore: .none)
+        var pair = Pair(restore: RestoreScope.none)
         pair.agents = [nil, nil]
         pair.register(Pair.contact("alice"), at: 1)
         pair.agents = [pair.agent(0), pair.agent(1)]
@@ -83,7 +83,7 @@ import Testing
     }
 
     @Test func `an old server that restarts gets the contacts that its sync cannot bring`() {
-        var pair = Pair(restore: .none, second: ModelServer.oldRelease)
+        var pair = Pair(restore: RestoreScope.none, second: ModelServer.oldRelease)
         pair.register(Pair.contact("alice"), at: 0)
         pair.run(4)
         pair.restartServer(1, after: 5)

@@ -39,7 +39,7 @@ struct Pair {
 
     /// - Parameter configure: changes the settings of each agent.
     init(
-        writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil, restore: RestoreScope = .contacts,
+        writes: Bool = true, keepsTwins: Bool? = nil, slice: Int? = nil, restore: RestoreScope? = .contacts,
         second: Release = ModelServer.release, configure: @escaping (inout Healer.Settings) -> Void = { _ in }
     ) {
         self.configure = configure

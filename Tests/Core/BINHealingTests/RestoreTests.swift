@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct RestoreTests {
     /// Returns two servers with a phone over UDP, one over TCP, and a call.
-    private func populated(_ scope: RestoreScope = .contacts) -> Pair {
+    private func populated(_ scope: RestoreScope? = .contacts) -> Pair {
         var pair = Pair(restore: scope)
         var connected = Pair.contact("tcp")
         connected.received = "sip:192.0.2.1:40000;Transport=TCP"
@@ -38,6 +38,19 @@ import Testing
         let phones = scope == .all ? ["tcp c 1", "udp c 1"] : scope == .contacts && !hasSQL ? ["udp c 1"] : []
         #expect(pair.phones == [phones, phones] && pair.calls[0] == (scope == .all ? ["call"] : []))
         #expect(pair.restraints == [[], []])
+    }
+
+    @Test(
+        arguments: [ServerTraits.Registrar.plain, .limited, .midRegistrar, .absent, .unknown],
+        [nil, RestoreScope.contacts])
+    func `without the setting, only a plain registrar gets its contacts back`(
+        registrar: ServerTraits.Registrar, scope: RestoreScope?
+    ) {
+        var pair = populated(scope)
+        for index in 0...1 { pair.traits[index].registrar = registrar }
+        restartAll(&pair)
+        let phones = scope != nil || registrar == .plain ? ["udp c 1"] : []
+        #expect(pair.phones == [phones, phones] && pair.restraints == [[], []])
     }
 
     @Test func `nothing returns before the log of a peer that was still running is read`() {

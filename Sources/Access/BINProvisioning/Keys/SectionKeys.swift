@@ -46,7 +46,7 @@ enum HealKey: String, SettingKey {
         case .restore:
             SettingHelp(
                 "the records that return although no running server has them: `none`, `contacts` or `all`",
-                default: "`contacts`")
+                default: "`contacts` beside a plain `registrar` without a limit of contacts, otherwise `none`")
         case .removalLimit:
             SettingHelp("the share of one kind that repairs may remove within ten minutes, in percent", default: "20")
         case .matchingMode:

@@ -9,6 +9,25 @@ package struct ServerTraits: Hashable, Sendable {
         case anyFlagged
     }
 
+    /// The module that takes the registrations.
+    package enum Registrar: Hashable, Sendable {
+        /// `registrar` without a limit of contacts.
+        case plain
+        /// `registrar` with a limit of contacts per AoR.
+        case limited
+        case midRegistrar
+        case absent
+        /// The configuration is not read completely, or a variable decides.
+        case unknown
+
+        /// The records that return if the setting `restore` is not set.
+        ///
+        /// A restored contact of a phone that has moved counts against a limit. One of `mid_registrar` can be unknown to the
+        /// main registrar.
+        package var defaultRestore: RestoreScope { self == .plain ? .contacts : .none }
+    }
+
+    package var registrar = Registrar.unknown
     package var pingedContacts = PingedContacts.anyFlagged
     /// Whether the server loads its contacts from SQL when it starts; nil if that is unknown.
     package var loadsContacts: Bool?

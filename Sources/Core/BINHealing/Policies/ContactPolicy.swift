@@ -110,7 +110,7 @@ struct ContactPolicy: RecordPolicy {
     func canEndUnseen(_: LedgerEntry, _: Evidence) -> Bool { true }
 
     func isRestorable(_ entry: LedgerEntry, _ evidence: Evidence) -> Bool {
-        switch evidence.settings.restore {
+        switch evidence.settings.restore ?? evidence.traits.registrar.defaultRestore {
         case .none: false
         case .contacts: evidence.traits.loadsContacts == false && !evidence.packets.needsConnection(entry.version)
         case .all: true

@@ -36,7 +36,7 @@ struct ScriptCall {
         case "save", "mid_registrar_save":
             let tag = self[function == "save" ? 3 : 4]
             return [(ServerSettings.tables, self[0].text), use(tag == .absent ? .untaggedPhones : .taggedPhones)]
-                + known(tag.constant, ServerSettings.phoneTags)
+                + known(tag.constant, ServerSettings.phoneTags) + known(limitOfSave?.rawValue, ServerSettings.functions)
         case _ where Self.lookups.contains(function): return [(ServerSettings.otherTables, self[0].text)]
         case "t_anycast_replicate": return [use(.anycastReplication)]
         case "set_dlg_sharing_tag": return [use(.taggedCalls)] + known(self[0].constant, ServerSettings.callTags)
@@ -56,6 +56,17 @@ struct ScriptCall {
         case "force_send_socket": return known(self[0].constant, ServerSettings.chosenSockets)
         default: return []
         }
+    }
+
+    /// What the flags of `save` tell about a limit of contacts; nil if they set none.
+    private var limitOfSave: ServerSettings.Use? {
+        guard self[1] != .absent else { return nil }
+        guard let flags = self[1].constant?.lowercased().filter({ !$0.isWhitespace }) else { return .computedSaveFlags }
+        // Earlier releases write the flag as `c3`, and later ones as `max-contacts=3`. The number 0 means no limit.
+        let numbers = ["c", "max-contacts="].flatMap { flags.ranges(of: $0) }.map {
+            flags[$0.upperBound...].prefix(while: \.isNumber)
+        }
+        return numbers.joined().contains { $0 != "0" } ? .limitedContacts : nil
     }
 
     private var kindOfPipe: ServerSettings.Use {

@@ -186,6 +186,9 @@ final class AgentConsole: ConsoleModel {
         // A fault of the healing matters more than the steps that an operator has not taken.
         let limit = ServerState.limit(of: own)
         list.insert(AgentSteps.heal(parts.healing, limit: limit), at: parts.healing == nil ? list.count : 3)
+        if let healing = parts.healing {
+            list.append(AgentSteps.restore(healing.settings, of: healing.common.kinds, beside: report.examination))
+        }
         if let step = AgentSteps.settings(files: report.examination?.files ?? [:]) { list.insert(step, at: 1) }
         return list + [token]
     }

@@ -79,7 +79,8 @@ extension Healers {
             "stopped": .bool(state.isStopped), "entries": .of(state.size.entries), "waiting": .of(state.size.waiting),
             "doubt": (state.doubt?.description ?? state.stopOfPeer).map { .string($0) } ?? .null,
             "repairs": .array(repairs),
-            "held": .array(held), "left": .array(differences), "restore": .string(settings.restore.rawValue),
+            "held": .array(held), "left": .array(differences),
+            "restore": .string((settings.restore ?? state.registrar.defaultRestore).rawValue),
             "differs": .bool(state.differedAt != nil),
         ])
     }

@@ -27,6 +27,8 @@ final class HealingService: Sendable {
         /// Why another server may, as a phrase after "because".
         var stopOfPeer: String?
         var isStopped = false
+        /// The registrar of the latest server process that was examined.
+        var registrar = ServerTraits.Registrar.unknown
         /// The capabilities for which the server waits for a donor.
         var awaited: Set<String> = []
         var size = (entries: 0, waiting: 0, left: 0)

@@ -67,6 +67,7 @@ struct ServerWatch: Sendable {
                     var traits = examined?.traits ?? ServerTraits()
                     traits.hasAddresses = await LocalTraffic.hasAll(examined?.addresses ?? [])
                     if let mode = service.settings.matchingMode { traits.keepsTwins = mode == 1 }
+                    service.state.act { [traits] in $0.registrar = traits.registrar }
                     run.traits.update { $0 = [start: traits] }
                 }
                 try await Task.wait(for: Polling.server)

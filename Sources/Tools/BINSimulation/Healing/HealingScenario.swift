@@ -37,7 +37,7 @@ package struct HealingScenario: Sendable {
         var settings = Healer.Settings(node: 0)
         settings.ignoredRule = ignoredRule
         if shape == .cache { settings.kinds.append(.cache) }
-        settings.restore = random.happens(1, of: 4) ? .none : .contacts
+        settings.restore = random.happens(1, of: 4) ? RestoreScope.none : .contacts
         // These agents treat the few phones as they would a million.
         if random.happens(1, of: 10) { settings.slice = 4 }
         var agents = ModelAgents(site, settings, seed: random.next())

@@ -10,8 +10,8 @@ struct AgentCheckCommand: AsyncParsableCommand {
         discussion: """
             opensips-bin agent check
 
-            Asks the running agent. The steps are server, settings, key, row (the loopback node), tags, mirror, heal and token, and state if the script shares \
-            values. A part that fails comes first. With --json each line is a step, with name, active, state, next and cost.
+            Asks the running agent. The steps are server, settings, key, row (the loopback node), tags, mirror, heal and token. With healing, \
+            restore says what returns after a restart of all servers. The step state shows if the script shares values. A part that fails comes first. With --json each line is a step, with name, active, state, next and cost.
 
             Exit status: 0 the agent answers, 1 it does not, 2 wrong usage.
             """)

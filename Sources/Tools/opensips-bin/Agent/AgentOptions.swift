@@ -40,9 +40,9 @@ struct AgentOptions: ParsableArguments {
 
     @Option(
         help: """
-            With healing: the records that return after a restart although no running server has them. The default, contacts, \
-            leaves out those that need a connection or come from SQL. With all, a call that has ended meanwhile is billed until \
-            its timeout.
+            With healing: the records that return after a restart although no running server has them. The value contacts \
+            leaves out those that need a connection or come from SQL. It is the default beside a plain registrar without a limit of \
+            contacts; otherwise the default is none. With all, a call that has ended meanwhile is billed until its timeout.
             """)
     var restore: RestoreScope?
 
