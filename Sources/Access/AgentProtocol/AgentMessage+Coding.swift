@@ -243,7 +243,7 @@ extension RecordDigest.Answer {
 
 extension JSONValue {
     /// Returns a hash as hexadecimal digits, because many readers of JSON round large numbers.
-    fileprivate static func of(hash: UInt64?) -> JSONValue { hash.map { .string(String($0, radix: 16)) } ?? .null }
+    static func of(hash: UInt64?) -> JSONValue { hash.map { .string(String($0, radix: 16)) } ?? .null }
 
     /// Returns a JSON member with a waiting time, or no member if the time is 0.
     static func member(_ name: String, milliseconds: Int32) -> [(name: String, value: JSONValue)] {
@@ -252,5 +252,5 @@ extension JSONValue {
 
     func milliseconds(of name: String) -> Int32 { min(max(self[name]?.int32 ?? 0, 0), AgentMessage.longestWait) }
 
-    fileprivate var hash: UInt64? { string.flatMap { UInt64($0, radix: 16) } }
+    var hash: UInt64? { string.flatMap { UInt64($0, radix: 16) } }
 }

@@ -35,6 +35,7 @@ package struct HostReport: Equatable, Sendable {
     package var reached: Set<Int32> = []
     /// Whether the host has the addresses of the server's SIP sockets; nil if that is unknown.
     package var addresses: [IPAddress: AddressState]?
+    package var leftovers: [ClusterRecord.Kind: Leftovers] = [:]
 
     /// The largest number of nodes, capabilities, tags and findings that are read.
     private static let limit = 256
@@ -66,6 +67,7 @@ package struct HostReport: Equatable, Sendable {
             ("reached", .array(reached.sorted().map { .of($0) })), ("stopped", .bool(isStopped)),
             ("routes", .bool(comparesRoutes)), ("serial", serial.map { .of($0) } ?? .null),
             ("addresses", addresses.map(Self.json) ?? .null),
+            ("leftovers", .sorted(Dictionary(uniqueKeysWithValues: leftovers.map { ($0.rawValue, $1.json) }))),
         ]
     }
 
@@ -89,6 +91,9 @@ package struct HostReport: Equatable, Sendable {
         findings = Self.list("findings", in: object)
         if let item = object["examination"], case .object = item { examination = ServerExamination(item) }
         reached = Set(Self.list("reached", in: object).compactMap(\.int32))
+        for kind in [ClusterRecord.Kind.contact, .dialog] {
+            leftovers[kind] = object["leftovers"]?[kind.rawValue].map(Leftovers.init)
+        }
         if case .object? = object["addresses"] {
             let states = object.members(of: "addresses").compactMap { name, value in
                 IPAddress(name).flatMap { address in value.string.flatMap(AddressState.init).map { (address, $0) } }

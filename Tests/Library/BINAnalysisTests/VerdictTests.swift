@@ -146,6 +146,33 @@ import Testing
         }
     }
 
+    @Test(arguments: [
+        (["a": "Probing", "b": "Active"], "", true), (["a": "Probing", "b": "Active"], "owner", true),
+        (["a": "Probing", "b": "Active"], "backup", false), (["a": "Probing", "b": "Active"], "no probes", false),
+        (["a": "Probing", "b": "Active"], "no healing", false), (["a": "Probing", "b": "Probing"], "", false),
+        (["a": "Disabled MI", "b": "Active"], "", false), (["a": "Probing", "b": "Active", "c": "Active"], "", false),
+    ])
+    func `a failed probe is a notice if its node probes again`(rows: [String: String], setUp: String, isNotice: Bool) {
+        var cluster = cluster { node, _, report, examination in
+            var settings = ServerSettings(file: "opensips.cfg")
+            settings.add("1", to: "drouting.cluster_id")
+            if setUp == "no probes" { settings.add("0", to: "drouting.probing_interval") }
+            if setUp == "owner" || setUp == "backup" {
+                settings.add("by-shtag", to: "drouting.cluster_probing_mode")
+                settings.add("vip", to: "drouting.cluster_sharing_tag")
+                report.tags = ["vip/1": (node == 2) == (setUp == "owner")]
+            }
+            examination.settings = settings
+            if node == 2 { examination.lists["gateways of drouting"] = reading(rows) }
+        }
+        cluster.isHealed = setUp != "no healing"
+        let findings = cluster.findings(by: [.differentRows, .passingDifference])
+        #expect(findings.map(\.rule) == [isNotice ? "passing-difference" : "different-rows"])
+        #expect(findings.map { $0.severity == .notice } == [isNotice])
+        let states = cluster.verdict(beside: findings).entries.filter { $0.kind == .capability }.map(\.state)
+        #expect(states == (isNotice ? [.works, .works] : [.broken, .broken]))
+    }
+
     @Test(arguments: [false, true])
     func `a link between others is missing only if the server has heard of it before`(wasHeard: Bool) {
         let cluster = cluster(asking: [1], rounds: 9) { _, round, report, _ in

@@ -89,6 +89,16 @@ package struct Survey: Sendable {
 }
 
 extension LiveObservations.DataDifference {
+    /// Creates the difference of records that have ended elsewhere, and that a node keeps until a Unix time.
+    package init(
+        leftovers names: [String], of kind: ClusterRecord.Kind, on node: Int32, until: UInt32, at time: CaptureTime
+    ) {
+        self.init(
+            node: node, capability: kind.capability, time: time, missing: [], surplus: names.sorted(),
+            count: names.count)
+        end = CaptureTime(nanosecondsSinceEpoch: Int64(until) * 1_000_000_000)
+    }
+
     /// Returns the nodes whose records differ from those of most others.
     /// - Parameters:
     ///   - nodes: the nodes with their numbers of records.

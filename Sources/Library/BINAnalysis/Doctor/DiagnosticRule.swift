@@ -41,7 +41,8 @@ public struct DiagnosticRule: Sendable {
             .missingLoopbackNode, .failedCommand, .failedCheck, .tagActiveNowhere, .tagActiveTwice, .missingAddress,
             .contestedAddress, .duplicateAddress, .unreachableAddress, .unprobedServer, .callsCountedTwice,
             .differentPipeLimits, .fullPipe, .disputedGateway, .clocksDiffer,
-            .notSynced, .emptySeed, .differentData, .differentRows, .unregisteredTrunks, .failoverStopped,
+            .notSynced, .emptySeed, .differentData, .differentRows, .passingDifference, .unregisteredTrunks,
+            .failoverStopped,
             .healingStopped, .mirrorStopped, .scriptStateStopped, .failedDuty, .storageFailure, .failedNotification,
         ] + fileRules
 

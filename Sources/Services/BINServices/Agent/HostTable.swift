@@ -127,13 +127,25 @@ struct HostTable: Sendable {
     /// Returns the nodes whose records differ from those of most others.
     ///
     /// A node agrees with this one about each record that their comparison does not name. So the pairs tell all holders.
-    func differences(of kind: ClusterRecord.Kind, from own: (id: Int32, count: Int), at time: CaptureTime)
+    /// - Parameter leftovers: those of the own server. The leftovers of each server are a difference of their own, with an end.
+    func differences(
+        of kind: ClusterRecord.Kind, from own: (id: Int32, count: Int), keeping leftovers: Leftovers? = nil,
+        at time: CaptureTime
+    )
         -> [LiveObservations.DataDifference]
     {
         let others = hosts.compactMap { id, host in
             host.comparisons[kind].flatMap { $0.latest == nil ? nil : (id: id, report: host.report, comparison: $0) }
         }
-        let lasting = Set(others.flatMap(\.comparison.lasting))
+        var lasting = Set(others.flatMap(\.comparison.lasting))
+        var passing: [LiveObservations.DataDifference] = []
+        let reported = [(own.id, leftovers)] + hosts.filter(\.value.isKnown).map { ($0, $1.report.leftovers[kind]) }
+        for case (let node, let kept?) in reported.sorted(by: { $0.0 < $1.0 }) {
+            let ended = lasting.filter { !$0.isRoute && kept.hashes.contains($0.entry.hash) }
+            guard !ended.isEmpty else { continue }
+            lasting.subtract(ended)
+            passing.append(.init(leftovers: ended.map(\.entry.name), of: kind, on: node, until: kept.until, at: time))
+        }
         let nodes = [own] + others.map { ($0.id, $0.report.count(of: kind) ?? 0) }
         func outliers(inRoutes: Bool) -> [LiveObservations.DataDifference] {
             let records = lasting.filter { $0.isRoute == inRoutes }.map { difference in
@@ -156,7 +168,7 @@ struct HostTable: Sendable {
             var difference = $0
             difference.isLasting = true
             return difference
-        }
+        } + passing
     }
 
     // MARK: The whole cluster

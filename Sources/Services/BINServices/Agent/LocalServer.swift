@@ -1,6 +1,7 @@
 import AgentProtocol
 import BINAnalysis
 import BINCapture
+import BINHealing
 import BINManagement
 import BINMember
 import BINMessages
@@ -33,6 +34,7 @@ final class LocalServer: SourceObserver {
     let clientAPI = SharedValue<ClientAPI?>(nil)
     private let latest = SharedValue<(server: Server, time: TimePoint)?>(nil)
     private let guests = SharedValue<Set<Int32>>([])
+    private let leftovers = SharedValue(LeftoverWatch())
     private let known: SharedValue<HostReport>
     /// The report as the other agents get it. It is replaced once a second, if it has changed.
     private let published = Published(PublishedReport())
@@ -174,6 +176,18 @@ final class LocalServer: SourceObserver {
             report.addresses = addresses
         }
         publish()
+    }
+
+    /// Puts the leftovers of the server into the report. They stay as they are while the copy is stale.
+    func noteLeftovers() async throws {
+        guard let refused = try await healing?.refusedRemovals, !refused.isEmpty || !leftovers.act({ $0.isEmpty }),
+            LiveCopies.kinds.allSatisfy({
+                report.listing?.capabilities[$0.capability] == nil || doubt(about: $0) == nil
+            }),
+            let records = replica.latest.nodes.first
+        else { return }
+        let found = leftovers.act { $0.update(refused: refused, in: records) }
+        known.act { $0.leftovers = found }
     }
 
     private func publish() {

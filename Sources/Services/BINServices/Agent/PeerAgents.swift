@@ -258,11 +258,13 @@ final class PeerAgents: Sendable {
             }
             duration += durations.max() ?? .zero
         }
+        try await own.noteLeftovers()
         let known = table.act { $0 }
         let report = own.report
-        let lasting =
-            known.differences(of: .contact, from: (own.node, report.contacts ?? 0), at: .now)
-            + known.differences(of: .dialog, from: (own.node, report.dialogs ?? 0), at: .now)
+        let lasting = LiveCopies.kinds.flatMap { kind in
+            let count = kind == .contact ? report.contacts : report.dialogs
+            return known.differences(of: kind, from: (own.node, count ?? 0), keeping: report.leftovers[kind], at: .now)
+        }
         doctor.note(lasting: lasting)
         try await own.healing?.note(differs: !lasting.isEmpty)
         return duration

@@ -57,6 +57,20 @@ final class Healers: Sendable {
     /// Notes whether the digests show a difference.
     func note(differs: Bool) async throws { for service in all { try await service.note(differs: differs) } }
 
+    /// The records that have ended on another server, and that the own server keeps because it serves them.
+    var refusedRemovals: Set<Repair.Subject> {
+        get async throws {
+            var subjects: Set<Repair.Subject> = []
+            for service in all where service.state.act({ $0.size.left }) > 0 {
+                let left = try await service.thread.act { healer, _ in
+                    healer.leftAlone(limit: 2 * Leftovers.limit) { $1 == .serving }
+                }
+                subjects.formUnion((left ?? []).filter { $0.repair.action == .remove }.map(\.repair.subject))
+            }
+            return subjects
+        }
+    }
+
     var snapshotRequests: [SyncScheduler.Request] {
         get async throws {
             var requests: [SyncScheduler.Request] = []

@@ -46,6 +46,8 @@ public struct LiveObservations: Sendable {
         package var routedOtherwise: [String] = []
         /// The nodes that have the missing records, unless they are a majority. Either side may then be right.
         package var opponents: Set<Int32> = []
+        /// The time by which the surplus expires, if it has ended elsewhere and the agents leave it on purpose.
+        package var end: CaptureTime?
     }
 
     /// The links that the first node of a pair does not use, although the second runs.

@@ -18,7 +18,7 @@ extension DiagnosticRule {
             phone or call. In a federation, sites normally have different phones.
             """
     ) { cluster in
-        let compared = cluster.live.differences.map { difference -> Finding in
+        let compared = cluster.live.differences.filter { $0.end == nil }.map { difference -> Finding in
             let noun = difference.capability == CapabilityName.dialogs ? "call" : "phone"
             let lacks = difference.missing.isEmpty ? nil : "lacks \(difference.missing.count.counted(noun))"
             let keeps =

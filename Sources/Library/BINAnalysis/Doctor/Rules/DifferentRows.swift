@@ -15,7 +15,7 @@ extension DiagnosticRule {
             Set the state again on one node, which tells the others. Otherwise compare the tables and the settings of the module.
             """
     ) { cluster in
-        cluster.live.lists.filter { !$0.differences.isEmpty }.map { comparison in
+        cluster.live.lists.filter { !$0.differences.isEmpty && !cluster.differsOnlyByProbes($0) }.map { comparison in
             let (list, nodes) = (comparison.list, comparison.rows.keys.sorted())
             let sides = Dictionary(grouping: nodes) { node in comparison.differences.prefix(64).map { $0.values[node] }
             }

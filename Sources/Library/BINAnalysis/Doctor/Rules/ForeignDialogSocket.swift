@@ -51,7 +51,7 @@ extension DiagnosticRule {
         // Nodes with two floating addresses also use different sockets, and each has both.
         let isCertain =
             refused.contains(where: \.isCertain)
-            || cluster.live.differences.contains { $0.capability == CapabilityName.dialogs }
+            || cluster.live.differences.contains { $0.capability == CapabilityName.dialogs && $0.end == nil }
         return [
             Finding(
                 "foreign-dialog-socket", isCertain ? .critical : .notice,

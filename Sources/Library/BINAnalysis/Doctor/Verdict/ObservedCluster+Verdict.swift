@@ -124,6 +124,12 @@ extension ObservedCluster {
         if live.compared[name]?.contains(node.id) == true || areListsEqual {
             return Entry(.capability, place, .works, "they are equal to those of the other nodes", proof: .data)
         }
+        let probed = lists.filter { $0.rows[node.id] != nil && differsOnlyByProbes($0) }
+        if !probed.isEmpty, lists.count == data?.lists.count(where: { $0.role != .check }),
+            probed.count + lists.count(where: { $0.equal.contains(node.id) }) == lists.count
+        {
+            return Entry(.capability, place, .works, "they differ only in the results of probes", proof: .data)
+        }
         let obstacle = lists.compactMap { $0.obstacles[node.id] }.first
         let needsComparison = data?.needsComparison == true && !lists.contains(where: \.isUnshared)
         // A capture holds no data, so its packets are all that it can show.

@@ -28,6 +28,14 @@ struct DutyCheck: SettingsCheck {
         Prober(module: "load_balancer", interval: ("probing_interval", 30), socket: nil),
     ]
 
+    /// Returns whether a module of gateways is known to have an interval for its probes.
+    static func sendsProbes(_ module: String, in file: ServerSettings) -> Bool {
+        probers.contains {
+            $0.module == module
+                && file.number("\(module).\($0.interval.parameter)", default: $0.interval.fallback) ?? 0 > 0
+        }
+    }
+
     let cluster: ObservedCluster
 
     var findings: [Finding] {
@@ -158,7 +166,7 @@ struct DutyCheck: SettingsCheck {
     private func gateways(_ prober: Prober, of file: ServerSettings, _ floating: [Socket]) -> [Duty] {
         let module = prober.module
         let intervalKey = "\(module).\(prober.interval.parameter)"
-        guard file.loads(module), file.number(intervalKey, default: prober.interval.fallback) ?? 0 > 0,
+        guard file.loads(module), Self.sendsProbes(module, in: file),
             let mode = file.probingMode(of: module), mode == "all" || mode == "distributed",
             let followed = file.tag(of: module)
         else { return [] }

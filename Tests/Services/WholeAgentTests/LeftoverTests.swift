@@ -1,0 +1,46 @@
+import BINFormats
+import Scheduling
+import SimulatedHosts
+import Testing
+
+@testable import SimulatedAgents
+
+/// Server 1 has the only sharing tag, and the last server is cut off for a time.
+@Suite(.timeLimit(.minutes(10))) struct LeftoverTests {
+    private static func notices(_ site: AgentSite, at id: Int32) async throws -> [String] {
+        let findings = try await site.agents[id]?.get("/v1/findings")?.first?["findings"]?.array ?? []
+        return findings.filter { $0["rule"] == "passing-difference" }.compactMap { $0["summary"]?.string }
+    }
+
+    @Test(arguments: [2, 3] as [Int32])
+    func `records that the serving server keeps are notices with an end on all hosts`(last: Int32) async throws {
+        var options = SiteOptions(nodes: 1...last)
+        options.tagOwner = 1
+        try await AgentSite.run(options) { site in
+            let cut = ["cut \(last)"] + (1..<last).map { "reset \($0) \(last)" }
+            try await Player.play(
+                ["agents", "register ann bob at 1", "call c1 c2 at 1", "wait 10"] + cut
+                    + ["wait 5", "unregister ann at \(last)", "end c1 at \(last)", "wait 5", "mend", "wait 120"],
+                at: site)
+            #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
+            #expect(await site.records(on: last) == ["bob", "c2"])
+            // The snapshots that a lasting difference causes must not bring the fault back.
+            for _ in 0..<40 {
+                try await site.expectFindings([], at: Array(options.nodes), within: .zero)
+                try await Task.wait(for: .seconds(8))
+            }
+            for id in options.nodes {
+                try await site.settle(within: .seconds(15)) { try await site.agents[id]?.complaints() ?? ["no agent"] }
+                let notices = try await Self.notices(site, at: id)
+                #expect(
+                    notices.map { $0.prefix { $0 != "," } } == [
+                        "Node 1 keeps 1 phone that another node has removed",
+                        "Node 1 keeps 1 call that another node has ended",
+                    ])
+                #expect(notices.allSatisfy { $0.contains(", until 20") })
+            }
+            try await Player.play(["unregister ann at 1", "end c1 at 1", "wait 15", "agree"], at: site)
+            for id in options.nodes { #expect(try await Self.notices(site, at: id) == []) }
+        }
+    }
+}
