@@ -63,7 +63,7 @@ import Testing
     }
 
     @Test func `the repair of an operator does not outlast a restart`() throws {
-        var pair = populated(.none)
+        var pair = populated(RestoreScope.none)
         _ = pair.servers[0].register(Pair.contact("unlogged"))
         let agent = try #require(pair.agents[0])
         let records = pair.servers.compactMap { $0.snapshot(of: [.contact], for: agent) }
