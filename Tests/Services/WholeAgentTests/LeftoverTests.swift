@@ -26,10 +26,10 @@ import Testing
             #expect(await site.records(on: last) == ["bob", "c2"])
             // The snapshots that a lasting difference causes must not bring the fault back.
             for _ in 0..<40 {
-                try await site.expectFindings([], at: Array(options.nodes), within: .zero)
+                try await site.expectFindings([], at: Array(1...last), within: .zero)
                 try await Task.wait(for: .seconds(8))
             }
-            for id in options.nodes {
+            for id in 1...last {
                 try await site.settle(within: .seconds(15)) { try await site.agents[id]?.complaints() ?? ["no agent"] }
                 let notices = try await Self.notices(site, at: id)
                 #expect(
@@ -40,7 +40,7 @@ import Testing
                 #expect(notices.allSatisfy { $0.contains(", until 20") })
             }
             try await Player.play(["unregister ann at 1", "end c1 at 1", "wait 15", "agree"], at: site)
-            for id in options.nodes { #expect(try await Self.notices(site, at: id) == []) }
+            for id in 1...last { #expect(try await Self.notices(site, at: id) == []) }
         }
     }
 }

@@ -49,6 +49,7 @@ final class SimulatedServer: Sendable {
             let lines = [
                 #"loadmodule "clusterer.so""#, #"modparam("clusterer", "my_node_id", \#(id))"#,
                 #"loadmodule "usrloc.so""#, #"modparam("usrloc", "matching_mode", \#(options.keepsTwins ? 1 : 0))"#,
+                #"loadmodule "registrar.so""#,
             ]
             try lines.joined(separator: "\n").write(toFile: configurationFile, atomically: false, encoding: .utf8)
             // The agent ignores a file that is newer than the server.
