@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct RestoreTests {
     /// Returns two servers with a phone over UDP, one over TCP, and a call.
-    private func populated(_ scope: RestoreScope = .contacts) -> Pair {
+    private func populated(_ scope: RestoreScope? = .contacts) -> Pair {
         var pair = Pair(restore: scope)
         var connected = Pair.contact("tcp")
         connected.received = "sip:192.0.2.1:40000;Transport=TCP"
@@ -40,6 +40,19 @@ import Testing
         #expect(pair.restraints == [[], []])
     }
 
+    @Test(
+        arguments: [ServerTraits.Registrar.plain, .limited, .midRegistrar, .absent, .unknown],
+        [nil, RestoreScope.contacts])
+    func `without the setting, only a plain registrar gets its contacts back`(
+        registrar: ServerTraits.Registrar, scope: RestoreScope?
+    ) {
+        var pair = populated(scope)
+        for index in 0...1 { pair.traits[index].registrar = registrar }
+        restartAll(&pair)
+        let phones = scope != nil || registrar == .plain ? ["udp c 1"] : []
+        #expect(pair.phones == [phones, phones] && pair.restraints == [[], []])
+    }
+
     @Test func `nothing returns before the log of a peer that was still running is read`() {
         var pair = populated()
         restartAll(&pair) { $0.agentsAreLinked = false }
@@ -50,7 +63,7 @@ import Testing
     }
 
     @Test func `the repair of an operator does not outlast a restart`() throws {
-        var pair = populated(.none)
+        var pair = populated(RestoreScope.none)
         _ = pair.servers[0].register(Pair.contact("unlogged"))
         let agent = try #require(pair.agents[0])
         let records = pair.servers.compactMap { $0.snapshot(of: [.contact], for: agent) }

@@ -57,7 +57,8 @@ package struct HealingScenario: Sendable {
         settings.ignoredGuardRule = ignoredGuardRule
         if shape == .cache { settings.kinds.append(.cache) }
         // Beside a limit of contacts, an agent restores nothing by default.
-        settings.restore = random.happens(1, of: 4) || site.circumstances.contactLimit != nil ? .none : .contacts
+        settings.restore =
+            random.happens(1, of: 4) || site.circumstances.contactLimit != nil ? RestoreScope.none : .contacts
         // These agents treat the few phones as they would a million.
         if random.happens(1, of: 10) { settings.slice = 4 }
         var agents = ModelAgents(site, settings, seed: random.next())
