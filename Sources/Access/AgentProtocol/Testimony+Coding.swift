@@ -15,6 +15,7 @@ extension Testimony {
             "gap": .of(gaps.latest), "blind": .of(gaps.blind), "checks": .array(checks), "tenures": .array(tenures),
             "addresses": hasAddresses.map { .bool($0) } ?? .null, "age": .of(serverAge),
             "outage": outage.map(Self.json) ?? .null, "writes": .bool(writes), "answers": .bool(answers),
+            "corrected": .of(correctedAt),
             "unlogged": .array(unlogged.map { Int($0.rawValue) }.sorted().map { .of($0) }),
         ]
     }
@@ -25,6 +26,7 @@ extension Testimony {
         serverAge = try Self.time(object["age"])
         writes = object["writes"] != .bool(false)
         answers = object["answers"] == .bool(true)
+        if let value = object["corrected"] { correctedAt = try Self.time(value) }
         if let kinds = object["unlogged"]?.array {
             unlogged = Set(
                 kinds.compactMap { $0.integer.flatMap(UInt8.init(exactly:)).flatMap(RecordVersion.Kind.init) })

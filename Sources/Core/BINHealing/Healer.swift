@@ -348,7 +348,7 @@ package struct Healer: Sendable {
         let claimed = claimedKinds.filter(offered.contains)
         // A comparison lets the peers ask again, so a claim alone must cause none.
         let compared = readableKinds.filter {
-            offered.contains($0) && (!claimed.contains($0) || agenda.snapshots.isDue($0))
+            offered.contains($0) && (!claimed.contains($0) || agenda.snapshots.isDue($0, at: evidence.now))
         }
         let due = kinds.filter { compared.contains($0) || claimed.contains($0) }
         if !compared.isEmpty { reconciler = Reconciler(reading: compared, evidence.clock) }
@@ -425,7 +425,7 @@ package struct Healer: Sendable {
         followClock(page.now)
         evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: askedAt, evidence.clock))
         if let former, former.link != page.link { noteDisturbance() }
-        if agenda.inquiry.noteChecks(in: page, of: node) { agenda.queue.retryContradicted() }
+        if agenda.inquiry.noteChanges(in: page, of: node) { agenda.queue.retryContradicted() }
         for (number, isTrue) in page.answers.sorted(by: { $0.key < $1.key }) {
             agenda.queue.answered += agenda.inquiry.take(Answer(isTrue: isTrue), to: number, of: node, at: askedAt)
         }
@@ -498,6 +498,7 @@ package struct Healer: Sendable {
             guard evidence.settings.writes, !repairs.isEmpty else { continue }
             for (id, _) in repairs { holdings.noteChange(of: id, to: nil, at: uptime) }
             evidence.syncs.noteRepair(of: item.kind)
+            if !item.reason.bringsNews { pages.correctedAt = evidence.now }
             if item.kind == .gateway, let state = ledger[id]?.version.gatewayState {
                 watches.gateways.noteWrite(of: state, to: id)
             }

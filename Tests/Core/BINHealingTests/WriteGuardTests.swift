@@ -9,7 +9,7 @@ import Testing
 @Suite struct WriteGuardTests {
     /// Returns a pair whose servers have these sharing tags.
     private func pair(_ tags: [Set<String>] = [["vip"], []], without rule: GuardRule? = nil) -> Pair {
-        var pair = Pair { settings in
+        var pair = Pair(keepsTwins: false) { settings in
             settings.ignoredGuardRule = rule
             settings.kinds.append(.cache)
         }
@@ -96,7 +96,7 @@ import Testing
             for number in 0..<9000 { $0.register(Pair.contact("user\(number)"), at: number % 2) }
         }
         pair.run(15)
-        #expect(pair.servers.map(\.contacts.count) == [9000, 9000] && pair.repairs.count == 9000)
+        #expect(pair.servers.map(\.contacts.count) == [9000, 9000] && Set(pair.repairs.map(\.subject)).count == 9000)
     }
 
     @Test func `beside an agent that cannot answer, the owner still loses nothing, and gets new phones`() {
@@ -108,6 +108,32 @@ import Testing
             $0.register(Pair.contact("bob"), at: 1)
         }
         #expect(pair.phones[0] == ["alice c 1", "bob c 1"])
+    }
+
+    @Test func `of two calls with one number, the wrongly ended one is back within two seconds`() {
+        var pair = pair([["a"], ["b"]])
+        pair.partition {
+            for (index, tag) in ["a", "b"].enumerated() { $0.change(at: index) { $0.invite(ModelCall(tag, tag: tag)) } }
+        }
+        #expect(pair.calls == [["a", "b"], ["a", "b"]])
+        pair.change(at: 1) { $0.end($0.dialogs[0]) }
+        #expect(pair.calls == [["b"], ["a"]])
+        pair.run(2)
+        #expect(pair.calls == [["a"], ["a"]])
+    }
+
+    @Test(arguments: [RestoreScope.none, .contacts])
+    func `a restore repeats the removal that a restart has lost`(restore: RestoreScope) {
+        var pair = Pair(restore: restore)
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.run(3)
+        pair.link(false)
+        pair.run(5)
+        pair.remove("alice", at: 1)
+        pair.restartServer(1, after: 3)
+        pair.link(true)
+        pair.run(15)
+        #expect(pair.phones.joined().count == (restore == .none ? 2 : 0))
     }
 
     // MARK: Only decisions travel

@@ -14,6 +14,8 @@ package struct Testimony: Hashable, Sendable {
     package var writes = true
     /// Whether the agent answers claims about its server (HE-50). Earlier versions do not.
     package var answers = false
+    /// The time of the latest repair that did more than pass on a fresh change.
+    package var correctedAt: ClusterTime = 0
     /// The latest period in which no packet of the server got to the server of the reader.
     package var outage: ClosedRange<ClusterTime>?
 

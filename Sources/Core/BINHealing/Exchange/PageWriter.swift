@@ -4,6 +4,8 @@ struct PageWriter: Sendable {
     let run: Int32
     var announcement = Announcement()
     var counts = CountLog()
+    /// The time of the latest repair that did more than pass on a fresh change.
+    var correctedAt: ClusterTime = 0
 
     func page(for request: LedgerRequest, answers: [Int32: Bool], _ ledger: Ledger, _ evidence: Evidence) -> LedgerPage
     {
@@ -63,6 +65,7 @@ struct PageWriter: Sendable {
         var testimony = Testimony()
         testimony.writes = evidence.settings.writes
         testimony.answers = true
+        testimony.correctedAt = correctedAt
         testimony.unlogged = evidence.settings.unlogged
         testimony.gaps = evidence.gaps
         testimony.hasAddresses = evidence.traits.hasAddresses

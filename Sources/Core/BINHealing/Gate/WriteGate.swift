@@ -86,7 +86,12 @@ struct WriteGate {
 
     private var justification: Justification? {
         // No gap can undo the end of a version, and the packet removes no version that the logs lack.
-        guard entry.state == .live else { return entry.isFound ? .held(by: entry.origin) : .loggedEnd }
+        guard entry.state == .live else {
+            if entry.isFound { return .held(by: entry.origin) }
+            // The restart has lost this end, and a sync has brought the record back. So no server can confirm it.
+            let isLost = entry.origin == evidence.node && evidence.hasRestarted(since: entry)
+            return isLost && isRestorable ? .restore : .loggedEnd
+        }
         // The peers know nothing of a found record. The record replaces their copy only if the own server got no sync.
         let lacksSync = evidence.syncs.unfinished[kind] != nil || evidence.syncs.skipped.contains(kind) && hasSurvivor
         if !entry.isFound || lacksSync,

@@ -47,8 +47,8 @@ struct Inquiry: Sendable {
     private var open: [Int32: Open] = [:]
     private var numbers: [Question: Int32] = [:]
     private var next: Int32 = 0
-    /// The horizon of the latest snapshot that each peer has compared.
-    private var horizons: [Int32: ClusterTime] = [:]
+    /// For each peer, the horizon of the latest snapshot that it has compared, and the time of its latest correction.
+    private var changes: [Int32: (horizon: ClusterTime, correctedAt: ClusterTime)] = [:]
 
     var isOpen: Bool { !open.isEmpty }
     /// Whether further differences of a snapshot must wait. Otherwise answers would be outdated before their turn.
@@ -83,11 +83,13 @@ struct Inquiry: Sendable {
         return asked.records
     }
 
-    /// Returns whether a peer has compared a further snapshot. Repairs can have changed its server, so its answers are dropped.
-    mutating func noteChecks(in page: LedgerPage, of node: Int32) -> Bool {
-        let horizon = page.testimony?.checks.values.lazy.map(\.time).max() ?? 0
-        guard horizon > horizons[node] ?? 0 else { return false }
-        horizons[node] = horizon
+    /// Returns whether a peer has compared or corrected its server since its last page. Its answers are then dropped.
+    mutating func noteChanges(in page: LedgerPage, of node: Int32) -> Bool {
+        guard let testimony = page.testimony else { return false }
+        let former = changes[node] ?? (0, 0)
+        let horizon = max(testimony.checks.values.lazy.map(\.time).max() ?? 0, former.horizon)
+        guard (horizon, testimony.correctedAt) != former else { return false }
+        changes[node] = (horizon, testimony.correctedAt)
         answers.drop(of: node)
         return true
     }

@@ -11,7 +11,10 @@ struct SnapshotSchedule: Sendable {
 
     func isSettled(_ kinds: [Kind]) -> Bool { kinds.allSatisfy { due[$0] == nil } }
 
-    func isDue(_ kind: Kind) -> Bool { due[kind] != nil }
+    /// Returns whether a snapshot that begins now would satisfy a request.
+    func isDue(_ kind: Kind, at now: ClusterTime) -> Bool {
+        due[kind].map { $0.lowerBound < now - LedgerEntry.tolerance } == true
+    }
 
     /// Returns a kind whose snapshot has been due for more than a minute.
     func overdue(among kinds: [Kind], at now: ClusterTime) -> Kind? {
@@ -42,7 +45,7 @@ struct SnapshotSchedule: Sendable {
     {
         kinds.compactMap { kind in
             guard let horizons = due[kind], let reason = reasons[kind]?.pressing else { return nil }
-            let isReady = readable.contains(kind) && horizons.lowerBound < now - LedgerEntry.tolerance
+            let isReady = readable.contains(kind) && isDue(kind, at: now)
             let horizon = expectsMore ? max(horizons.upperBound, now) : horizons.upperBound
             return SyncScheduler.Request(
                 kind, reason, settlesIn: horizon + LedgerEntry.tolerance - now, isReady: isReady)

@@ -70,6 +70,8 @@ package struct SyncScheduler: Sendable {
         var failures = 0
         /// The ends of the latest syncs, oldest first.
         var ends: [Int64] = []
+        /// Whether the planned sync serves only a claim. It must not make the next comparison wait.
+        var isForClaim = false
     }
 
     private var histories: [Kind: History] = [:]
@@ -101,6 +103,7 @@ package struct SyncScheduler: Sendable {
             }
             if start <= now {
                 due[kind] = own.filter(\.isReady).map(\.reason).max()
+                histories[kind]?.isForClaim = own.allSatisfy { $0.reason == .claim || !$0.isReady }
             } else {
                 next = min(next ?? start, start)
             }
@@ -114,7 +117,7 @@ package struct SyncScheduler: Sendable {
         var history = histories[kind] ?? History()
         history.failures = outcome == .failedSync ? history.failures + 1 : 0
         history.askedSince = nil
-        history.ends = history.ends.suffix(3) + [now]
+        if !history.isForClaim { history.ends = history.ends.suffix(3) + [now] }
         // Syncs may take a third of the time of one worker, and lists a twentieth of that of the management interface.
         let pause: Int64 =
             switch outcome {
@@ -132,6 +135,7 @@ package struct SyncScheduler: Sendable {
     {
         history.askedSince = requests.contains(where: \.isReady) ? history.askedSince ?? now : nil
         guard let since = history.askedSince else { return nil }
+        if requests.contains(where: { $0.reason == .claim }) { return max(now, history.pausedUntil) }
         let isUrgent = requests.contains { $0.isReady && $0.reason >= .logGap }
         var start = since + (isUrgent ? urgentGathering : gathering.longest)
         if requests.allSatisfy(\.isReady), let settled = requests.map(\.settlesIn).max() {
