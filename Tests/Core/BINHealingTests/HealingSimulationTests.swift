@@ -34,8 +34,11 @@ import Testing
         #expect(HealingScenario(seed: seed).run().failures == [])
     }
 
-    @Test(arguments: zip(HealingRule.allCases, [23, 25, 14, 2, 31] as [UInt64]))
-    func `a history fails without each of the five rules`(rule: HealingRule, seed: UInt64) {
+    /// Behind the guard, no known history fails without `restraintInDoubt`.
+    @Test(
+        arguments: [(.serversHoldTheTruth, 23), (.timeoutsAreOpinions, 25), (.operatorWins, 19), (.exactWrites, 2)]
+            as [(HealingRule, UInt64)])
+    func `a history fails without a rule of the gate`(rule: HealingRule, seed: UInt64) {
         var scenario = HealingScenario(seed: seed)
         #expect(scenario.run().failures == [])
         scenario.ignoredRule = rule
