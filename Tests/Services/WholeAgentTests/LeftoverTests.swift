@@ -19,7 +19,7 @@ import Testing
         try await AgentSite.run(options) { site in
             let cut = ["cut \(last)"] + (1..<last).map { "reset \($0) \(last)" }
             try await Player.play(
-                ["agents", "register ann bob at 1", "call c1 c2 at 1", "wait 10"] + cut
+                ["agents", "register ann bob at 1", "call c1 c2 at \(last)", "wait 10"] + cut
                     + ["wait 5", "unregister ann at \(last)", "end c1 at \(last)", "wait 5", "mend", "wait 120"],
                 at: site)
             #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
@@ -41,6 +41,21 @@ import Testing
             }
             try await Player.play(["unregister ann at 1", "end c1 at 1", "wait 15", "agree"], at: site)
             for id in 1...last { #expect(try await Self.notices(site, at: id) == []) }
+        }
+    }
+
+    /// The call has a timeout of an hour, like one with a session timer, and the other server has made its latest change.
+    @Test func `a call whose end looks like a timeout may be live, and stays a fault`() async throws {
+        var options = SiteOptions(nodes: 1...2)
+        options.tagOwner = 1
+        try await AgentSite.run(options) { site in
+            try await Player.play(
+                [
+                    "agents", "call c1 at 1", "wait 10", "cut 2", "reset 1 2", "wait 5", "end c1 at 2", "wait 5",
+                    "mend", "wait 120",
+                ], at: site)
+            try await site.expectFindings(["different-data"], at: [1, 2], within: .zero)
+            #expect(try await Self.notices(site, at: 1) == [])
         }
     }
 }
