@@ -47,12 +47,13 @@
             var healer = try open()
             #expect(healer.status.size.entries == 15)
             healer.tick(links: [:], serverStart: "later", at: now)
+            healer.note(tags: [], among: [])
             let repairs = healer.repairs(limit: 100, at: now)
-            #expect(
-                repairs.count { $0.subject.kind == .contact } == 5 && repairs.count { $0.subject.kind == .dialog } == 3)
+            let stored = repairs.filter { $0.action == .store }.map(\.subject.kind)
+            #expect(stored.count { $0 == .contact } == 5 && stored.count { $0 == .dialog } == 3)
             #expect(repairs.allSatisfy { $0.reason == .restored })
             // One insert comes with the delete of the contact that it has replaced.
-            #expect(repairs.map(\.packets.count).sorted() == [1, 1, 1, 1, 1, 1, 1, 2])
+            #expect(repairs.count { $0.action == .remove } == 1 && repairs.allSatisfy { $0.packets.count == 1 })
         }
 
         @Test(arguments: [
@@ -182,6 +183,7 @@
         func `a log of another release restores the server in its own layouts`(release: Release) throws {
             var healer = try open(release)
             healer.tick(links: [:], serverStart: "later", at: now)
+            healer.note(tags: [], among: [])
             healer.note(flags: ["NAT"])
             let packets = healer.repairs(limit: 100, at: now).flatMap(\.packets)
             var consumer = ReplicationConsumer(release: release)
