@@ -24,7 +24,7 @@ extension ClusterMember {
 
     /// Lets a member that stays down come up, or the reverse (GU-4).
     package mutating func setComesUp(_ comesUp: Bool, at now: Instant) {
-        guard comesUp != configuration.comesUp else { return }
+        guard comesUp != configuration.comesUp, !awaitsStop else { return }
         (self.now, configuration.comesUp) = (now, comesUp)
         for index in table.indices {
             if comesUp { restartLink(index) } else { noteLinkBack(index, isUp: false) }
@@ -44,6 +44,7 @@ extension ClusterMember {
 
     /// Keeps this member from becoming the first link of a restarted server (GU-9).
     mutating func stayDownIfServerMayRestart() {
+        awaitsStop = false
         if configuration.sharesID { setComesUp(false, at: now) }
     }
 

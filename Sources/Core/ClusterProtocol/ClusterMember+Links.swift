@@ -175,7 +175,7 @@ extension ClusterMember {
             return
         }
         table[index].acceptsConnections = true
-        table[index].life.refuses = false
+        if exchange(&table[index].life.refuses, with: false) { noteStart(of: index) }
         noteSignOfLife(index)
         if configuration.acceptsEnvelopes, table[index].isNeighbour { requestCapabilities(from: index) }
         pingFailedNode(index)

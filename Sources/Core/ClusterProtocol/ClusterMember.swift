@@ -32,6 +32,10 @@ public struct ClusterMember: MemberStateMachine {
     var probedAt: Int32?
     /// Whether a configured node has asked for the description of this one, because it had none.
     var hasIntroducedItself = false
+    /// For a member with a shared id, the other nodes that its server lists (GU-13).
+    var otherServers: [Int32] = []
+    /// Whether this node stays down because its server is about to stop (GU-15).
+    var awaitsStop = false
 
     var capabilities: [OwnCapability]
     /// Whether this node last announced its contacts as synced although it takes no pings, and when, in nanoseconds.

@@ -1,4 +1,5 @@
 public import BINMessages
+package import BINWire
 public import ClusterProtocol
 import Logging
 import Scheduling
@@ -187,6 +188,16 @@ extension ClusterNode {
     package func setSyncTimeout(_ timeout: Duration) { act { member, _ in member.setSyncTimeout(timeout) } }
 
     package func setComesUp(_ comesUp: Bool) { act { $0.setComesUp(comesUp, at: $1) } }
+
+    package func unlinkUntilRestart() { act { $0.unlinkUntilRestart(at: $1) } }
+
+    package func note(otherServers: [Int32]) { act { member, _ in member.note(otherServers: otherServers) } }
+
+    /// Tells a starting server on another host that `server` has a link to this member (GU-13).
+    /// - Parameter address: the BIN address of `server`. Servers accept packets only from the addresses of their nodes.
+    package func sendRouteNotice(through server: Int32, from address: String, to url: BINEndpoint) async {
+        await connections.sendOnce(member.routeNotice(through: [server]), from: address, to: url)
+    }
 
     package func note(release: Release, of node: Int32) { act { member, _ in member.note(release: release, of: node) } }
 

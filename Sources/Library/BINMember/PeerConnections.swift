@@ -150,6 +150,20 @@ package final class PeerConnections: Sendable {
         }
     }
 
+    /// Sends packets over a new connection from another local address, and closes it.
+    func sendOnce(_ packets: [[UInt8]], from address: String, to url: BINEndpoint) async {
+        var configuration = client
+        configuration.localAddress = try? SocketAddress(ipAddress: address, port: 0)
+        configuration.drainTimeout = .seconds(1)
+        guard let client = try? Current.network.client(to: url, configuration, inbox: nil) else { return }
+        for packet in packets { _ = try? client.offer(packet.span.bytes) }
+        async let end: Void? = try? await client.run()
+        // The first event is the connection or its failure.
+        for await _ in client.events { break }
+        client.shutdown()
+        await end
+    }
+
     func client(to url: BINEndpoint) -> (any StreamClient)? { state.withLock { $0.peers[url]?.client } }
 
     /// Returns the number of connections to a peer that ended or could not be opened.

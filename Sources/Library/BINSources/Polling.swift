@@ -4,6 +4,8 @@ package enum Polling {
     package static let server = Duration.seconds(1)
     /// The same for other servers, and the tests of nodes that give no sign of life.
     package static let otherServer = Duration.seconds(2)
+    /// The port of a server that does not run. A server listens for one second before its first PING (GU-13).
+    package static let serverStart = Duration.milliseconds(200)
     /// The memory, lists and settings of a server.
     package static let examination = Duration.seconds(10)
     /// The whole socket table, while the known connections work.

@@ -213,6 +213,50 @@ import Testing
     }
 
     @Test(arguments: [true, false])
+    mutating func `a server that has refused a connection learns first of the routes to a shared id`(hasRefused: Bool)
+        throws
+    {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) { ($0.sharesID, $0.comesUp) = (true, false) }
+        simulation.act(9) { member, now in
+            member.note(otherServers: [2])
+            if hasRefused { member.connectionRefused(by: 1) }
+            member.connectionOpened(to: 1, at: now)
+        }
+        simulation.run(for: .milliseconds(50))
+        #expect(view(of: 2)?.neighbours == (hasRefused ? [9] : []))
+        #expect(view(of: 9)?.link != .up && view(of: 9)?.neighbours == [])
+    }
+
+    @Test mutating func `a notice of routes changes nothing on a server that runs`() throws {
+        for id: Int32 in [1, 2] { try add(holder(id)) }
+        try add(Simulation.configuration(9, knows: [1])) { $0.sharesID = true }
+        let notice = try #require(simulation.members[9]?.routeNotice(through: [2]))
+        let before = view(of: 2)?.neighbours
+        for packet in notice { simulation.inject(packet, from: 9, to: 1) }
+        simulation.run(for: .milliseconds(50))
+        #expect(notice.count == 2 && view(of: 2)?.neighbours == before && before?.contains(9) == false)
+    }
+
+    @Test mutating func `an unlinked member stays down until its server has ended`() throws {
+        try add(holder(1))
+        try add(Simulation.configuration(9, knows: [1])) { $0.sharesID = true }
+        #expect(view(of: 9)?.link == .up)
+        simulation.act(9) { $0.unlinkUntilRestart(at: $1) }
+        simulation.run(for: .milliseconds(10))
+        #expect(view(of: 9)?.link != .up)
+        simulation.act(9) { $0.setComesUp(true, at: $1) }
+        simulation.run(for: .seconds(70))
+        #expect(view(of: 9)?.link != .up)
+        simulation.act(9) { member, now in
+            member.connectionClosed(to: 1, at: now)
+            member.setComesUp(true, at: now)
+        }
+        simulation.run(for: .seconds(5))
+        #expect(view(of: 9)?.link == .up)
+    }
+
+    @Test(arguments: [true, false])
     mutating func `a member gets the capabilities of a busy server after a lost request`(sharesID: Bool) throws {
         // A busy server sends no PING that would show that it still runs (CL-85).
         try add(holder(1)) { $0.timing.pingInterval = .seconds(3600) }

@@ -96,11 +96,13 @@ actor AgentSite {
 
     // MARK: Programs
 
-    func startServer(_ id: Int32) throws {
-        let server = try SimulatedServer(id, options, folder: folder)
+    @discardableResult
+    func startServer(_ id: Int32, linksToPeers: Bool = true) throws -> SimulatedServer {
+        let server = try SimulatedServer(id, options, folder: folder, linksToPeers: linksToPeers)
         servers[id] = (server, network.host(id).launch { try? await server.node.run() })
         network.host(id).management = server.result
         network.host(id).interface.runsServer = true
+        return server
     }
 
     func killServer(_ id: Int32) async {

@@ -39,7 +39,8 @@ final class SimulatedServer: Sendable {
         BINEndpoint(host: "\(SimulatedSite.address(of: id))", port: Int(port))
     }
 
-    init(_ id: Int32, _ options: SiteOptions, folder: URL) throws {
+    /// - Parameter linksToPeers: false for a server whose packets reach no other one, as before its first PING.
+    init(_ id: Int32, _ options: SiteOptions, folder: URL, linksToPeers: Bool) throws {
         self.id = id
         let state = SharedValue(State(records: ModelServer(id, keepsTwins: options.keepsTwins)))
         self.state = state
@@ -57,6 +58,8 @@ final class SimulatedServer: Sendable {
         }
         var member = MemberConfiguration(cluster: 1, node: id, url: Self.url(of: id), release: ModelServer.release)
         member.nodes = options.nodes.filter { $0 != id }.map { NodeConfiguration(node: $0, url: Self.url(of: $0)) }
+        for index in member.nodes.indices where !linksToPeers { member.nodes[index].url.port += 1 }
+        member.comesUp = linksToPeers
         member.nodes.append(Self.loopbackNode)
         member.isSeed = id == 1
         member.tags = options.tagOwner.map { [TagConfiguration("vip", isActive: $0 == id)] } ?? []

@@ -48,6 +48,8 @@ package final class LoopbackMembers: SourceObserver {
         var gap: (reason: String, time: Duration)?
         /// For each kind, the start of the wait for a sync: the latest time at which one was possible, or the server was silent.
         var settledAt: [Kind: Duration]
+        var entry = LoopbackEntry()
+        let peerStarts = PeerStarts()
     }
 
     private struct State {
@@ -122,7 +124,9 @@ package final class LoopbackMembers: SourceObserver {
         guard let own = listing.peers[row.node] else { return .unlisted(row) }
         guard own.isEnabled else { return .disabled(row) }
         if own.link == .up { return .gap(gap.reason) }
-        return listing.hasLink(besides: row) ? .unlinked(row) : .awaitsOtherLink
+        guard listing.hasLink(besides: row) else { return .awaitsOtherLink }
+        return seat.entry.awaitsSync
+            ? .gap("the agent joins only after the server has synced its calls") : .unlinked(row)
     }
 
     /// Why the log lacks changes at present; nil if it is complete.
@@ -205,12 +209,17 @@ package final class LoopbackMembers: SourceObserver {
                         guard let source = await join(cluster, as: seat.row, beside: server) else { continue }
                         tasks.addTask { try? await source.run() }
                         tasks.addTask { await self.comeUpAlone(source, in: cluster) }
+                        tasks.addTask { await self.tellStartingPeers(of: server.id, in: cluster) }
                         continue
                     }
                     let listing = server.clusters[cluster] ?? ClusterListing()
+                    let others = listing.peers.keys.filter { listing.reactsToNewNodes && $0 != seat.row.node }
+                    await source.node.note(otherServers: others.sorted())
+                    seat.peerStarts.note(listing, beside: seat.row)
                     if choice.row(in: listing) != seat.row {
                         await source.node.setComesUp(false)
-                    } else if listing.hasLink(besides: seat.row) {
+                    } else if state.act({ $0.seats[cluster]?.entry.isOpen(listing, to: seat.row, at: uptime) }) == true
+                    {
                         await source.node.setComesUp(true)
                     }
                     if let id = server.id {
@@ -222,6 +231,37 @@ package final class LoopbackMembers: SourceObserver {
                 }
             }
         }
+    }
+
+    private func tellStartingPeers(of server: Int32?, in cluster: Int32) async {
+        guard let server, let starts = state.act({ $0.seats[cluster]?.peerStarts }) else { return }
+        await starts.run { url in
+            guard let (node, end) = self.member(in: cluster) else { return }
+            await node.sendRouteNotice(through: server, from: end.host, to: url)
+        }
+    }
+
+    /// Ends the links of a server that is about to stop, if they could make it hang (GU-15). Returns when it has done so.
+    /// - Returns: whether there was such a link.
+    package func unlinkBeforeStop() async throws -> Bool {
+        guard let server = state.act({ $0.server }), server.release.map({ $0 >= Release(4, 0, 0) }) != false else {
+            return false
+        }
+        let rows = rows
+        func linkedClusters(_ listings: [Int32: ClusterListing]?) -> [Int32] {
+            rows.filter { listings?[$0]?.peers[$1.node]?.link == .up }.map(\.key)
+        }
+        var listings = try await server.client.clusters(within: .seconds(2))
+        // A single link does no harm, and it brings the last changes into the log.
+        guard (listings ?? [:]).values.flatMap(\.peers.values).count(where: { $0.link == .up }) > 1,
+            !linkedClusters(listings).isEmpty
+        else { return false }
+        for cluster in linkedClusters(listings) { await source(in: cluster)?.node.unlinkUntilRestart() }
+        while !linkedClusters(listings).isEmpty {
+            try await Task.wait(for: .milliseconds(10))
+            listings = try await server.client.clusters(within: .seconds(2))
+        }
+        return true
     }
 
     /// Lets the member come up before the server answers (GU-9). After a restart, the management interface can take seconds,
@@ -264,6 +304,7 @@ package final class LoopbackMembers: SourceObserver {
             }
             var configuration = ClusterNode.Configuration(member: member)
             configuration.gathersPackets = true
+            configuration.longestReconnect = Polling.serverStart
             // A short pause of the member must not stall a sync (TR-12).
             configuration.limits.unreadBytes = 48 << 20
             try prepare(&configuration)
@@ -345,8 +386,4 @@ package final class LoopbackMembers: SourceObserver {
             }
         }
     }
-}
-
-extension ClusterListing {
-    fileprivate func hasLink(besides row: LoopbackRow) -> Bool { peers.contains { $0 != row.node && $1.link == .up } }
 }

@@ -122,7 +122,12 @@ package struct AgentService: Sendable {
                 throw ServiceFailure(description: "another agent uses the folder \(folder)")
             }
             try await BlockingWork.run { _ in try saveRecord() }
-            return try await ControlSocket(in: folder) { await reload($0, model, output) }
+            return try await ControlSocket(in: folder) { order in
+                switch order {
+                case .reload(let credentials): await reload(credentials, model, output)
+                case .unlink: await model.unlink()
+                }
+            }
         } use: {
             try await $0.run()
         }

@@ -12,6 +12,7 @@ struct AgentCommand: AsyncParsableCommand {
             AgentRunCommand.self, AgentSetupCommand.self, AgentCheckCommand.self, AgentValidateCommand.self,
             AgentReloadCommand.self, AgentKeysCommand.self, AgentNotifyCommand.self, AgentReportCommand.self,
             AgentRepairsCommand.self, AgentResumeCommand.self, AgentForgetCommand.self, AgentFenceCommand.self,
+            AgentUnlinkCommand.self,
         ],
         defaultSubcommand: AgentRunCommand.self)
 }

@@ -1,0 +1,27 @@
+import ArgumentParser
+import BINFormats
+import BINServices
+import BINWire
+import LibC
+
+struct AgentUnlinkCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "unlink",
+        abstract: "Prepare the agent for the stop of its server.",
+        discussion: """
+            sudo opensips-bin agent unlink
+
+            The package runs this before each stop of opensips.service. OpenSIPS 4.0 can hang when it stops with two links. \
+            Beside such a server, the loopback node ends its link, and stays down until the server or the agent restarts.
+
+            Exit status: 0 the server may stop, 1 the agent or the server does not answer, 2 wrong usage.
+            """)
+
+    func run() async throws {
+        guard AgentReloadCommand.isPossible else {
+            guard geteuid() == 0 else { throw CommandFailure("run this with sudo") }
+            return Terminal.write("No agent runs under systemd.\n")
+        }
+        Terminal.write(try await ControlSocket.unlink(in: Installation.agentRuntimeFolder).printable + "\n")
+    }
+}
