@@ -230,7 +230,7 @@ import Testing
 
     @Test mutating func `a notice of routes changes nothing on a server that runs`() throws {
         for id: Int32 in [1, 2] { try add(holder(id)) }
-        try add(Simulation.configuration(9, knows: [1])) { $0.sharesID = true }
+        try add(Simulation.configuration(9, knows: [1])) { ($0.sharesID, $0.discoversNodes) = (true, false) }
         let notice = try #require(simulation.members[9]?.routeNotice(through: [2]))
         let before = view(of: 2)?.neighbours
         for packet in notice { simulation.inject(packet, from: 9, to: 1) }

@@ -190,6 +190,7 @@ package final class LoopbackMembers: SourceObserver {
                 }
             }
             answers.continuation.yield(server)
+        case .sockets(let sockets): for seat in state.act({ $0.seats }).values { seat.peerStarts.note(sockets) }
         case .silent: state.act { for cluster in $0.seats.keys { $0.seats[cluster]?.settledAt = settled } }
         default: break
         }

@@ -10,16 +10,33 @@ import Scheduling
 ///
 /// The agent of that peer may not run yet, as after a reboot.
 final class PeerStarts: Sendable {
-    /// The peers to which the server has no link.
-    private let absent = SharedValue<[Int32: BINEndpoint]>([:])
+    private struct State {
+        /// The peers that would learn of the loopback node from the local server.
+        var peers: [Int32: ClusterListing.Peer] = [:]
+        /// The peers with a working connection; nil if the sockets are unknown.
+        var connected: Set<Int32>?
+
+        /// The peers that may not run. A server calls a link up for seconds after its end, or for good (CL-88).
+        var absent: Set<Int32> { Set(peers.filter { $1.link != .up || connected?.contains($0) == false }.keys) }
+    }
+
+    private let state = SharedValue(State())
     private let changes = Alarm()
 
     /// Takes the latest listing of the local server.
     func note(_ listing: ClusterListing, beside row: LoopbackRow) {
         let isSeenByPeers = listing.reactsToNewNodes && listing.peers[row.node]?.link == .up
-        let peers = listing.peers.filter { isSeenByPeers && $0 != row.node && $1.isEnabled && $1.link != .up }
-        absent.act { $0 = peers.compactMapValues(\.url) }
-        if !peers.isEmpty { changes.ring() }
+        update { $0.peers = listing.peers.filter { isSeenByPeers && $0 != row.node && $1.isEnabled } }
+    }
+
+    /// Takes the connections of the local server.
+    func note(_ sockets: [Int32: PeerSockets]) {
+        update { $0.connected = Set(sockets.filter { !$1.ports.isEmpty && $1.blockedBytes == 0 }.keys) }
+    }
+
+    private func update(_ change: (inout State) -> Void) {
+        state.act { change(&$0) }
+        if !state.act({ $0.absent.isEmpty }) { changes.ring() }
     }
 
     /// Watches the absent peers until the task is cancelled.
@@ -28,7 +45,7 @@ final class PeerStarts: Sendable {
         let watched = SharedValue<Set<Int32>>([])
         await withDiscardingTaskGroup { tasks in
             while (try? await changes.wait()) != nil {
-                for peer in absent.act({ $0 }).keys.sorted() where watched.act({ $0.insert(peer).inserted }) {
+                for peer in state.act({ $0.absent }).sorted() where watched.act({ $0.insert(peer).inserted }) {
                     tasks.addTask {
                         await self.watch(peer, tell)
                         watched.act { _ = $0.remove(peer) }
@@ -41,7 +58,7 @@ final class PeerStarts: Sendable {
     private func watch(_ peer: Int32, _ tell: (BINEndpoint) async -> Void) async {
         // A refusal tells a start from the end of a partition.
         var hasRefused = false
-        while let url = absent.act({ $0[peer] }) {
+        while let url = state.act({ hasRefused || $0.absent.contains(peer) ? $0.peers[peer]?.url : nil }) {
             var pause = Polling.serverStart
             do {
                 try await Current.network.probe(url, within: Polling.serverStart * 2)
