@@ -56,8 +56,8 @@ struct WriteGuard {
         let witnesses = present.witnesses(of: write.record.kind)
         let otherOwners = isOwner ? [] : witnesses.filter(owners.contains)
         if !otherOwners.isEmpty { return verdict(on: write, byOneOf: otherOwners) }
-        // The own server cannot speak for a state that it has lost.
-        let isPeer = source != present.node && source != 0
+        // The own server cannot speak for a state that it has lost. Any peer that has got that state can.
+        let isPeer = origin != present.node && source != 0
         return verdict(on: write, byOneOf: isPeer ? witnesses.filter { $0 == source } : witnesses)
     }
 

@@ -122,7 +122,9 @@ struct WriteAudit {
         // The agent of an owner follows the origin.
         let owners = owns(host, record, view) ? [] : peers.filter { owns($0, record, view) }
         guard owners.isEmpty else { return owners }
-        guard let source = source(of: repair), source != host else { return peers }
+        guard let source = source(of: repair), source != host, repair.origin != Int32(host + 1) else {
+            return peers
+        }
         return peers.filter { $0 == source }
     }
 
