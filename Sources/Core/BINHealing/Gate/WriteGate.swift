@@ -90,7 +90,7 @@ struct WriteGate {
             if entry.isFound { return .held(by: entry.origin) }
             // The restart has lost this end, and a sync has brought the record back. So no server can confirm it.
             let isLost = entry.origin == evidence.node && evidence.hasRestarted(since: entry)
-            return isLost && isRestorable ? .restore : .loggedEnd
+            return isLost && policy.isRestorable(entry, evidence) ? .restore : .loggedEnd
         }
         // The peers know nothing of a found record. The record replaces their copy only if the own server got no sync.
         let lacksSync = evidence.syncs.unfinished[kind] != nil || evidence.syncs.skipped.contains(kind) && hasSurvivor
