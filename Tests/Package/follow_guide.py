@@ -165,7 +165,7 @@ def survive_full_disk_and_typo():
     run(f"systemctl stop opensips-bin; mount -t tmpfs -o size=1m none {state}; ip link add d0 up type veth")
     configure("tags: [{name: vip, preference: [1], address: 192.0.2.50, interface: d0}]")
     wait("the agent votes", lambda: "vip" in run("opensips-bin failover status", None))
-    run(f"cat /dev/zero >{state}/filler; opensips-bin silence clocks-differ --reason test --for 1m")
+    run(f"cat /dev/zero >{state}/filler; opensips-bin silence clocks-differ --reason test --for 1m", 1)
     wait("a full disk is a finding", lambda: "storage-failure" in run("opensips-bin status", None))
     run(f"rm {state}/filler")
     wait("the finding ends with its cause", lambda: "storage-failure" not in run("opensips-bin status", None))
