@@ -72,7 +72,7 @@ package struct HistoryEntry: Equatable, Sendable {
 
     package var event: Event? { kind == .takeover ? .takeover : rule.flatMap(Event.init) }
 
-    /// Notes that an operator has brought the event about, so that it is no fault.
+    /// An event that an operator has caused does not count as a fault.
     package mutating func markAsPlanned() {
         if kind == .finding { kind = .planned }
         severity = "notice"

@@ -8,7 +8,7 @@ import Testing
 
 @testable import SimulatedAgents
 
-/// Complete agents keep a floating address, as a phone behind a router with a long memory sees it.
+/// Whole agents keep a floating address. A phone judges that through a router whose ARP entries do not expire.
 @Suite(.timeLimit(.minutes(20))) struct AddressTests {
     private static let address = FloatingPair.address
 

@@ -21,7 +21,7 @@ package protocol LocalMachine: Sendable {
     /// or the system does not tell.
     func idleTime(of socket: SocketTable.Socket) -> Duration?
 
-    /// Returns the bytes that wait in the UDP socket with an address; nil if there is none, or the system does not tell.
+    /// Returns the number of unread bytes in the UDP socket at `endpoint`; nil if that socket or its queue is unknown.
     func waitingBytes(at endpoint: IPEndpoint) -> Int64?
 
     /// Passes on the frames that match a filter, until the task is cancelled or frames are lost.

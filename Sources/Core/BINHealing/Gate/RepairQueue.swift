@@ -65,7 +65,7 @@ struct RepairQueue: Sendable {
         if item.isFresh { fresh.append((id, uptime + Self.delay)) } else { bulk.append(id) }
     }
 
-    /// Lets the records be judged again that a peer's server has contradicted, because that server has changed.
+    /// Queues the records again that a witness has contradicted. Call this when the server of a peer has changed.
     mutating func retryContradicted() {
         bulk += held.compactMap { $1.restraint == .contradicted && items[$0] == nil ? $0 : nil }.sorted()
         for (id, hold) in held where hold.restraint == .contradicted && items[id] == nil { items[id] = hold.item }

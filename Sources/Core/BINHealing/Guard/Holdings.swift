@@ -58,7 +58,7 @@ struct Holdings: Sendable {
         changes = [:]
     }
 
-    /// Drops all that is no longer present.
+    /// Drops the snapshots and changes that are too old to answer a claim.
     mutating func sweep(at uptime: Uptime) {
         guard uptime - sweptAt >= 1000 else { return }
         sweptAt = uptime

@@ -66,7 +66,7 @@ struct Inquiry: Sendable {
         }
     }
 
-    /// Returns the latest open questions to a node. Those about fresh changes then never wait behind the others.
+    /// Returns the open questions for one request. The newest come first, so that a fresh change waits for no backlog.
     func questions(to node: Int32) -> [AskedClaim] {
         let numbers = open.compactMap { $1.question.node == node ? $0 : nil }.sorted(by: >).prefix(AskedClaim.limit)
         return numbers.compactMap { number in

@@ -61,7 +61,7 @@ struct WriteGuard {
         return verdict(on: write, byOneOf: isPeer ? witnesses.filter { $0 == source } : witnesses)
     }
 
-    /// Passes a write if one of some servers has its state now. Without a server that can be asked, only the other rules hold.
+    /// Passes a write if one of `nodes` has its state now, or if there is no node to ask.
     private func verdict(on write: Write, byOneOf nodes: [Int32]) -> Verdict {
         var open: [Question] = []
         for node in nodes {

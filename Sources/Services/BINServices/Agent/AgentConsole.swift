@@ -62,7 +62,7 @@ final class AgentConsole: ConsoleModel {
     }
 
     let state = SharedValue(State.waiting(nil))
-    /// The place in the gossip that the settings state; nil if there is none, or its address is not on this host yet.
+    /// The seat that the settings give this agent; nil if they give none, or if the host still lacks its address.
     let seat = SharedValue<AgentService.Seat?>(nil)
     /// Learn when the agent has found its server, or its ``seat``.
     let arrival = Subscribers()

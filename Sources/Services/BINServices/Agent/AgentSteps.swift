@@ -250,7 +250,7 @@ struct AgentSteps: Sendable {
         return Step(name: "state", isActive: false, state: problem, next: [fix], cost: "none")
     }
 
-    /// - Parameter problems: what is wrong with the files of the agent, as sentences.
+    /// - Parameter problems: one sentence for each problem with the agent's files.
     static func files(problems: [String]) -> Step? {
         guard !problems.isEmpty else { return nil }
         let texts = DutyName.files.texts

@@ -33,7 +33,7 @@ struct Operations: Sendable {
         ]
     }
 
-    /// Returns what is wrong with the files, as sentences.
+    /// Returns one sentence for each problem with the files.
     /// - Parameter memoryFailure: why the gossip cannot write its file, as a sentence.
     func fileProblems(memoryFailure: String?) -> [String] {
         [failing.reason(of: .files), memoryFailure].compactMap(\.self) + files.problems

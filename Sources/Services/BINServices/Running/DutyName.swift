@@ -9,7 +9,7 @@ enum DutyName: Hashable, Sendable {
     struct Texts {
         /// The name of the step in `agent check`.
         let step: String
-        /// What is not done, as a phrase after "the agent cannot".
+        /// The work of the duty, as a phrase after "the agent cannot".
         let work: String
         let effect: String
         let remedy: String

@@ -2,7 +2,7 @@ import BINManagement
 import LibC
 import Scheduling
 
-/// The file or folder that a path named at one moment. An open file outlives its name, and takes writes that nobody can read.
+/// Tells whether a path still names the same file or folder. Writes to an open file succeed even after it is deleted.
 struct FileIdentity: Equatable, Sendable {
     private let path: String
     private let numbers: [UInt64]
