@@ -17,6 +17,8 @@ SOURCES := Package.swift Sources Tests Benchmarks/Package.swift Benchmarks/Sourc
     Fuzz/Package.swift Fuzz/Sources
 # Tests with sockets and timeouts. They run after the tests that only compute, which would take their processor time.
 TIMED := BINTransportTests\.(?!DescriptorLimit)|BINStoreTests|BINSourcesTests|OpenSIPSBINTests|CopyTests|BINNodeTests|BINQuestionsTests|BINEtcdTests|BINServicesTests|BINWebTests|LiveExampleTests|BINConformanceTests|ManagementClientTests|CommandLineTests
+# This suite takes nearly all files that a process may open, so it runs alone.
+ALONE := ManyConnectionsTests
 # How many of them run at once. All together would keep a small machine so busy that leases and links end.
 WIDTH := --experimental-maximum-parallelization-width 12
 # The tests of BINCluster and BINGossip, without large clusters and long fault runs, which cover little more code.
@@ -75,7 +77,8 @@ ifdef FILTER
 	$(SWIFT) test --skip-build $(FLAGS) --filter '$(FILTER)'
 else
 	$(SWIFT) test --skip-build $(FLAGS) --skip '$(TIMED)'
-	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter '$(TIMED)'
+	$(SWIFT) test --skip-build $(FLAGS) $(WIDTH) --filter '$(TIMED)' --skip $(ALONE)
+	$(SWIFT) test --skip-build $(FLAGS) --filter $(ALONE)
 endif
 
 test-released: ## after 'make test': check that released programs, scripts and files still work
