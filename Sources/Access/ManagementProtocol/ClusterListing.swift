@@ -34,6 +34,8 @@ package struct ClusterListing: Hashable, Sendable {
     package var hasLink: Bool { peers.values.contains { $0.link == .up } }
     /// Whether the server has its nodes from parameters and from other nodes, and not from a database.
     package var isDynamic = false
+    /// The peer whose row the server has loaded last. The server lists that peer first.
+    package var lastLoadedPeer: Int32?
 
     package init(
         node: Int32? = nil, peers: [Int32: Peer] = [:], capabilities: [String: Bool] = [:], tags: [String: Bool] = [:]
@@ -74,6 +76,7 @@ package struct ClusterListing: Hashable, Sendable {
         guard let id = item["node_id"]?.int32, let word = item["link_state"]?.string?.filter(\.isLetter) else { return }
         let link = ListedLink(word)
         isDynamic = item["db_id"]?.int32 == -1
+        lastLoadedPeer = lastLoadedPeer ?? id
         peers[id] = Peer(
             url: item["url"]?.string.flatMap { try? BINEndpoint(parsing: $0) }, link: link,
             isEnabled: item["state"]?.string != "disabled", isReachable: link == .up || item["next_hop"]?.int32 != nil)

@@ -220,6 +220,25 @@ import Testing
         #expect(!step.isActive && step.next?.contains(line) == true && step.cost?.contains("reload") == !isDynamic)
     }
 
+    @Test(arguments: [[9, 2], [2, 9]] as [[Int32]], [true, false])
+    func `a loopback row before that of a server gets a step, if calls have tags`(listed: [Int32], hasTag: Bool) throws
+    {
+        let nodes = listed.map { ["node_id": .of($0), "db_id": .of($0), "link_state": "Up"] as JSONValue }
+        var listing = try #require(
+            ClusterListing.clusters(nodes: ["Clusters": [["cluster_id": 1, "Nodes": .array(nodes)]]])[1])
+        listing.capabilities[CapabilityName.dialogs] = true
+        if hasTag { listing.tags["vip"] = false }
+        let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
+        let row = LoopbackRow(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))
+        let step = steps.row(of: 1, [1: listing], used: [1: row], beside: []) { _ in nil }
+        let expected = [
+            "DELETE FROM clusterer WHERE cluster_id = 1 AND node_id = 9;",
+            "INSERT INTO clusterer (cluster_id, node_id, url) VALUES (1, 9, 'bin:127.0.0.1:5566');",
+        ]
+        #expect(step.isActive)
+        #expect(step.next.map { Array($0[1...2]) } == (listed[0] == 2 && hasTag ? expected : nil))
+    }
+
     @Test func `an obstacle that ends while it is read is reported once`() {
         let steps = AgentSteps(hasKey: true, hasTags: false, hasMirror: false, row: .listed(except: nil))
         let row = LoopbackRow(9, at: BINEndpoint(host: "127.0.0.1", port: 5566))

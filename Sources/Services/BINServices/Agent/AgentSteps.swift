@@ -35,6 +35,7 @@ struct AgentSteps: Sendable {
 
     private static let setUp = "sudo opensips-bin agent setup"
     private static let costOfRights = "new rights need a restart of the agent, and let it read all files of that group"
+    private static let costOfReload = "the reload restarts the links, and changes of that moment are lost"
 
     private static let fix =
         "Fix the cause of the first inactive step; 'opensips-bin doctor' may name it. If its state still lasts, restart the agent."
@@ -100,7 +101,11 @@ struct AgentSteps: Sendable {
             let reason = clusters.keys.sorted().compactMap(obstacle).first
             let rows = Set(used.values.map(\.description)).sorted().listed
             guard let reason else {
-                return Step(name: "row", isActive: true, state: "a member of its server as \(rows)")
+                let state = "a member of its server as \(rows)"
+                let moves = clusters.sorted { $0.key < $1.key }.compactMap { id, listing in
+                    used[id].flatMap { Self.move($0, in: id, listing, release, state) }
+                }
+                return moves.first ?? Step(name: "row", isActive: true, state: state)
             }
             let corrections = clusters.sorted { $0.key < $1.key }.compactMap { id, listing in
                 used[id]?.corrected(for: listing, at: binAddress).map {
@@ -133,7 +138,7 @@ struct AgentSteps: Sendable {
             + "Local processes can speak as this node"
         if !listing.isDynamic {
             next += LoopbackRow.addition(of: [(cluster, free)], release: release, hasTextTables: hasTextTables)
-            cost = "the reload restarts the links, and changes of that moment are lost. Then " + cost
+            cost = "\(Self.costOfReload). Then \(cost)"
         } else if clusters.count == 1 {
             next += [
                 "Add this below 'agent:' in the configuration file of each host, and restart each agent:",
@@ -147,6 +152,22 @@ struct AgentSteps: Sendable {
         }
         return Step(
             name: "row", isActive: false, state: lack, next: next, cost: cost)
+    }
+
+    /// Returns the step that moves a row to the end of its table; nil if it is there, or if its place cannot harm calls (GU-13).
+    private static func move(
+        _ row: LoopbackRow, in cluster: Int32, _ listing: ClusterListing, _ release: Release, _ state: String
+    ) -> Step? {
+        guard let last = listing.lastLoadedPeer, last != row.node, !listing.isDynamic, !listing.tags.isEmpty,
+            listing.capabilities[CapabilityName.dialogs] != nil
+        else { return nil }
+        return Step(
+            name: "row", isActive: true, state: "\(state), but node \(last) has a later row in the table",
+            next: [
+                "A server that starts with an active sharing tag can then drop all calls. Move the row to the end of the table, and reload that on each server:",
+                "DELETE FROM clusterer WHERE cluster_id = \(cluster) AND node_id = \(row.node);",
+                row.insertion(in: cluster), ServerCommand.reloadNodes.line(for: release),
+            ], cost: costOfReload)
     }
 
     /// Returns the step that replaces a row to which the server cannot connect.
@@ -169,7 +190,7 @@ struct AgentSteps: Sendable {
         let cost =
             listing.isDynamic
             ? "a server that lists the former address needs a restart, which loses the phones and calls that no other one has"
-            : "the reload restarts the links, and changes of that moment are lost"
+            : costOfReload
         return Step(name: "row", isActive: false, state: state, next: next, cost: cost)
     }
 
