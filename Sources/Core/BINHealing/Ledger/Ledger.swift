@@ -149,7 +149,7 @@ struct Ledger: Sendable {
 
     /// Tells all agents that the present state of a record is not known (HE-16).
     /// - Parameter time: the time up to which the record can have changed.
-    mutating func abandon(_ entry: LedgerEntry, at time: ClusterTime = 0, isTimeout: Bool = false) {
+    mutating func abandon(_ entry: LedgerEntry, at time: ClusterTime = 0) {
         var entry = entry
         // Readers refuse a log in which another state has the packet of a removal.
         if entry.version.isRemoval {
@@ -160,7 +160,7 @@ struct Ledger: Sendable {
         entry.time = max(entry.isFound ? 0 : entry.time + 1, time)
         entry.slack = 0
         entry.isFound = entry.version.packet.count > LedgerEntry.packetLimit
-        entry.isTimeout = isTimeout
+        entry.isTimeout = false
         entry.isOrdered = false
         put(entry)
     }

@@ -18,9 +18,8 @@ struct CachePolicy: RecordPolicy {
     }
 
     /// A counter changes without a packet. So a snapshot must have shown the value, unless a repair may have overtaken a change.
-    func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> Restraint? {
-        guard cause.isShown || cause.reason == .conflict && entry.isOvertaken else { return .operatorChange }
-        return evidence.gaps.blind > entry.time ? .mayHaveEnded : nil
+    func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _: Evidence) -> Restraint? {
+        cause.isShown || cause.reason == .conflict && entry.isOvertaken ? nil : .operatorChange
     }
 
     func canTimeOut(_: LedgerEntry?, _: Evidence) -> Bool { false }

@@ -45,18 +45,10 @@ struct CallPolicy: RecordPolicy {
         -> Restraint?
     {
         guard entry.state == .live, cause.reason != .outdated, evidence.follows(.timeoutsAreOpinions),
-            let call = evidence.packets.call(entry.version), let tag = call.tag
+            let call = evidence.packets.call(entry.version), let tag = call.tag, let held = evidence.tags.active[tag]
         else { return nil }
         let confirmedAt = evidence.confirmedAt(entry)
         if evidence.settings.restore == .all, evidence.gaps.latest > confirmedAt { return nil }
-        guard evidence.tags.areKnown else { return .awaitsSnapshot }
-        guard let held = evidence.tags.active[tag] else {
-            let lacking = evidence.firstPage { node, page in
-                guard page.owns(tag), !evidence.isHeld(entry, by: node, page) else { return false }
-                return node != entry.origin || page.check(of: .dialog)?.mayLack(entry) == true
-            }
-            return lacking == nil || evidence.isFresh(entry) ? nil : .ownerLacks
-        }
         // A session is refreshed after half of its time (RFC 4028), and the owner may have refused that request.
         let isRefreshDue = entry.version.hasExpired(at: evidence.clock.unixSeconds + (evidence.now - entry.time) / 1000)
         if entry.isAbsent, isRefreshDue, hasSessionTimer(entry, evidence) { return .ownerLacks }

@@ -9,7 +9,8 @@ struct ContactPolicy: RecordPolicy {
         let packets = evidence.packets
         let match: RecordPackets.Match = usesParameters(entry, cause, ledger, packets) ? .asSent : .names
         let midRegistrar = evidence.registrar.midRegistrar
-        func removal(of gone: LedgerEntry, upTo sequence: Int64, isLast: Bool? = nil) -> Write? {
+        func removal(of gone: LedgerEntry, isLast: Bool? = nil) -> Write? {
+            let sequence = gone.highestSequence
             let packet: [UInt8]?
             if let midRegistrar {
                 let isLast =
@@ -27,10 +28,10 @@ struct ContactPolicy: RecordPolicy {
         // The end of a contact of `mid_registrar` could overtake a following insert. So one write changes one copy.
         let replaces = cause.removesFirst && midRegistrar != nil
         if replaces, cause.isDoubled, entry.state == .live {
-            return removal(of: entry, upTo: entry.highestSequence, isLast: false).map { [$0] }
+            return removal(of: entry, isLast: false).map { [$0] }
         }
         if entry.state == .removed || cause.removesFirst && !replaces {
-            all.append(removal(of: entry, upTo: entry.highestSequence))
+            all.append(removal(of: entry))
         }
         if entry.state == .live {
             let flags = evidence.flagOrder ?? []
@@ -41,9 +42,7 @@ struct ContactPolicy: RecordPolicy {
         }
         // A later packet of a server would change only one of two twins.
         for twin in match == .names ? displaced(by: entry, ledger, evidence) : [] {
-            // Without a gap since the entry, each version of a replaced twin is older, even one that no log has.
-            let isOver = twin.state == .removed && entry.overruledAt > 0 && entry.time >= evidence.gaps.latest
-            all.append(removal(of: twin, upTo: isOver ? .max : twin.highestSequence))
+            all.append(removal(of: twin))
         }
         return all.compactMap(\.self)
     }
@@ -70,10 +69,7 @@ struct ContactPolicy: RecordPolicy {
     /// Returns the other contacts of the phone that the server may have, and that must not stay beside a stored entry.
     private func displaced(by entry: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> [LedgerEntry] {
         let isUnlogged = entry.isFound || entry.slack > 0 || entry.time < evidence.gaps.latest
-        let isRefresh = entry.version.matching == .updated
-        guard entry.state == .live, !entry.isOrdered,
-            entry.overruledAt > 0 || isUnlogged && !evidence.keepsTwins
-                || isRefresh && evidence.traits.keepsTwins == false
+        guard entry.state == .live, !entry.isOrdered, entry.overruledAt > 0 || isUnlogged && !evidence.keepsTwins
         else { return [] }
         return ledger.twins(of: entry.version).filter {
             !$0.isAbsent && ($0.state != .removed || $0.isMissing)
@@ -106,7 +102,6 @@ struct ContactPolicy: RecordPolicy {
             let isLast = !entry.version.isRemoval && !others.isEmpty && others.allSatisfy(\.isAbsent)
             return isLast && evidence.settings.writes ? .awaitsReplacement : nil
         }
-        if !evidence.keepsTwins, twins.contains(where: { $0.isTimeout && $0.time > entry.time }) { return .timeout }
         if twins.contains(where: { $0.version.isRemoval && $0.overruledAt > entry.time }) { return .mayHaveEnded }
         // No log tells the order of these. Only their own times do, and only if the server is known to keep no twins.
         let replaces = evidence.traits.keepsTwins == false || entry.overruledAt > 0

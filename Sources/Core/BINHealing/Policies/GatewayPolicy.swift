@@ -8,12 +8,9 @@ struct GatewayPolicy: RecordPolicy {
         }
     }
 
-    /// A reload leaves no trace in a log. So snapshots of both servers must have shown the difference.
-    func objection(to entry: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> Restraint? {
-        guard evidence.follows(.operatorWins) else { return nil }
-        guard cause.isShown else { return .operatorChange }
-        guard let page = evidence.page(of: entry.origin) else { return .awaitsLog }
-        return page.testimony == nil || page.check(of: .gateway)?.time ?? 0 > entry.latestTime ? nil : .awaitsSnapshot
+    /// A reload leaves no trace in a log. So a snapshot must have shown the difference.
+    func objection(to _: LedgerEntry, _ cause: RepairQueue.Item, _: Ledger, _ evidence: Evidence) -> Restraint? {
+        cause.isShown || !evidence.follows(.operatorWins) ? nil : .operatorChange
     }
 
     func canTimeOut(_: LedgerEntry?, _: Evidence) -> Bool { false }

@@ -27,15 +27,9 @@ struct GatewayWatch: Sendable {
     /// Notes that gateways can have changed back and forth while the agent did not look.
     mutating func forgetStates() { seen = [:] }
 
-    /// Withdraws the results of the server's probes, because another server may probe from now on.
-    mutating func noteLostTag(_ ledger: inout Ledger, _ evidence: Evidence) {
-        let uptime = evidence.clock.uptime
-        // The server's last probes can still time out, and it sends no packet about them.
+    /// Notes that another server may probe from now on. The last probes of this one can still fail, and it sends no packet about them.
+    mutating func noteLostTag(at uptime: Uptime) {
         if !seen.isEmpty { checks = [uptime + Periods.transit, uptime + Periods.probingRound] }
-        for entry in seen.keys.sorted().compactMap({ ledger[$0] })
-        where entry.origin == evidence.node && entry.state == .live && entry.version.gatewayState != .off {
-            ledger.abandon(entry, isTimeout: true)
-        }
     }
 
     /// Asks for the snapshots that are due after the loss of a tag.

@@ -31,11 +31,6 @@ struct OwnRemovals: Sendable {
 
     /// Returns the entry to log for a removal by the own server.
     mutating func entry(for removal: LedgerEntry, _ ledger: Ledger, _ evidence: Evidence) -> LedgerEntry? {
-        // Behind a broken link, a server keeps a tag whose address has moved, and the answers to its pings go there.
-        let mayHaveRival =
-            removal.version.kind == .dialog
-            && (!evidence.hearsAllPeers || evidence.disturbance != nil
-                || evidence.peers.all.values.contains { $0.hasBrokenLink(at: evidence.clock.uptime) })
         var since = removal.time - Periods.probingRound
         // A registration shows that the phone was in reach.
         if removal.version.kind == .contact, let known = ledger.outline(of: removal.key), !known.isFound,
@@ -43,9 +38,7 @@ struct OwnRemovals: Sendable {
         {
             since = max(since, known.time - Periods.transit)
         }
-        guard evidence.wasCutOff(since: since) || evidence.traits.hasAddresses == false || mayHaveRival else {
-            return removal
-        }
+        guard evidence.wasCutOff(since: since) || evidence.traits.hasAddresses == false else { return removal }
         let entry = Self.doubted(removal, ledger, evidence)
         if let entry, entry.isTimeout, let tag = evidence.packets.call(entry.version)?.tag,
             evidence.tags.active[tag] != nil, calls[tag]?.ids.count ?? 0 < Self.callLimit
@@ -93,7 +86,6 @@ struct OwnRemovals: Sendable {
         guard let held = evidence.tags.active[tag], case let takenAt = evidence.clock.time(of: held.since),
             takenAt <= since
         else { return false }
-        var isOpen = false
         for peer in evidence.peers.all.values {
             // The list of a server's tags is some seconds old.
             guard evidence.isCurrent(peer), let page = peer.page,
@@ -107,8 +99,7 @@ struct OwnRemovals: Sendable {
             {
                 return false
             }
-            if page.owns(tag) { isOpen = true }
         }
-        return isOpen ? nil : true
+        return true
     }
 }
