@@ -77,6 +77,11 @@ import Testing
         #expect(heedless(seed, shape).run().failures == [])
     }
 
+    @Test(arguments: [900_292, 901_237] as [UInt64])
+    func `a call that goes on after its logged end causes no endless snapshots`(seed: UInt64) {
+        #expect(heedless(seed, .plain).run().failures == [])
+    }
+
     @Test func `a withheld removal also ends the later contact that its server has missed`() {
         var scenario = HealingScenario(seed: 325)
         scenario.shape = .mixedReleases

@@ -27,8 +27,11 @@ struct RepairTriggers: Sendable {
         let known = before.first { $0.key == entry.key }
         let changed = ledger.merge(entry, into: known)
         guard !changed.isEmpty else { return }
-        // A call can go on after a server has logged its end. Its requests tell nothing that another snapshot could use.
-        let staysEnded = kind == .dialog && known?.state == .removed && entry.state == .live && !entry.isOrdered
+        // A call can go on after a server has logged its end. Each request then raises the CSeq of that end in all logs,
+        // which tells nothing that another snapshot could use.
+        let staysEnded =
+            kind == .dialog && known?.state == .removed && !entry.isOrdered
+            && (entry.state == .live || entry.time == known?.time)
         for id in changed where !staysEnded && agenda.queue.release(id)?.isShown == true {
             agenda.snapshots.requestSettled([kind], for: .conflict, after: evidence.now)
         }
