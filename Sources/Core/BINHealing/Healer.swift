@@ -74,13 +74,14 @@ package struct Healer: Sendable {
     package var knowsAllPeers: Bool { evidence.peers.knewAll }
     /// Whether the connection of a peer can deliver old packets at any moment.
     package var expectsLatePackets: Bool { evidence.firstPage { $1.link.holdsPackets } != nil }
+    /// The nodes whose next pages are awaited. Late packets undo repairs, and a write waits for the answer of its witness.
+    package var awaitedSources: Set<Int32> {
+        expectsLatePackets ? Set(sources) : agenda.inquiry.witnesses(askedSince: evidence.now - LedgerEntry.tolerance)
+    }
     /// Whether the end of a sync would drop the calls that begin at the server now.
     package var awaitsDialogs: Bool { evidence.syncs[.dialog] != .complete }
     /// Whether all snapshots are compared, and no repair is queued.
-    package var isSettled: Bool {
-        obstacle == nil && agenda.snapshots.isSettled(kinds) && agenda.queue.count == 0 && !agenda.inquiry.isOpen
-            && agenda.queue.answered.isEmpty
-    }
+    package var isSettled: Bool { obstacle == nil && agenda.isSettled(kinds) }
 
     /// Whether a write or a snapshot may become due. Each needs recent pages, so the peers must then answer at once (HE-9).
     package var needsRecentPages: Bool {
@@ -231,7 +232,7 @@ package struct Healer: Sendable {
         if hasGained || hasLost {
             agenda.snapshots.requestSettled([.dialog, .gateway], for: .takeover, after: evidence.now)
         }
-        if hasLost { watches.gateways.noteLostTag(&ledger, evidence) }
+        if hasLost { watches.gateways.noteLostTag(at: uptime) }
     }
 
     /// Takes the state of the server's own sync of a kind (HE-23, HE-24).
@@ -425,10 +426,7 @@ package struct Healer: Sendable {
         followClock(page.now)
         evidence.gaps.merge(evidence.peers.take(page, of: node, askedAt: askedAt, evidence.clock))
         if let former, former.link != page.link { noteDisturbance() }
-        if agenda.inquiry.noteChanges(in: page, of: node) { agenda.queue.retryContradicted() }
-        for (number, isTrue) in page.answers.sorted(by: { $0.key < $1.key }) {
-            agenda.queue.answered += agenda.inquiry.take(Answer(isTrue: isTrue), to: number, of: node, at: askedAt)
-        }
+        agenda.takeAnswers(in: page, of: node, at: askedAt)
         if !Set(page.tags).isSubset(of: former?.tags ?? []) {
             agenda.snapshots.request([.dialog], for: .takeover, at: evidence.now)
         }
@@ -479,7 +477,11 @@ package struct Healer: Sendable {
             guard let chunks = evidence.syncs.takeDoubled(kind, at: uptime) else { continue }
             written.append(packets.repair(completing: kind, chunks: chunks))
         }
-        reviewQuestions(present)
+        agenda.reviewQuestions(present, at: uptime) { [ids, evidence] asked in
+            holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock).map {
+                Answer(isTrue: $0.isTrue, tag: $0.record.flatMap(evidence.packets.call)?.tag)
+            }
+        }
         guard obstacle == nil, !evidence.clock.isPaused, !evidence.peers.areReadAgain(at: uptime),
             !evidence.peers.hasOverduePage(at: uptime)
         else { return written }
@@ -506,24 +508,6 @@ package struct Healer: Sendable {
         return written
     }
 
-    /// Drops outdated questions and answers, and answers those about the own server.
-    private mutating func reviewQuestions(_ present: Present) {
-        agenda.inquiry.answers.dropOutdated(at: uptime)
-        guard agenda.inquiry.isOpen else { return }
-        agenda.inquiry.keep { [held = agenda.queue.held] question, records in
-            records.contains { held[$0]?.restraint == .awaitsWitness }
-                && (question.node == present.node
-                    || present.witnesses(of: question.claim.key.group.kind).contains(question.node))
-        }
-        for asked in agenda.inquiry.questions(to: present.node) {
-            guard let (isTrue, record) = holdings.check(asked, as: ids.id(of: asked.claim.key), evidence.clock) else {
-                continue
-            }
-            let answer = Answer(isTrue: isTrue, tag: record.flatMap(packets.call)?.tag)
-            agenda.queue.answered += agenda.inquiry.take(answer, to: asked.number, of: present.node, at: uptime)
-        }
-    }
-
     /// Returns the writes that the gate holds back, each with the reason.
     package func leftAlone(limit: Int, where isWanted: (Repair.Subject, Restraint) -> Bool = { _, _ in true })
         -> [(repair: Repair, restraint: Restraint)]
@@ -536,6 +520,13 @@ package struct Healer: Sendable {
             if isWanted(repair.subject, held.restraint) { found.append((repair, held.restraint)) }
         }
         return found
+    }
+
+    /// Returns the records that have certainly ended, and that the own server keeps because it serves them (AG-29).
+    package func leftovers(limit: Int) -> [Repair.Subject] {
+        let kept = agenda.queue.held.lazy.compactMap { [ledger] in $1.restraint == .serving ? ledger[$0] : nil }
+        let ended = kept.filter { [evidence] in $0.state == .removed && evidence.wasServedByOrigin($0) }
+        return ended.prefix(limit).map { packets.subject(of: $0.version) }
     }
 
     // MARK: The operator

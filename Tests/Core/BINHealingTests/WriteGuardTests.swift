@@ -33,6 +33,29 @@ import Testing
         #expect(pair.restraints[0] == (ignored == nil ? [.serving] : []))
     }
 
+    /// The first server owns the tag in the end. The tags of both servers change twice before the second one ends the records.
+    @Test(arguments: [
+        ([true, false], [true, false], false), ([true, false], [true, true], true),
+        ([false, true], [true, true], false), ([false, true], [false, true], true),
+    ])
+    func `a kept record has certainly ended only if its origin had last taken the tag`(
+        first: [Bool], second: [Bool], isLeftover: Bool
+    ) {
+        var pair = pair(first.map { $0 ? ["vip"] : [] })
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.change(at: 0) { $0.invite(ModelCall("call", tag: "vip")) }
+        pair.partition {
+            for index in 0...1 { $0.servers[index].tags = second[index] ? ["vip"] : [] }
+            $0.run(3)
+            $0.remove("alice", at: 1)
+            $0.change(at: 1) { $0.end($0.dialogs[0]) }
+            $0.run(3)
+            ($0.servers[0].tags, $0.servers[1].tags) = (["vip"], [])
+        }
+        #expect(pair.phones[0] + pair.calls[0] == ["alice c 1", "call"])
+        #expect(pair.agents[0]?.leftovers(limit: 10).count == (isLeftover ? 2 : 0))
+    }
+
     @Test(arguments: [true, false])
     func `with a tag each, only the owner's end of a call travels, and phones have no owner`(areAgentsLinked: Bool) {
         var pair = pair([["a"], ["b"]])

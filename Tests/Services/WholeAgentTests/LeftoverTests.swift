@@ -12,16 +12,32 @@ import Testing
         return findings.filter { $0["rule"] == "passing-difference" }.compactMap { $0["summary"]?.string }
     }
 
+    private static func cut(_ last: Int32) -> [String] {
+        ["agents", "register ann bob at 1", "call c1 c2 at \(last)", "wait 10", "cut \(last)"]
+            + (1..<last).map { "reset \($0) \(last)" } + ["wait 5"]
+    }
+
+    private static func ends(at id: Int32) -> [String] { ["unregister ann at \(id)", "end c1 at \(id)", "wait 5"] }
+
+    /// Phones talk to the owner of the tag, so only a script can have made these changes.
+    @Test func `records that have ended on a backup may be live, and stay a fault`() async throws {
+        try await AgentSite.run(SiteOptions(nodes: 1...2, tagOwner: 1)) { site in
+            try await Player.play(Self.cut(2) + Self.ends(at: 2) + ["mend", "wait 120"], at: site)
+            #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
+            try await site.expectFindings(["different-data"], at: [1, 2], within: .zero)
+            #expect(try await Self.notices(site, at: 1) == [])
+        }
+    }
+
+    /// The last server takes the tag while it is cut off, and gives it back afterwards.
     @Test(arguments: [2, 3] as [Int32])
     func `records that the serving server keeps are notices with an end on all hosts`(last: Int32) async throws {
         var options = SiteOptions(nodes: 1...last)
         options.tagOwner = 1
         try await AgentSite.run(options) { site in
-            let cut = ["cut \(last)"] + (1..<last).map { "reset \($0) \(last)" }
             try await Player.play(
-                ["agents", "register ann bob at 1", "call c1 c2 at \(last)", "wait 10"] + cut
-                    + ["wait 5", "unregister ann at \(last)", "end c1 at \(last)", "wait 5", "mend", "wait 120"],
-                at: site)
+                Self.cut(last) + ["tag at \(last)", "wait 5"] + Self.ends(at: last)
+                    + ["mend", "wait 20", "tag at 1", "wait 120"], at: site)
             #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
             #expect(await site.records(on: last) == ["bob", "c2"])
             // The snapshots that a lasting difference causes must not bring the fault back.

@@ -142,6 +142,15 @@ struct Evidence: Sendable {
         entry.isOrdered && now - entry.time < 60_000 && gaps.latest <= entry.time
     }
 
+    /// Returns whether the phones talked to the origin of an entry at its time, because that had last taken a tag of the own server.
+    func wasServedByOrigin(_ entry: LedgerEntry) -> Bool {
+        let tenures = peers[entry.origin]?.page?.testimony?.tenures ?? [:]
+        return tags.active.contains { tag, held in
+            guard let tenure = tenures[tag], tenure.contains(entry.time) else { return false }
+            return !(tenure.lowerBound...entry.time).contains(clock.time(of: held.since))
+        }
+    }
+
     /// Returns whether the running server of a peer holds a live entry.
     func isHeld(_ entry: LedgerEntry, by peer: Int32, _ page: LedgerPage) -> Bool {
         let check = page.check(of: entry.version.kind)

@@ -48,6 +48,8 @@ package enum Restraint: String, CaseIterable, Sendable {
     case refused
     case removalLimit = "removal-limit"
     case awaitsWitness = "awaits-witness"
+    case unknownOwner = "unknown-owner"
+    case alreadyEnded = "already-ended"
     case serving
     case contradicted
     case failedProbe = "failed-probe"
@@ -57,11 +59,10 @@ package enum Restraint: String, CaseIterable, Sendable {
     var isTransient: Bool {
         switch self {
         case .awaitsSnapshot, .awaitsLog, .awaitsSync, .awaitsReplacement, .awaitsRetry, .unknownFlags, .ownerLacks,
-            .awaitsWitness:
+            .awaitsWitness, .unknownOwner:
             true
         case .unlogged, .noHolder, .mayHaveEnded, .timeout, .operatorChange, .ambiguous, .refused, .removalLimit,
-            .serving,
-            .contradicted, .failedProbe, .disabledLink:
+            .alreadyEnded, .serving, .contradicted, .failedProbe, .disabledLink:
             false
         }
     }

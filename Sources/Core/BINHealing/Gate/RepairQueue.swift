@@ -67,8 +67,10 @@ struct RepairQueue: Sendable {
 
     /// Queues the records again that a witness has contradicted. Call this when the server of a peer has changed.
     mutating func retryContradicted() {
-        bulk += held.compactMap { $1.restraint == .contradicted && items[$0] == nil ? $0 : nil }.sorted()
-        for (id, hold) in held where hold.restraint == .contradicted && items[id] == nil { items[id] = hold.item }
+        for id in held.compactMap({ $1.restraint == .contradicted && items[$0] == nil ? $0 : nil }).sorted() {
+            items[id] = held[id]?.item
+            bulk.append(id)
+        }
     }
 
     /// - Parameter takesBulk: whether the results of a snapshot may follow the fresh changes.

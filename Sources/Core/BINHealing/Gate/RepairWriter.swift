@@ -1,10 +1,3 @@
-/// The work that waits: records for the write gate, snapshots, and the questions of the guard.
-struct Agenda: Sendable {
-    var queue = RepairQueue()
-    var snapshots = SnapshotSchedule()
-    var inquiry = Inquiry()
-}
-
 /// Passes queued records through the write gate and the guard, and keeps the accounts of the writes.
 struct RepairWriter: Sendable {
     typealias Kind = RecordVersion.Kind

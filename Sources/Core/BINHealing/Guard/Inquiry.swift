@@ -47,6 +47,8 @@ struct Inquiry: Sendable {
     private var open: [Int32: Open] = [:]
     private var numbers: [Question: Int32] = [:]
     private var next: Int32 = 0
+    /// The time of the latest new question to each node.
+    private var askedAt: [Int32: ClusterTime] = [:]
     /// For each peer, the horizon of the latest snapshot that it has compared, and the time of its latest correction.
     private var changes: [Int32: (horizon: ClusterTime, correctedAt: ClusterTime)] = [:]
 
@@ -62,9 +64,12 @@ struct Inquiry: Sendable {
             }
             next = next == .max ? 1 : next + 1
             numbers[question] = next
+            askedAt[question.node] = now
             open[next] = Open(question: question, since: now, records: [id])
         }
     }
+
+    func witnesses(askedSince time: ClusterTime) -> Set<Int32> { Set(askedAt.filter { $1 >= time }.keys) }
 
     /// Returns the open questions for one request. The newest come first, so that a fresh change waits for no backlog.
     func questions(to node: Int32) -> [AskedClaim] {

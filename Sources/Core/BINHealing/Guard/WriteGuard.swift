@@ -41,10 +41,10 @@ struct WriteGuard {
             let question = Question(to: present.node, Claim(write.record.key, stamp: 0))
             guard let copy = answers[question] else { return .ask([question]) }
             // A copy that arrives meanwhile could belong to any tag.
-            guard copy.isTrue else { return .refuse(.noHolder) }
+            guard copy.isTrue else { return .refuse(.alreadyEnded) }
             tag = copy.tag
         }
-        guard let owners = present.owners(of: write.record.kind, withTag: tag) else { return .refuse(.awaitsSnapshot) }
+        guard let owners = present.owners(of: write.record.kind, withTag: tag) else { return .refuse(.unknownOwner) }
         let isOwner = owners.contains(present.node)
 
         if ignoredRule != .servingServerLosesNothing, isOwner, write.removes, write.successor == nil {

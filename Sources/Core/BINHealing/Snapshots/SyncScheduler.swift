@@ -70,6 +70,8 @@ package struct SyncScheduler: Sendable {
         var failures = 0
         /// The ends of the latest syncs, oldest first.
         var ends: [Int64] = []
+        /// The same for a claim, which holds up a write.
+        var restedAt = Int64.min
         /// Whether the planned sync serves only a claim. It must not make the next comparison wait.
         var isForClaim = false
     }
@@ -126,6 +128,7 @@ package struct SyncScheduler: Sendable {
             case .failedList: 60_000
             }
         history.pausedUntil = now + pause
+        history.restedAt = outcome == .synced ? now + max(2 * min(cost, 600_000), 200) : history.pausedUntil
         histories[kind] = history
     }
 
@@ -135,7 +138,7 @@ package struct SyncScheduler: Sendable {
     {
         history.askedSince = requests.contains(where: \.isReady) ? history.askedSince ?? now : nil
         guard let since = history.askedSince else { return nil }
-        if requests.contains(where: { $0.reason == .claim }) { return max(now, history.pausedUntil) }
+        if requests.contains(where: { $0.reason == .claim }) { return max(now, history.restedAt) }
         let isUrgent = requests.contains { $0.isReady && $0.reason >= .logGap }
         var start = since + (isUrgent ? urgentGathering : gathering.longest)
         if requests.allSatisfy(\.isReady), let settled = requests.map(\.settlesIn).max() {

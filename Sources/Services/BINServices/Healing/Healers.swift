@@ -62,10 +62,8 @@ final class Healers: Sendable {
         get async throws {
             var subjects: Set<Repair.Subject> = []
             for service in all where service.state.act({ $0.size.left }) > 0 {
-                let left = try await service.thread.act { healer, _ in
-                    healer.leftAlone(limit: 2 * Leftovers.limit) { $1 == .serving }
-                }
-                subjects.formUnion((left ?? []).filter { $0.repair.action == .remove }.map(\.repair.subject))
+                let left = try await service.thread.act { healer, _ in healer.leftovers(limit: 2 * Leftovers.limit) }
+                subjects.formUnion(left ?? [])
             }
             return subjects
         }

@@ -22,6 +22,8 @@ struct HealingRun: Sendable {
     /// The nodes whose logs are needed, and whether they must answer at once.
     let sources = Published<Set<Int32>>([])
     let needsRecentPages = Published(true)
+    /// The nodes that are asked more often, because a write waits for them.
+    let awaitedSources = Published<Set<Int32>>([])
     /// The traits of the server, under the start of the process that was examined.
     let traits = Published<[String: ServerTraits]>([:])
     /// The latest failed request for the log of each peer.
@@ -131,6 +133,7 @@ struct HealingRun: Sendable {
         }
         sources.update { $0 = Set(healer.sources) }
         needsRecentPages.update { $0 = healer.needsRecentPages }
+        awaitedSources.update { $0 = healer.awaitedSources }
         if !healer.snapshotRequests.isEmpty { service.common.snapshotNeeds.ring() }
     }
 

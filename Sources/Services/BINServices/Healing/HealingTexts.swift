@@ -92,6 +92,8 @@ extension Restraint {
         case .ambiguous: "a packet could hit another record, or replace a newer one"
         case .refused: "the server has not taken three repairs; its own log may say why"
         case .awaitsWitness: "another agent must first confirm that its server has this state"
+        case .unknownOwner: "the server has not listed its sharing tags yet"
+        case .alreadyEnded: "the server no longer has the call"
         case .serving: "this server serves the record, so no agent removes it here"
         case .contradicted:
             "the server that serves the record, or that has made the change, does not have this state now"

@@ -54,20 +54,22 @@ struct PageReader: Sendable {
     func readLogs() async {
         await forEachTask(in: run.sources) { node in
             var latest: LedgerPage?
+            let alarm = Alarm()
+            run.awaitedSources.subscribers.add(alarm)
             while !Task.isCancelled {
                 let start = TimePoint.now
-                if (try? await readPage(of: node, after: &latest)) != true {
-                    try? await Task.wait(until: start + pause)
+                guard (try? await readPage(of: node, after: &latest)) != true else { continue }
+                while !Task.isCancelled, case let end = start + pause(for: node), .now < end {
+                    try? await alarm.wait(until: end)
                 }
             }
         }
     }
 
-    /// The time between two requests. Late packets undo repairs, so their arrival must show at once.
-    private var pause: Duration { expectsLatePackets.act { $0 } ? .milliseconds(50) : Polling.log }
-    private let expectsLatePackets = SharedValue(false)
-
-    init(run: HealingRun) { self.run = run }
+    /// Returns the time between two requests.
+    private func pause(for node: Int32) -> Duration {
+        run.awaitedSources.value.contains(node) ? Polling.log / 4 : Polling.log
+    }
 
     /// Returns whether to ask again at once, because further entries, counts or answers may wait, or the request was given up.
     private func readPage(of node: Int32, after latest: inout LedgerPage?) async throws -> Bool {
@@ -94,11 +96,13 @@ struct PageReader: Sendable {
         }
         let taken = try await run.thread.act { healer, now in
             let passed = healer.take(page, of: node, askedAt: askedAt, at: now)
-            expectsLatePackets.act { $0 = healer.expectsLatePackets }
+            run.awaitedSources.update { $0 = healer.awaitedSources }
             return (passed, healer.request(to: node), healer.needsRecentPages)
         }
         guard let (passed, next, needsRecentPages) = taken else { return false }
-        if !page.entries.isEmpty || !page.answers.isEmpty || needsRecentPages != run.needsRecentPages.value {
+        if !page.entries.isEmpty || !page.answers.isEmpty || needsRecentPages != run.needsRecentPages.value
+            || run.awaitedSources.value.contains(node)
+        {
             run.thread.wake()
         }
         await run.pass(passed)

@@ -33,7 +33,11 @@ struct RepairSender: Sendable {
                 try await Task.wait(for: .milliseconds(25))
                 try await ServerWatch(run: run).noteSyncs()
             }
-            let repairs = try await run.thread.act { $0.repairs(limit: Repair.batch, at: $1) } ?? []
+            let repairs =
+                try await run.thread.act { healer, now -> [Repair] in
+                    defer { run.awaitedSources.update { $0 = healer.awaitedSources } }
+                    return healer.repairs(limit: Repair.batch, at: now)
+                } ?? []
             isBulk = repairs.count >= Repair.batch
             guard !repairs.isEmpty else {
                 try await ticks.wait()
