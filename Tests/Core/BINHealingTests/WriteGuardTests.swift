@@ -159,6 +159,28 @@ import Testing
         #expect(pair.phones.joined().count == (restore == .none ? 2 : 0))
     }
 
+    @Test(arguments: [true, false])
+    func `a removal is repeated after the sync of a restart, and not after one that the operator orders`(restarts: Bool)
+    {
+        var pair = Pair()
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.run(10)
+        if restarts { pair.restartServer(1, after: 3) }
+        pair.link(false)
+        pair.run(1)
+        pair.agents[1]?.note(.waiting, of: .contact)
+        pair.run(10)
+        pair.remove("alice", at: 1)
+        pair.run(2)
+        let donor = pair.servers[0]
+        pair.servers[1].syncContacts(from: donor)
+        pair.agents[1]?.note(.complete, of: .contact)
+        pair.run(4)
+        pair.link(true)
+        pair.run(15)
+        #expect(pair.phones.joined().count == (restarts ? 0 : 2))
+    }
+
     // MARK: Only decisions travel
 
     @Test(arguments: [(Int32(4), Int32(0)), (12, 12)])

@@ -134,6 +134,15 @@ struct Evidence: Sendable {
     /// Returns whether the own server has restarted since an entry was confirmed.
     func hasRestarted(since entry: LedgerEntry) -> Bool { own.restartedAt > confirmedAt(entry) }
 
+    /// Returns whether a restart of the own server, or the sync that completes it, has undone a removal of that server.
+    func isLostInRestart(_ removal: LedgerEntry) -> Bool {
+        guard removal.origin == node else { return false }
+        // A later sync is an order of the operator, who may want the record back.
+        let startUp = syncs.unsynced[removal.version.kind].map(clock.times)
+            .flatMap { abs($0.lowerBound - own.restartedAt) < Periods.transit ? $0 : nil }
+        return hasRestarted(since: removal) || startUp?.contains(removal.time) == true
+    }
+
     /// Returns whether a change is so recent that the packets of the servers could still be on their way.
     func isFresh(_ entry: LedgerEntry) -> Bool { !entry.isFound && now - entry.time < Periods.transit }
 

@@ -88,9 +88,8 @@ struct WriteGate {
         // No gap can undo the end of a version, and the packet removes no version that the logs lack.
         guard entry.state == .live else {
             if entry.isFound { return .held(by: entry.origin) }
-            // The restart has lost this end, and a sync has brought the record back. So no server can confirm it.
-            let isLost = entry.origin == evidence.node && evidence.hasRestarted(since: entry)
-            return isLost && policy.isRestorable(entry, evidence) ? .restore : .loggedEnd
+            // A sync has brought the record back, so no server can confirm its end.
+            return evidence.isLostInRestart(entry) && policy.isRestorable(entry, evidence) ? .restore : .loggedEnd
         }
         // The peers know nothing of a found record. The record replaces their copy only if the own server got no sync.
         let lacksSync = evidence.syncs.unfinished[kind] != nil || evidence.syncs.skipped.contains(kind) && hasSurvivor
