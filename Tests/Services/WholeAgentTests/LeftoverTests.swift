@@ -24,12 +24,12 @@ import Testing
         try await AgentSite.run(SiteOptions(nodes: 1...2, tagOwner: 1)) { site in
             try await Player.play(Self.cut(2) + Self.ends(at: 2) + ["mend", "wait 120"], at: site)
             #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
-            try await site.expectFindings(["different-data"], at: [1, 2], within: .zero)
+            try await site.expectFindings(["different-data", "different-data"], at: [1, 2], within: .zero)
             #expect(try await Self.notices(site, at: 1) == [])
         }
     }
 
-    /// The last server takes the tag while it is cut off, and gives it back afterwards.
+    /// The last server takes the tag while it is cut off, and gives it up before it returns.
     @Test(arguments: [2, 3] as [Int32])
     func `records that the serving server keeps are notices with an end on all hosts`(last: Int32) async throws {
         var options = SiteOptions(nodes: 1...last)
@@ -37,7 +37,7 @@ import Testing
         try await AgentSite.run(options) { site in
             try await Player.play(
                 Self.cut(last) + ["tag at \(last)", "wait 5"] + Self.ends(at: last)
-                    + ["mend", "wait 20", "tag at 1", "wait 120"], at: site)
+                    + ["untag at \(last)", "mend", "wait 120"], at: site)
             #expect(await site.records(on: 1) == ["ann", "bob", "c1", "c2"])
             #expect(await site.records(on: last) == ["bob", "c2"])
             // The snapshots that a lasting difference causes must not bring the fault back.

@@ -1,3 +1,5 @@
+import BINMember
+import BINMessages
 import BINWire
 import Foundation
 import Scheduling
@@ -20,7 +22,7 @@ import Testing
 /// | `spare N M`, `close spare` | a further connection from host N to server M opens, or closes in order |
 /// | `kill server N`, `start server N` | the server loses its records |
 /// | `stop agent N`, `kill agent N`, `start agent N`, `suspend agent N`, `resume agent N` | its files stay |
-/// | `tag at N` | the server takes the sharing tag |
+/// | `tag at N`, `untag at N` | the server takes the sharing tag, or gives it up |
 /// | `wait SECONDS` | time passes |
 /// | `expect NAME… within SECONDS` | each server has exactly these phones and calls |
 /// | `agree` | all agents say `healthy`; each server, page, API and mirror has the same records. This also ends each script |
@@ -74,6 +76,7 @@ struct Player {
         case "end": for name in names { try await site.hangUp(name, at: numbers[0]) }
         case "cut": network.cut(numbers[0], from: site.options.nodes)
         case "tag": try await site.servers[numbers[0]]?.model.node.activate(tag: "vip")
+        case "untag": await site.servers[numbers[0]]?.model.node.deactivate(tag: "vip")
         case "mend": network.mend()
         case "reset":
             network.host(numbers[0]).resetConnections(

@@ -8,11 +8,11 @@ extension DiagnosticRule {
         "passing-difference",
         explanation: """
             The servers differ in a way that the agents leave on purpose, and that ends by itself. A phone or call has ended on \
-            another server, and the server that serves it keeps it until it expires. Or the probes of a gateway fail on some \
-            nodes only.
+            another server while that had the sharing tag, and the present owner keeps it until it expires. Or the probes of a \
+            gateway fail on some nodes only.
 
-            A kept call counts against limits, and can be billed until its timeout. If a script has ended a live call on one \
-            server only, a takeover loses that call. A node avoids a gateway until that answers its probes.
+            A kept call counts against limits, and can be billed until its timeout. A node avoids a gateway until \
+            that answers its probes.
 
             Nothing needs to be done. 'opensips-bin repair --right NODE' prints a plan that removes kept records now.
             """
@@ -33,7 +33,7 @@ extension DiagnosticRule {
             summary: "\(cluster.name(difference.node).capitalizedFirst) keeps \(records) that another node has "
                 + "\(isAboutCalls ? "ended" : "removed"), until \(WallClock.local.text(end)) at the latest.",
             effect: isAboutCalls
-                ? "These calls count against limits, and can be billed until their timeout. A takeover loses any that is still live."
+                ? "These calls count against limits, and can be billed until their timeout."
                 : "Calls to these phones still go to their former addresses.",
             evidence: [Finding.Evidence(difference.time, nil, "kept: \(difference.surplus.listed(atMost: 3))")],
             remedy: "None is needed: the agents take nothing from the server that serves a record. "
