@@ -98,6 +98,11 @@ package struct HealingScenario: Sendable {
         }
         judge(clusters[0], beside: clusters[1], users, site, agents, miswritten, into: &result)
         result.breaches = audit.breaches
+        for host in site.hosts where tellsStory {
+            for (repair, restraint) in agents.leftAlone(at: host) {
+                story?.note(repair, at: host, site, left: restraint)
+            }
+        }
         result.story = story?.lines ?? []
         return result
     }
@@ -212,10 +217,10 @@ private struct Story {
         }
     }
 
-    mutating func note(_ repair: Repair, at host: Int, _ site: ModelSite) {
+    mutating func note(_ repair: Repair, at host: Int, _ site: ModelSite, left: Restraint? = nil) {
         let name = ModelUsers.Subject(repair.subject).map { "\($0)" } ?? repair.subject.name ?? ""
-        lines.append(
-            "\(site.now) agent \(host + 1): \(repair.action) \(name), \(repair.reason), \(repair.justification)")
+        let cause = left.map { "left alone as \($0)" } ?? "\(repair.justification)"
+        lines.append("\(site.now) agent \(host + 1): \(repair.action) \(name), \(repair.reason), \(cause)")
     }
 
     mutating func note(_ clusters: [ModelCluster], _ users: ModelUsers, _ site: ModelSite) {

@@ -41,6 +41,10 @@ struct ModelAgents {
 
     var areSettled: Bool { hosts.allSatisfy { $0.healer?.isSettled == true } }
 
+    func leftAlone(at host: Int) -> [(repair: Repair, restraint: Restraint)] {
+        hosts[host].healer?.leftAlone(limit: 100) ?? []
+    }
+
     private func instant(of host: Int, _ site: ModelSite) -> Instant {
         Instant(nanoseconds: (site.now + Int64(host) * 777_777) * 1_000_000, unixSeconds: site.unixSeconds(at: host))
     }
