@@ -82,6 +82,12 @@ import Testing
         #expect(heedless(seed, .plain).run().failures == [])
     }
 
+    @Test func `a write that waits for its witness outlasts a snapshot that could not judge it`() {
+        var scenario = HealingScenario(seed: 897)
+        scenario.shape = .mixedReleases
+        #expect(scenario.run().failures == [])
+    }
+
     @Test func `a withheld removal also ends the later contact that its server has missed`() {
         var scenario = HealingScenario(seed: 325)
         scenario.shape = .mixedReleases

@@ -119,8 +119,11 @@ struct RepairQueue: Sendable {
         return item
     }
 
-    /// Drops the held records that a new snapshot has judged. It has skipped the fresh ones.
-    mutating func releaseAll(of kinds: [RecordVersion.Kind]) {
-        held = held.filter { !kinds.contains($1.item.kind) || $1.item.isFresh && $1.restraint.isTransient }
+    /// Drops the held records that a new snapshot has judged.
+    /// - Parameter isSkipped: whether a record has changed after the horizon of the snapshot.
+    mutating func releaseAll(of kinds: [RecordVersion.Kind], isSkipped: (RecordID) -> Bool) {
+        held = held.filter { id, hold in
+            !kinds.contains(hold.item.kind) || hold.restraint.isTransient && (hold.item.isFresh || isSkipped(id))
+        }
     }
 }

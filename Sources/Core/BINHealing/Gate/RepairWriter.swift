@@ -13,7 +13,9 @@ struct RepairWriter: Sendable {
 
     /// Queues the differences that a snapshot has shown. If their removals exceed the limit, none of these is written.
     mutating func accept(_ result: Reconciler.Result, _ ledger: Ledger, _ evidence: Evidence, _ agenda: inout Agenda) {
-        agenda.queue.releaseAll(of: result.kinds)
+        agenda.queue.releaseAll(of: result.kinds) { id in
+            ledger.outline(of: id).map { !$0.isFound && $0.latestTime >= evidence.checkedAt($0.version.kind) } == true
+        }
         agenda.inquiry.answers.drop(of: evidence.node)
         let present = Present(evidence)
         for kind in result.kinds {
