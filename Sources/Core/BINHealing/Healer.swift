@@ -153,11 +153,17 @@ package struct Healer: Sendable {
     private mutating func log(_ version: RecordVersion, isWhole: Bool) {
         guard accepts(version) else { return }
         let id = ids.id(of: version.key)
-        holdings.noteChange(of: id, to: version, at: uptime)
+        // A packet that has waited for a suspended agent does not show the present state.
+        holdings.noteChange(of: id, to: evidence.clock.isPaused ? nil : version, at: uptime)
         let known = ledger.outline(of: id)
         let sent = evidence.clock.sendingTime(of: version)
         var entry = LedgerEntry(version, origin: evidence.node, time: sent.lowerBound)
         if let known, known.origin == evidence.node { entry.time = max(entry.time, known.time + 1) }
+        // The time of a packet that has waited is a guess. It must keep the order in which the server changed a phone.
+        for twin in evidence.clock.isPaused && version.kind == .contact ? ledger.twins(of: version) : []
+        where twin.origin == evidence.node && !twin.isFound && twin.time >= entry.time {
+            entry.time = twin.latestTime + 1
+        }
         entry.slack = sent.count > 1 ? max(sent.upperBound - entry.time, 1) : 0
         entry.isFound = version.packet.count > LedgerEntry.packetLimit || !isWhole && known?.isFound == true
         if version.isRemoval {

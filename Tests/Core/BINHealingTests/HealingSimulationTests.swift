@@ -77,6 +77,19 @@ import Testing
         #expect(heedless(seed, shape).run().failures == [])
     }
 
+    @Test(
+        arguments: [
+            // The witness has another passage of the call with the same number.
+            2787, 12060,
+            // A phone leaves, returns and reboots while the owner's agent is suspended.
+            4314,
+            // A suspended witness reads an old registration.
+            10034,
+        ] as [UInt64])
+    func `rare events break no rule of the guard with careful users, either`(seed: UInt64) {
+        #expect(HealingScenario(seed: seed).run().breaches == [])
+    }
+
     @Test(arguments: [900_292, 901_237] as [UInt64])
     func `a call that goes on after its logged end causes no endless snapshots`(seed: UInt64) {
         #expect(heedless(seed, .plain).run().failures == [])

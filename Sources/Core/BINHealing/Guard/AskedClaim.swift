@@ -11,7 +11,7 @@ struct AskedClaim: Hashable, Sendable {
     /// The largest number in one request.
     static let limit = LedgerPage.answerLimit
     /// The number of bytes before the names.
-    private static let headSize = 40
+    private static let headSize = 48
 
     /// Returns the bytes of as many claims as fit into a request.
     static func bytes(of claims: [AskedClaim]) -> [UInt8] {
@@ -25,6 +25,7 @@ struct AskedClaim: Hashable, Sendable {
             bytes.append(littleEndian: Int32(asked.claim.stamp == nil ? 0 : 1))
             bytes.append(littleEndian: asked.claim.stamp ?? 0)
             bytes.append(littleEndian: asked.since)
+            bytes.append(littleEndian: Int64(bitPattern: asked.claim.passage))
             for name in names { bytes.append(littleEndian: Int32(name.count)) }
             bytes += names.joined()
         }
@@ -36,9 +37,9 @@ struct AskedClaim: Hashable, Sendable {
         var claims: [AskedClaim] = []
         var rest = bytes.span.bytes
         while rest.byteCount >= headSize, claims.count < limit {
-            let group = headSize + Int(rest.uint32(uncheckedAt: 28))
-            let name = group + Int(rest.uint32(uncheckedAt: 32))
-            let end = name + Int(rest.uint32(uncheckedAt: 36))
+            let group = headSize + Int(rest.uint32(uncheckedAt: 36))
+            let name = group + Int(rest.uint32(uncheckedAt: 40))
+            let end = name + Int(rest.uint32(uncheckedAt: 44))
             guard end <= rest.byteCount else { break }
             if let kind = UInt8(exactly: rest.uint32(uncheckedAt: 4)).flatMap(RecordVersion.Kind.init) {
                 let key = RecordVersion.Key(
@@ -47,7 +48,8 @@ struct AskedClaim: Hashable, Sendable {
                 let stamp = rest.uint32(uncheckedAt: 8) == 0 ? nil : Int64(bitPattern: rest.uint64(uncheckedAt: 12))
                 claims.append(
                     AskedClaim(
-                        number: Int32(bitPattern: rest.uint32(uncheckedAt: 0)), claim: Claim(key, stamp: stamp),
+                        number: Int32(bitPattern: rest.uint32(uncheckedAt: 0)),
+                        claim: Claim(key, stamp: stamp, passage: rest.uint64(uncheckedAt: 28)),
                         since: Int64(bitPattern: rest.uint64(uncheckedAt: 20))))
             }
             rest = rest.extracting(droppingFirst: end)

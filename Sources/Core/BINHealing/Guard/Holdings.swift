@@ -13,7 +13,7 @@ struct Holdings: Sendable {
     /// The kinds that are being read, and the start of that.
     private var reading: (kinds: [Kind], start: Uptime)?
     private var snapshots: [Kind: Snapshot] = [:]
-    /// The latest change of each record. Its version is nil after a write of the agent, which the server may have refused.
+    /// The latest change of each record. Its version is nil if the result is unknown, as after a write that the server may have refused.
     private var changes: [RecordID: (version: RecordVersion?, time: Uptime)] = [:]
     /// The latest time at which a claim of each kind had to wait for a snapshot.
     private var neededAt: [Kind: Uptime] = [:]
@@ -30,7 +30,7 @@ struct Holdings: Sendable {
     /// Notes that questions will probably come, because a link has changed.
     mutating func expectQuestions(at uptime: Uptime) { askedAt = uptime }
 
-    /// - Parameter version: nil for a write of the agent.
+    /// - Parameter version: nil if the present state is unknown.
     mutating func noteChange(of id: RecordID, to version: RecordVersion?, at uptime: Uptime) {
         guard isReading || !snapshots.isEmpty || uptime - askedAt < Periods.probingRound else { return }
         if changes.count >= Self.changeLimit { forget() }

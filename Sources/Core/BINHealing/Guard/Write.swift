@@ -10,8 +10,8 @@ struct Write: Sendable {
 
     /// All that a server must show to have the state which this write brings about.
     var claims: [Claim] {
-        guard let successor else { return [Claim(record.key, stamp: removes ? nil : record.stamp)] }
-        let stored = Claim(successor.key, stamp: successor.stamp)
+        guard let successor else { return [removes ? Claim(record.key, stamp: nil) : Claim(holding: record)] }
+        let stored = Claim(holding: successor)
         return successor.key == record.key ? [stored] : [stored, Claim(record.key, stamp: nil)]
     }
 }
@@ -21,15 +21,21 @@ struct Claim: Hashable, Sendable {
     let key: RecordVersion.Key
     /// Nil says that the server lacks the record.
     let stamp: Int64?
+    /// The passage of a call, because two passages can have one key; 0 for any.
+    let passage: UInt64
 
-    init(_ key: RecordVersion.Key, stamp: Int64?) {
+    init(_ key: RecordVersion.Key, stamp: Int64?, passage: UInt64 = 0) {
         self.key = key
         self.stamp = stamp
+        self.passage = passage
     }
+
+    init(holding record: RecordVersion) { self.init(record.key, stamp: record.stamp, passage: record.passage) }
 
     /// - Parameter record: the version on the server; nil if it has none.
     func isTrue(of record: RecordVersion?) -> Bool {
         guard let stamp, let record else { return stamp == nil && record == nil }
+        guard passage == 0 || passage == record.passage else { return false }
         // Pings advance the CSeqs of a call all the time.
         return key.group.kind == .dialog ? record.stamp >= stamp : record.stamp == stamp
     }
