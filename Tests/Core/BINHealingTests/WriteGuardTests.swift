@@ -33,6 +33,22 @@ import Testing
         #expect(pair.restraints[0] == (ignored == nil ? [.serving] : []))
     }
 
+    @Test(arguments: [true, false])
+    func `a server with the floating address loses nothing to a tag on a host without it`(addressMoves: Bool) {
+        var pair = pair()
+        pair.traits[1].hasAddresses = false
+        pair.register(Pair.contact("alice"), at: 0)
+        pair.change(at: 0) { $0.invite(ModelCall("call", tag: "vip")) }
+        pair.partition {
+            ($0.servers[0].tags, $0.servers[1].tags) = ([], ["vip"])
+            if addressMoves { ($0.traits[0].hasAddresses, $0.traits[1].hasAddresses) = (false, true) }
+            $0.run(3)
+            $0.remove("alice", at: 1)
+            $0.change(at: 1) { $0.end($0.dialogs[0]) }
+        }
+        #expect(pair.phones[0] + pair.calls[0] == (addressMoves ? [] : ["alice c 1", "call"]))
+    }
+
     /// The first server owns the tag in the end. The tags of both servers change twice before the second one ends the records.
     @Test(arguments: [
         ([true, false], [true, false], false), ([true, false], [true, true], true),

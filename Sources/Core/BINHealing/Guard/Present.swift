@@ -3,6 +3,8 @@ struct Present {
     let node: Int32
     /// The servers that have each sharing tag of the cluster; nil until the own server has listed its tags.
     private let tags: [String: Set<Int32>]?
+    /// Whether the cluster has one tag, and only the own host has the floating address. Phones then talk to this server.
+    let hasOnlyAddress: Bool
     private let disabled: Set<Int32>
     /// The peers whose agents answer questions, each with the kinds of which its server gives snapshots.
     private let answering: [(node: Int32, kinds: Set<RecordVersion.Kind>)]
@@ -18,6 +20,9 @@ struct Present {
             if testimony.answers { answering.append((peer, Set(testimony.checks.keys))) }
         }
         node = evidence.node
+        let peersHaveAddresses = Set(
+            evidence.peers.all.keys.compactMap { evidence.page(of: $0)?.testimony?.hasAddresses })
+        hasOnlyAddress = tags.count == 1 && evidence.traits.hasAddresses == true && peersHaveAddresses == [false]
         self.tags = evidence.tags.areKnown ? tags : nil
         self.answering = answering
         disabled = Set(evidence.peers.all.filter { $1.hasDisabledLink(at: uptime) }.keys)

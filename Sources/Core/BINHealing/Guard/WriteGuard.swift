@@ -47,7 +47,8 @@ struct WriteGuard {
         guard let owners = present.owners(of: write.record.kind, withTag: tag) else { return .refuse(.unknownOwner) }
         let isOwner = owners.contains(present.node)
 
-        if ignoredRule != .servingServerLosesNothing, isOwner, write.removes, write.successor == nil {
+        let serves = isOwner || present.hasOnlyAddress && [.contact, .dialog].contains(write.record.kind)
+        if ignoredRule != .servingServerLosesNothing, serves, write.removes, write.successor == nil {
             return .refuse(.serving)
         }
 
