@@ -77,7 +77,12 @@ package struct LoopbackRow: Hashable, Sendable, CustomStringConvertible {
             let reload = ManagementRequest.textTables
             lines += ["opensips-cli -x mi \(release.major < 4 ? reload.name : reload.qualifiedName) FOLDER clusterer"]
         }
-        return lines + [
+        return lines + reload(release: release)
+    }
+
+    /// Returns the sentences and commands by which an operator lets the servers read a changed table.
+    package static func reload(release: Release) -> [String] {
+        [
             "Then reload the table on one server after the other, ten seconds apart, at a quiet time:",
             ServerCommand.reloadNodes.line(for: release),
             "That restarts the links. Two seconds later, let each backup fetch the registrations of that moment:",

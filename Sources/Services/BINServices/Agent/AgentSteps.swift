@@ -164,9 +164,11 @@ struct AgentSteps: Sendable {
         return Step(
             name: "row", isActive: true, state: "\(state), but node \(last) has a later row in the table",
             next: [
-                "A server that starts with an active sharing tag can then drop all calls. Move the row to the end of the table, and reload that on each server:",
+                "A server that starts with an active sharing tag can then drop all calls. Move the row to the end of the table:",
                 "DELETE FROM clusterer WHERE cluster_id = \(cluster) AND node_id = \(row.node);",
-                row.insertion(in: cluster), ServerCommand.reloadNodes.line(for: release),
+                row.insertion(in: cluster),
+            ] + LoopbackRow.reload(release: release) + [
+                "If the database sorts the rows by id, give the loopback node an id above those of all servers instead."
             ], cost: costOfReload)
     }
 
