@@ -177,7 +177,7 @@ private func findings(in capture: String, _ period: Range<Double> = 0..<1e9) thr
         let rules = DiagnosticRule.all
         #expect(Set(rules.map(\.name)).count == rules.count)
         #expect(rules.allSatisfy { !$0.explanation.isEmpty && DiagnosticRule.named($0.name) != nil })
-        #expect(rules.flatMap(\.consequences).allSatisfy { DiagnosticRule.named($0) != nil })
+        #expect(rules.flatMap { $0.consequences() }.allSatisfy { DiagnosticRule.named($0.name) != nil })
     }
 }
 

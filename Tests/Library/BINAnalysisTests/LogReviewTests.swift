@@ -61,6 +61,6 @@ import Testing
     }
 
     @Test func `each message belongs to a rule`() {
-        #expect(LogMessage.all.compactMap(\.rule).allSatisfy { DiagnosticRule.named($0) != nil })
+        #expect(LogMessage.all.compactMap(\.rule).allSatisfy { DiagnosticRule.named($0.name) != nil })
     }
 }

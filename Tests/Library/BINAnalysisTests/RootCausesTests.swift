@@ -11,8 +11,9 @@ import Testing
         summary: String? = nil
     ) -> Finding {
         Finding(
-            rule, severity, Finding.Place(node: node, link: link), since: nil, summary: summary ?? rule, effect: "",
-            evidence: [Finding.Evidence(time, link, rule)], remedy: "")
+            reported: rule, severity, Finding.Place(node: node, link: link), since: nil, summary: summary ?? rule,
+            effect: "",
+            evidence: [Finding.Evidence(time, link, rule)], remedy: "", commands: [])
     }
 
     private func reduce(_ findings: [Finding], servers: Set<Int32> = [1, 2, 3], running: Set<Int32>? = nil) -> [Finding]

@@ -10,7 +10,9 @@ import Testing
     }
 
     private static func finding(_ rule: String, _ place: Finding.Place) -> Finding {
-        Finding(rule, .critical, place, since: nil, summary: rule, effect: "", evidence: [], remedy: "")
+        Finding(
+            reported: rule, .critical, place, since: nil, summary: rule, effect: "", evidence: [], remedy: "",
+            commands: [])
     }
 
     private let stall = finding("stalled-link", .init(link: NodePair(1, 3)))

@@ -125,7 +125,10 @@ import Testing
                 node: 2, capability: "usrloc-contact-repl", time: now, missing: ["alice"], surplus: [], count: 1,
                 isLasting: isLasting)
         ]
-        let cause = DiagnosticRule("not-synced", consequences: ["different-data"], explanation: "") { _ in [waits] }
+        let cause = DiagnosticRule(
+            "not-synced", drain: .explainsPeers, takeover: .hindersNamedServer, summary: .plain, traits: [],
+            consequences: [.differentData], explanation: ""
+        ) { _ in [waits] }
         let rules = cluster.findings(by: [cause, .differentData]).map(\.rule)
         #expect(rules == (isLasting ? ["different-data", "not-synced"] : ["not-synced"]))
     }

@@ -72,7 +72,7 @@ public struct Finding: Hashable, Sendable {
     /// Commands and settings of OpenSIPS for the remedy, ready to be copied.
     public var commands: [String]
     /// Commands for the servers of ``place``. ``ObservedCluster/findings(by:)`` adds them in the words of their release.
-    var calls: [ServerCommand]
+    var calls: [ServerCommand] = []
     /// False if the finding only states a broken invariant. Any earlier finding at the same nodes then replaces it.
     var namesCause = true
     /// Whether the finding is reported even beside its cause, because removing the cause does not end it.
@@ -81,8 +81,19 @@ public struct Finding: Hashable, Sendable {
     var owners: [Int32] = []
 
     init(
-        _ rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String, effect: String,
-        evidence: [Evidence], remedy: String, commands: [String] = [], calls: [ServerCommand] = []
+        _ rule: DiagnosticRule, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String,
+        effect: String, evidence: [Evidence], remedy: String, commands: [String] = [], calls: [ServerCommand] = []
+    ) {
+        self.init(
+            reported: rule.name, severity, place, since: since, summary: summary, effect: effect, evidence: evidence,
+            remedy: remedy, commands: commands)
+        self.calls = calls
+    }
+
+    /// Creates a finding that another process has made.
+    package init(
+        reported rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String,
+        effect: String, evidence: [Evidence], remedy: String, commands: [String]
     ) {
         self.rule = rule
         self.severity = severity
@@ -93,17 +104,6 @@ public struct Finding: Hashable, Sendable {
         self.evidence = evidence
         self.remedy = remedy
         self.commands = commands
-        self.calls = calls
-    }
-
-    /// Creates a finding that another process has made.
-    package init(
-        reported rule: String, _ severity: Severity, _ place: Place, since: CaptureTime?, summary: String,
-        effect: String, evidence: [Evidence], remedy: String, commands: [String]
-    ) {
-        self.init(
-            rule, severity, place, since: since, summary: summary, effect: effect, evidence: evidence, remedy: remedy,
-            commands: commands)
     }
 
     /// Whether only a configuration or a log shows the fault.
@@ -111,7 +111,7 @@ public struct Finding: Hashable, Sendable {
 
     /// Returns whether another cluster has the same finding about a server itself, such as its memory or its files.
     package func isOfSameServer(as other: Finding) -> Bool {
-        (isFromFile || [.outOfMemory, .blockedWorkers, .missingAddress, .duplicateAddress].contains(where: isOf))
+        (isFromFile || has(.ofServerItself))
             && (rule, summary, place.node) == (other.rule, other.summary, other.place.node)
     }
 

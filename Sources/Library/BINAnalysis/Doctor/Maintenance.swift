@@ -1,19 +1,5 @@
 /// Tells the findings that planned work on some servers explains from those that need an alarm all the same.
 package struct Maintenance: Sendable {
-    /// The rules whose findings describe one server or agent that stops or starts.
-    private static let ofOneHost: Set<String> = [
-        "node-down", "silent-server", "silent-agent", "restart-loop", "blocked-workers", "failed-check",
-        "missing-loopback-node", "failover-stopped", "mirror-stopped", "script-state-stopped",
-    ]
-    /// The rules whose findings describe how that affects its peers. They may name either side.
-    private static let ofPeers: Set<String> = RootCauses.linkSymptoms.subtracting(ofOneHost).union([
-        "dropped-connection", "flapping-node", "stuck-link", "half-configured-node", "not-synced", "no-seed",
-        "empty-seed", "lost-updates", "different-data", "different-rows", "healing-stopped",
-    ])
-
-    /// The rules whose findings tell of the past. They end minutes after their cause.
-    package static let ofPast: Set<String> = ["restart-loop", "flapping-node"]
-
     private let drained: Set<Int32>
     private let causes: RootCauses
 
@@ -26,10 +12,11 @@ package struct Maintenance: Sendable {
     private func subject(of finding: Finding) -> Int32? {
         // A host that starts or stops may take its running peers for dead.
         let finding = finding.isOf(.nodeDown) ? causes.reduce([finding]).first ?? finding : finding
-        let named = Self.ofPeers.contains(finding.rule) ? finding.place.nodes : finding.place.node.map { [$0] } ?? []
+        let isOfPeers = finding.knownRule?.drain == .explainsPeers
+        let named = isOfPeers ? finding.place.nodes : finding.place.node.map { [$0] } ?? []
         if let node = named.intersection(drained).min() { return node }
         let isWithoutPeer = causes.servers.subtracting(drained).count < 2
-        guard isWithoutPeer, Self.ofPeers.contains(finding.rule), !finding.isOf(.healingStopped) else { return nil }
+        guard isWithoutPeer, isOfPeers, !finding.isOf(.healingStopped) else { return nil }
         return drained.intersection(causes.servers).min()
     }
 
@@ -39,7 +26,7 @@ package struct Maintenance: Sendable {
         func mayBePlanned(_ finding: Finding) -> Bool {
             // If a tag really has no owner, the other agents say so themselves.
             if finding.isOf(.tagActiveNowhere) { return finding.place.node.map(drained.contains) == true }
-            return !finding.isFromFile && (Self.ofOneHost.contains(finding.rule) || Self.ofPeers.contains(finding.rule))
+            return !finding.isFromFile && finding.knownRule?.drain ?? .explainsNothing != .explainsNothing
         }
         let candidates = findings.filter(mayBePlanned)
         // Joining the findings of several hosts must not hide a host that is in service behind a drained one.

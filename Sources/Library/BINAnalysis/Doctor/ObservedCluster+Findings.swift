@@ -3,18 +3,6 @@ import BINMessages
 import BINWire
 
 extension ObservedCluster {
-    /// The rules after whose findings a sync brings nothing.
-    private static let syncObstacles: Set<String> = [
-        "out-of-memory", "small-mtu", "incompatible-releases", "capability-missing", "capability-disabled",
-        "foreign-dialog-socket", "unusable-socket",
-    ]
-    /// The rules that can find one fault in several sources: packets, reports of servers, and files.
-    private static let mergedRules: Set<String> = [
-        "duplicate-node-id", "node-down", "wrong-url", "half-configured-node", "stuck-link", "missing-link",
-        "two-addresses",
-        "capability-missing", "capability-disabled", "no-seed", "foreign-dialog-socket",
-    ]
-
     /// Returns the findings, the most harmful first. Leaves out the consequences of other findings.
     public func findings(by rules: [DiagnosticRule] = DiagnosticRule.all) -> [Finding] {
         var found: [(rule: DiagnosticRule, finding: Finding)] = []
@@ -57,7 +45,7 @@ extension ObservedCluster {
     private func merged(_ findings: [Finding]) -> [Finding] {
         var result: [Finding] = []
         for finding in findings {
-            guard Self.mergedRules.contains(finding.rule), finding.place != Finding.Place(),
+            guard finding.has(.hasSeveralSources), finding.place != Finding.Place(),
                 let index = result.firstIndex(where: { $0.place == finding.place })
             else {
                 result.append(finding)
@@ -82,7 +70,7 @@ extension ObservedCluster {
             finding.commands.append("opensips-bin status")
         }
         let obstacle = earlier.first { [place = finding.place] cause in
-            Self.syncObstacles.contains(cause.rule) && cause.place.capability ?? place.capability == place.capability
+            cause.has(.blocksSyncs) && cause.place.capability ?? place.capability == place.capability
                 && (cause.place.nodes.isEmpty || !cause.place.nodes.isDisjoint(with: place.nodes))
         }
         if let obstacle { finding.dropSyncs(because: "it cannot work until \(obstacle.rule) is fixed.") }
@@ -92,7 +80,7 @@ extension ObservedCluster {
     /// Puts TLS first in the remedy of a failed link that uses it, unless TCP itself is seen to fail.
     private func adviseOnTLS(_ finding: inout Finding) {
         let nodes = finding.place.nodes
-        guard RootCauses.linkSymptoms.union(["dropped-connection", "stuck-link"]).contains(finding.rule),
+        guard finding.has(.linkSymptom) || [.droppedConnection, .stuckLink].contains(where: finding.isOf),
             nodes.contains(where: { live.url(of: $0)?.transport == .bins }),
             nodes.allSatisfy({ live.silences[$0] == nil }),
             !connections.contains(where: {
@@ -127,7 +115,7 @@ extension DiagnosticRule {
         let isAnyCause =
             !finding.namesCause && cause.severity > .notice && cause.rule != finding.rule
             && cause.place.capability == nil
-        return (isAnyCause || consequences.contains(finding.rule))
+        return (isAnyCause || consequences().contains(where: finding.isOf))
             && (nodes.isEmpty || isEverywhere || !nodes.isDisjoint(with: others))
     }
 }

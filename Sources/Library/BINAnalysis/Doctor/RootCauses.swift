@@ -3,22 +3,6 @@ import BINWire
 
 /// Reduces the findings of several hosts to one per cause. Each host sees another side of a fault, and so names other rules.
 package struct RootCauses: Sendable {
-    /// The rules that show a link to fail, but not why.
-    static let linkSymptoms: Set<String> = [
-        "node-down", "one-way-link", "broken-link", "stalled-link", "mute-node", "missing-link", "failed-connection",
-        "unanswered-ping",
-    ]
-    /// The rules whose findings any failed link brings about. They show by themselves if they outlast it.
-    private static let linkEffects: Set<String> = [
-        "different-data", "different-rows", "lost-updates", "not-synced", "silent-agent",
-    ]
-
-    /// The rules whose findings each agent makes about itself, mostly from a configuration that all of them share.
-    private static let ofEachAgent: Set<String> = [
-        "missing-loopback-node", "failed-command", "failover-stopped", "healing-stopped", "mirror-stopped",
-        "script-state-stopped", "failed-duty", "tag-active-nowhere", "failed-notification",
-    ]
-
     let servers: Set<Int32>
     /// The servers that are known to run, because their management interface answers.
     private let running: Set<Int32>
@@ -42,7 +26,7 @@ package struct RootCauses: Sendable {
     }
 
     private func isLinkSymptom(_ finding: Finding) -> Bool {
-        Self.linkSymptoms.contains(finding.rule) && !finding.place.nodes.isEmpty
+        finding.has(.linkSymptom) && !finding.place.nodes.isEmpty
             && (!finding.isOf(.nodeDown) || !finding.place.nodes.isDisjoint(with: running))
     }
 
@@ -86,7 +70,7 @@ package struct RootCauses: Sendable {
             }
         }
         // A later version of the agent may have further rules.
-        return kept.map(\.finding) + known.filter { DiagnosticRule.named($0.rule) == nil }
+        return kept.map(\.finding) + known.filter { $0.knownRule == nil }
     }
 
     /// Returns the links of a symptom, each with the lower id first.
@@ -159,12 +143,12 @@ package struct RootCauses: Sendable {
         }
         var groups: [[Finding]] = []
         // Each agent has the findings in another order, but all must name the same one.
-        let shared = findings.filter { Self.ofEachAgent.contains($0.rule) }
+        let shared = findings.filter { $0.has(.ofEachAgent) }
         var ordered = shared.sorted { $0.place.node ?? 0 < $1.place.node ?? 0 }[...]
-        let findings = findings.map { Self.ofEachAgent.contains($0.rule) ? ordered.popFirst() ?? $0 : $0 }
+        let findings = findings.map { $0.has(.ofEachAgent) ? ordered.popFirst() ?? $0 : $0 }
         for finding in findings.sorted(by: { $0.severity > $1.severity }) {
             let index = groups.firstIndex {
-                Self.ofEachAgent.contains(finding.rule) && statement($0[0]) == statement(finding)
+                finding.has(.ofEachAgent) && statement($0[0]) == statement(finding)
             }
             if let index { groups[index].append(finding) } else { groups.append([finding]) }
         }
@@ -183,7 +167,7 @@ package struct RootCauses: Sendable {
     private func withoutLinkEffects(_ findings: [Finding]) -> [Finding] {
         func isEffect(_ finding: Finding) -> Bool {
             // An agent names the peer whose log it lacks, and itself if it sees no majority.
-            Self.linkEffects.contains(finding.rule) || finding.isOf(.healingStopped) && finding.place.link != nil
+            finding.has(.linkEffect) || finding.isOf(.healingStopped) && finding.place.link != nil
                 || finding.isOf(.tagActiveNowhere) && finding.place.node != nil
         }
         var kept = findings.filter { !isEffect($0) }

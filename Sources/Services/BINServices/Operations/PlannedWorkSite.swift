@@ -138,7 +138,7 @@ struct PlannedWorkSite: Sendable {
         }
         let planned = model.picture(at: nil).silenced.filter {
             $0.cause == order.phrase && $0.finding.severity > .notice
-                && !Maintenance.ofPast.contains($0.finding.rule)
+                && !$0.finding.has(.ofPast)
         }
         if let first = planned.first { return "\(first.finding.summary) (\(first.finding.rule))" }
         guard case .running(let own, let others) = model.state.act({ $0 }) else { return nil }

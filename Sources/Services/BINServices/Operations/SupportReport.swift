@@ -18,18 +18,6 @@ import ServerFacts
 struct SupportReport {
     let model: AgentConsole
 
-    /// The rules whose summaries name only nodes, addresses, tags and numbers.
-    private static let plainRules: Set<String> = [
-        "duplicate-node-id", "wrong-cluster-id", "restart-loop", "out-of-memory", "blocked-workers", "disabled-node",
-        "small-mtu", "two-addresses", "dropped-connection", "flapping-node", "node-down", "silent-server", "wrong-url",
-        "one-way-link", "broken-link", "stalled-link", "half-configured-node", "stuck-link", "mute-node",
-        "missing-link",
-        "failed-connection", "unanswered-ping", "capability-disabled", "no-seed", "incompatible-releases",
-        "sync-overrun", "capability-missing", "wrong-key", "silent-agent", "missing-loopback-node", "failed-command",
-        "tag-active-nowhere", "tag-active-twice", "missing-address", "duplicate-address", "clocks-differ", "not-synced",
-        "empty-seed", "different-data", "failover-stopped", "healing-stopped", "storage-failure", "failed-notification",
-    ]
-
     /// Returns a sentence without the words that could be a URI of a user, or a URL with a login.
     static func masked(_ text: String) -> JSONValue {
         let words = text.split(separator: " ", omittingEmptySubsequences: false).map { word in
@@ -39,7 +27,7 @@ struct SupportReport {
     }
 
     private static func summary(_ text: String, of rule: String?) -> JSONValue {
-        rule.map(plainRules.contains) == false ? .null : masked(text)
+        rule.map { DiagnosticRule.named($0)?.summary == .plain } == false ? .null : masked(text)
     }
 
     private static func object(_ finding: Finding, isSilenced: Bool) -> JSONValue {

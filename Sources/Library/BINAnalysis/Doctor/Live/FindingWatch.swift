@@ -10,6 +10,7 @@ public struct FindingWatch: Sendable {
 
     private struct Subject: Hashable {
         var rule: String
+        var isLinkSymptom: Bool { DiagnosticRule.named(rule)?.traits.contains(.linkSymptom) == true }
         var place: Finding.Place
     }
 
@@ -31,11 +32,11 @@ public struct FindingWatch: Sendable {
 
     /// Lets a symptom of a failed link take the place of earlier ones, which changes as connections time out.
     private mutating func succeed(by subject: Subject, of severity: Finding.Severity, besides present: Set<Subject>) {
-        guard RootCauses.linkSymptoms.contains(subject.rule) else { return }
+        guard subject.isLinkSymptom else { return }
         let former = order.filter { old in
             // A node that is cut off has failed links to all others.
             let isCutOff = old.rule == DiagnosticRule.missingLink.name && old.place.link == nil
-            return !present.contains(old) && RootCauses.linkSymptoms.contains(old.rule)
+            return !present.contains(old) && old.isLinkSymptom
                 && old.place.cluster == subject.place.cluster
                 && (isCutOff || !old.place.nodes.isDisjoint(with: subject.place.nodes))
         }

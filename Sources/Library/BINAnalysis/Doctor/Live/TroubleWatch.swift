@@ -90,7 +90,7 @@ package struct TroubleWatch: Sendable {
             return trouble
         }
         (trouble.first, trouble.counts) = (cause, true)
-        // An older fault has not had this cause from its beginning, and an outage is no symptom of what remains of it.
+        // The new cause renames a young fault, or another symptom. An older fault, or a server's outage, keeps its name.
         let index = formers.first {
             gone[$0].duration < Self.recoveryTime && !gone[$0].cause.isOf(.nodeDown)
                 || cause.isSymptom && !cause.isOutage && !gone[$0].cause.isOutage
@@ -128,7 +128,7 @@ extension Finding {
 
     /// Whether the finding shows only that something does not answer.
     fileprivate var isSymptom: Bool {
-        RootCauses.linkSymptoms.contains(rule)
+        has(.linkSymptom)
             || [.silentServer, .stuckLink, .halfConfiguredNode].contains(where: isOf)
     }
 

@@ -5,13 +5,13 @@ extension LogMessage {
 
     static let sending: [LogMessage] = [
         Self(
-            udp, "sendto(*:0]|sendto(*message too long", "sip-error", .notice, topic: .address,
+            udp, "sendto(*:0]|sendto(*message too long", .sipError, .notice, topic: .address,
             "The server could not send a SIP message over UDP, because it is too large or is for port 0.",
             effect: "That request or reply is lost.", next: "Use TCP for that peer, or correct its address."),
         Self(
             udp,
             "sendto(*network is unreachable|sendto(*invalid argument|sendto(*assign requested address"
-                + "|invalid sendtoparameters", "missing-address", .warning, topic: .address,
+                + "|invalid sendtoparameters", .missingAddress, .warning, topic: .address,
             "The server could not send SIP over UDP. It may send from an address that its host lacks, as a backup does "
                 + "with a floating address. Otherwise the host has no route to the destination.",
             effect: "These messages do not leave the host. If they are pings, the server calls working gateways or "
@@ -20,7 +20,7 @@ extension LogMessage {
                 + "sends by itself: dispatcher, drouting, load_balancer, nathelper, dialog, mid_registrar, presence and "
                 + "uac_registrant. Keep that tag active only where the address is."),
         Self(
-            udp, "sendto(*operation not permitted|sendto(*no buffer space", "server-error", .warning, topic: .address,
+            udp, "sendto(*operation not permitted|sendto(*no buffer space", .serverError, .warning, topic: .address,
             "The host has refused to send SIP over UDP for the server.", effect: "These messages are lost.",
             next: "Check the firewall for outgoing packets, and whether the table of conntrack is full."),
     ]
@@ -35,11 +35,13 @@ extension LogMessage {
         + "proto_*:tls_write proto_*:tls_blocking_write proto_*:verify_callback proto_*:*conn_init proto_*:tls_conn_shutdown"
 
     private static func reason(
-        _ origins: String, _ texts: String, _ meaning: String, next: String, onLink rule: String = "failed-connection",
+        _ origins: String, _ texts: String, _ meaning: String, next: String,
+        onLink rule: DiagnosticRule = .failedConnection,
         _ linkStep: String? = nil, severity: Finding.Severity = .notice
     ) -> LogMessage {
         Self(
-            origins, texts, rule == "tls-failure" ? rule : "server-error", severity, topic: .connection, part: .reason,
+            origins, texts, rule.isSame(as: .tlsFailure) ? rule : .serverError, severity, topic: .connection,
+            part: .reason,
             meaning,
             effect: "The data of that connection are lost. The lines do not show whether it carried SIP or BIN.",
             next: next, onLink: (rule, linkStep ?? next))
@@ -49,40 +51,40 @@ extension LogMessage {
         reason(
             tls, "verify error*expired|verify error*not yet valid|tls *certificate expired|tls *asn date error",
             "A TLS certificate has expired, or is not valid yet.",
-            next: "Renew the certificate, and check the clocks of both sides.", onLink: "tls-failure"),
+            next: "Renew the certificate, and check the clocks of both sides.", onLink: .tlsFailure),
         reason(
             tls,
             "verify error|tls *certificate verif|tls *unknown ca|tls *bad certificate|tls *certificate unknown"
                 + "|tls *no signer|tls *not return a certificate|tls *certificate required|server did not present",
             "One side does not accept the TLS certificate of the other.",
             next: "Put the CA of each side into ca_list of the other, and check certificate, verify_cert and "
-                + "require_cert of tls_mgm.", onLink: "tls-failure"),
+                + "require_cert of tls_mgm.", onLink: .tlsFailure),
         reason(
             tls, "no tls * domain found", "No TLS domain of tls_mgm fits the connection.",
-            next: "Define a server_domain and a client_domain whose match_ip_address covers it.", onLink: "tls-failure"),
+            next: "Define a server_domain and a client_domain whose match_ip_address covers it.", onLink: .tlsFailure),
         reason(
             tls,
             "tls *wrong version|tls *unknown protocol|tls *unsupported protocol|tls *no protocols|tls *protocol version"
                 + "|tls *no shared cipher|tls *record layer|tls *packet length too long",
             "The sides have no TLS version or cipher in common, or one of them does not speak TLS.",
-            next: "Compare tls_method and ciphers_list of both sides.", onLink: "tls-failure",
+            next: "Compare tls_method and ciphers_list of both sides.", onLink: .tlsFailure,
             "Use bins: in the sockets and the URLs of all nodes, and compare tls_method and ciphers_list."),
         reason(
             tcp, "we have reached the limit of max async postponed chunks",
             "The peer of a TCP connection did not read, so the queue for it ran full.",
             next: "The next lines of that process name the protocol. Look for a cut or an overloaded peer.",
-            onLink: "stalled-link",
+            onLink: .stalledLink,
             "Look for a cut or an overloaded node. For a large sync, raise bin_async_max_postponed_chunks.",
             severity: .warning),
         reason(
             tcp, "bind failed*assign requested address",
             "The server tried to connect from an address that its host lacks, such as a floating one.",
-            next: "On a backup, give a sharing tag to each module that sends by itself.", onLink: "missing-address",
+            next: "On a backup, give a sharing tag to each module that sends by itself.", onLink: .missingAddress,
             "Put the BIN socket on an address that the host always has.", severity: .warning),
         reason(
             tcp, "*[server=%]*connection refused|*connection refused",
             "The connection {to DETAIL }was refused: nothing listens there, or a firewall rejects it.",
-            next: "Check that the peer runs, and listens at that address.", onLink: "failed-connection",
+            next: "Check that the peer runs, and listens at that address.", onLink: .failedConnection,
             "Check that the node runs, and that its line socket=bin: has the address and port of its URL."),
         reason(
             tcp, "*[server=%]*is unreachable|*[server=%]*no route to host",
@@ -102,7 +104,7 @@ extension LogMessage {
                 + "|syscall error|something wrong in ssl|failed to retrieve the tls_domain",
             "A TLS connection {with DETAIL }has failed.",
             next: "Compare the certificates, ca_list and tls_method of both sides. The log of the peer may say more.",
-            onLink: "tls-failure"),
+            onLink: .tlsFailure),
         reason(
             tcp,
             "*[server=%]|poll error|tcp_blocking_connect failed|error reading|failed first tcp async send"
@@ -115,13 +117,13 @@ extension LogMessage {
         "proto_bin*:* clusterer:msg_send",
         "send() to % for proto|*connect failed|failed to send|failed to add *write chunk|failed to read|bad request"
             + "|failed to acquire|*tls connect|*pre-tls handshake|bad connection state|tcp_conn_create failed",
-        "failed-connection", .warning, topic: .link, after: memoryTopics, part: .link,
+        .failedConnection, .warning, topic: .link, after: memoryTopics, part: .link,
         "A connection with another node {at DETAIL }has failed.", effect: lost, next: look)
 
     static let results: [LogMessage] = [
         brokenLink,
         Self(
-            "proto_hep:*", "", "server-error", .notice, topic: .connection, part: .other,
+            "proto_hep:*", "", .serverError, .notice, topic: .connection, part: .other,
             "A connection for HEP tracing has failed.",
             effect: "Traces are lost. This is no link between nodes.", next: "Check the collector or sender of traces."),
         Self(
@@ -129,19 +131,19 @@ extension LogMessage {
                 + "tm:t_uac tm:t_forward_nonack nathelper:nh_timer",
             "send() to % for proto|send() for proto|sendto(|*connect failed|failed to send|failed async tls"
                 + "|attempt to send to|sending request failed|sip msg_send failed",
-            "sip-error", .notice, topic: .connection, after: memoryTopics.union([.address]), part: .other,
+            .sipError, .notice, topic: .connection, after: memoryTopics.union([.address]), part: .other,
             "The server could not send a SIP message{ to DETAIL}.",
             effect: "That request or reply is lost. This is no link between nodes.",
             next: "None if that is a phone that has gone away. For a gateway, check that it can be reached."),
         Self(
-            "core:tcp_read_req core:tcp_handle_req proto_tls:*_req proto_ws*:*_req proto_ws*:ws_*", "", "sip-error",
+            "core:tcp_read_req core:tcp_handle_req proto_tls:*_req proto_ws*:*_req proto_ws*:ws_*", "", .sipError,
             .notice, topic: .connection, part: .other,
             "The server has closed a SIP connection that broke, or that brought no whole message.",
             effect: "That phone or peer must connect again. This is no link between nodes.",
             next: "None if that is rare, or a scanner. If valid messages come in many pieces, raise tcp_max_msg_chunks."
         ),
         Self(
-            "core:handle_tcp_worker core:tcp_receive_timeout", "tcp_dbg - ", "server-error", .notice,
+            "core:handle_tcp_worker core:tcp_receive_timeout", "tcp_dbg - ", .serverError, .notice,
             after: [.connection, .link], "The server has closed a TCP connection after an error.",
             effect: "The line does not show whether it carried SIP or BIN.", next: "The error before it has the reason."
         ),

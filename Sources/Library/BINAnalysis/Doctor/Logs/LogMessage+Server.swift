@@ -10,43 +10,43 @@ extension LogMessage {
 
     static let crashes: [LogMessage] = [
         Self(
-            "host:*", "*out of memory: kill*(opensips)|*opensips.service: *oom", "server-crash", .critical,
+            "host:*", "*out of memory: kill*(opensips)|*opensips.service: *oom", .serverCrash, .critical,
             topic: .crash,
             "The kernel has killed a process of the server, because the memory of the host was used up.",
             effect: stopped, next: "Lower -m and -M, or give the host or the container more memory."),
         Self(
             allocators,
             "freeing already freed|bad pointer * (out of memory block|qm_*overwritten|*double free|dangling ",
-            "server-crash", .critical, topic: .crash,
+            .serverCrash, .critical, topic: .crash,
             "The server has found its memory corrupted, by a bug such as a double free. It mostly crashes on that.",
             effect: stopped, next: "The line names the place in the source. " + backtrace),
         Self(
-            "core:sig_usr", "segfault in ", "server-crash", .critical, topic: .crash,
+            "core:sig_usr", "segfault in ", .serverCrash, .critical, topic: .crash,
             "A process of the server has crashed with a segfault (signal 11).", effect: stopped, next: backtrace),
         Self(
             "core:handle_sigs host:systemd", "child process * exited by a signal 9$|*code=killed, status=9/",
-            "server-crash", .critical, topic: .crash, "A process of the server was killed (signal 9).", effect: stopped,
+            .serverCrash, .critical, topic: .crash, "A process of the server was killed (signal 9).", effect: stopped,
             next: "Look in the log of the kernel for the OOM killer, and for a service manager that gave up waiting."),
         Self(
-            "core:sig_alarm_abort", "*shutdown timeout triggered", "server-crash", .warning, topic: .crash,
+            "core:sig_alarm_abort", "*shutdown timeout triggered", .serverCrash, .warning, topic: .crash,
             "The server did not stop in time, and has aborted itself.",
             effect: "It may not have written its last changes to the database.",
             next: "Look for a slow database or a blocked worker before the stop. " + backtrace),
         Self(
-            "core:handle_sigs", "child process * exited by a signal %", "server-crash", .critical, topic: .crash,
+            "core:handle_sigs", "child process * exited by a signal %", .serverCrash, .critical, topic: .crash,
             "A process of the server has crashed{ with signal DETAIL}.", effect: stopped, next: backtrace),
         Self(
             "host:*", "*]: segfault at|*] general protection|*code=dumped|*) of user * dumped core|*result 'core-dump'",
-            "server-crash", .critical, topic: .crash, "A process of the server has crashed.", effect: stopped,
+            .serverCrash, .critical, topic: .crash, "A process of the server has crashed.", effect: stopped,
             next: backtrace),
         Self(
             "core:handle_worker core:handle_tcp_worker core:handle_tcp_child core:handle_ser_child core:receive_fd "
-                + "core:handle_sigs", "dead child|dead tcp |eof on |terminating due to sigchld", "server-crash",
+                + "core:handle_sigs", "dead child|dead tcp |eof on |terminating due to sigchld", .serverCrash,
             .warning, topic: .crash, after: [.start],
             "A process of the server has ended unexpectedly. Unless the server was being stopped, it has crashed.",
             effect: stopped, next: "With log_level 3, the next lines name the signal. " + backtrace),
         Self(
-            "dialog:*", "bogus ref ", "server-error", .warning, after: [.crash],
+            "dialog:*", "bogus ref ", .serverError, .warning, after: [.crash],
             "The server has released a call more often than it held it, which is a bug.",
             effect: "Its memory can be corrupted, and a crash often follows.",
             next: "Run the latest release of the branch. " + restartCost),
@@ -61,24 +61,24 @@ extension LogMessage {
     static let memory: [LogMessage] = [
         Self(
             allocators, "not enough free shm memory|not enough shared memory|not enough free shared memory",
-            "out-of-memory", .critical, topic: .sharedMemory, "The shared memory of the server was used up.",
+            .outOfMemory, .critical, topic: .sharedMemory, "The shared memory of the server was used up.",
             effect: dropsRecords, next: moreShared),
         Self(
-            allocators, "not enough free pkg memory", "out-of-memory", .critical, topic: .privateMemory,
+            allocators, "not enough free pkg memory", .outOfMemory, .critical, topic: .privateMemory,
             "The private memory (pkg) of a process of the server was used up.",
             effect: "That process fails requests, and drops the changes that it should send or apply.",
             next: morePrivate),
         Self(
-            allocators, "not enough free rpm memory", "out-of-memory", .critical, topic: .sharedMemory,
+            allocators, "not enough free rpm memory", .outOfMemory, .critical, topic: .sharedMemory,
             "The restart-persistent memory of the server was used up.", effect: "The server drops what it keeps there.",
             next: "Raise restart_persistency_size. " + restartCost),
         Self(
-            allocators, "not enough conti* free shm", "out-of-memory", .warning, topic: .sharedMemory,
+            allocators, "not enough conti* free shm", .outOfMemory, .warning, topic: .sharedMemory,
             "The shared memory of the server is nearly used up, or split into small pieces.",
             effect: "Requests wait while the server joins the pieces, and fail if that is not enough.", next: moreShared
         ),
         Self(
-            allocators, "not enough conti* free pkg|not enough free memory, will at", "out-of-memory", .warning,
+            allocators, "not enough conti* free pkg|not enough free memory, will at", .outOfMemory, .warning,
             topic: .privateMemory,
             "The private memory (pkg) of a process is nearly used up, or split into small pieces.",
             effect: "Requests wait while the process joins the pieces, and fail if that is not enough.",
@@ -86,17 +86,17 @@ extension LogMessage {
         // A misread length asks for more memory than any server has.
         Self(
             "*:*", "no more sh*mem|no more shm|out of sh*mem|no sh* mem|not enough sh* mem|shm * failure|no more share",
-            "out-of-memory", .critical, topic: .sharedMemory, after: [.layout],
+            .outOfMemory, .critical, topic: .sharedMemory, after: [.layout],
             "The shared memory of the server was used up.",
             effect: dropsRecords, next: moreShared),
         Self(
             "*:*", "no more pkg|out of pkg|no pkg mem|no more private mem|no private mem|pkg *alloc failed",
-            "out-of-memory", .critical, topic: .privateMemory, after: [.layout],
+            .outOfMemory, .critical, topic: .privateMemory, after: [.layout],
             "The private memory (pkg) of a process of the server was used up.",
             effect: "That process fails requests, and drops the changes that it should send or apply.",
             next: morePrivate),
         Self(
-            "*:*", "oom$|oom!|oom,|oom |out of mem|no more mem|no memory left", "out-of-memory", .critical,
+            "*:*", "oom$|oom!|oom,|oom |out of mem|no more mem|no memory left", .outOfMemory, .critical,
             topic: .sharedMemory,
             after: [.privateMemory, .layout], "The server could not get memory.", effect: dropsRecords,
             next: "The statistics shmem: and pkmem: show which kind is used up. Raise -m or -M. " + restartCost),
@@ -111,22 +111,22 @@ extension LogMessage {
 
     static let workers: [LogMessage] = [
         Self(
-            tickers, "*already scheduled*(now ??? ms)|*already scheduled*(now ???? ms)", "blocked-workers", .notice,
+            tickers, "*already scheduled*(now ??? ms)|*already scheduled*(now ???? ms)", .blockedWorkers, .notice,
             after: [.workers], "Timers were late in the first seconds after the start.",
             effect: "None if that ends when the modules have loaded their data."),
         Self(
-            tickers, "*task <%> already scheduled ??? ms ago", "blocked-workers", .warning, topic: .workers,
+            tickers, "*task <%> already scheduled ??? ms ago", .blockedWorkers, .warning, topic: .workers,
             after: memoryTopics.union([.crash]), threshold: 3,
             "The timer {DETAIL }was late, because the workers of the server were busy or blocked.", effect: lateEffect,
             next: findBlock),
         Self(
             tickers + " core:handle_timer_job",
-            "*task <%> already scheduled|*job <%> has a ???????* us delay|writing failed", "blocked-workers", .warning,
+            "*task <%> already scheduled|*job <%> has a ???????* us delay|writing failed", .blockedWorkers, .warning,
             topic: .workers, after: memoryTopics.union([.crash]),
             "The timer {DETAIL }did not run in time, because the workers of the server were blocked or overloaded.",
             effect: lateEffect, next: findBlock),
         Self(
-            "core:handle_timer_job", "*job <%> has a * delay in execution", "blocked-workers", .notice,
+            "core:handle_timer_job", "*job <%> has a * delay in execution", .blockedWorkers, .notice,
             after: [.workers, .crash], "The timer {DETAIL }ran late by less than a second.",
             effect: "None if that is rare, as at a start.", next: "If it recurs, add timer_workers."),
         Self(
@@ -134,23 +134,23 @@ extension LogMessage {
                 + "core:handle_tcpconn_ev core:handle_worker",
             "blocking detected|sending job type|sendmsg *temporarily unavailable|sendmsg would block|send_fd failed"
                 + "|no tcp worker|no children available",
-            "blocked-workers", .warning, topic: .workers, after: [.crash, .descriptors],
+            .blockedWorkers, .warning, topic: .workers, after: [.crash, .descriptors],
             "A process of the server could not hand work to another one, which does not read its queue.",
             effect: "That work is dropped. It can be a SIP message, a change of another node, or a part of a sync.",
             next: findBlock + " If this happens in a sync, raise net.unix.max_dgram_qlen."),
         Self(
-            "core:handle_new_connect core:tcpconn_new", "maximum number of connections exceeded", "server-error",
+            "core:handle_new_connect core:tcpconn_new", "maximum number of connections exceeded", .serverError,
             .warning, topic: .descriptors, "The server has reached tcp_max_connections, and refuses new connections.",
             effect: "Phones cannot connect over TCP or TLS. Links between nodes count towards the same limit.",
             next: "Raise tcp_max_connections and open_files_limit. " + restartCost),
         Self(
             "core:handle_new_connect core:tcp* core:io_watch_add core:receive_fd proto_bin*:*",
             "failed to accept*too many open files|socket*too many open files|[*] maximum fd number exceeded",
-            "server-error", .warning, topic: .descriptors, "The server has run out of file descriptors.",
+            .serverError, .warning, topic: .descriptors, "The server has run out of file descriptors.",
             effect: "It cannot open or accept connections, neither for SIP nor for other nodes.",
             next: "Raise open_files_limit, and LimitNOFILE of the service. " + restartCost),
         Self(
-            "core:io_watch_* core:io_wait_loop_*", "", "server-error", .warning, after: [.crash, .descriptors, .link],
+            "core:io_watch_* core:io_wait_loop_*", "", .serverError, .warning, after: [.crash, .descriptors, .link],
             "The server has lost track of a connection in its event loop. The lines do not show its protocol.",
             effect: "None if that is rare. If it floods the log, the process spins, and all TCP connections stall.",
             next: "Look for a TCP peer that does not answer, and run the latest release of the branch."),
@@ -158,13 +158,13 @@ extension LogMessage {
 
     static let databases: [LogMessage] = [
         Self(
-            "db_*:*connect* db_*:*new_con* cachedb_*:*connect* core:db_do_init", "", "server-error", .warning,
+            "db_*:*connect* db_*:*new_con* cachedb_*:*connect* core:db_do_init", "", .serverError, .warning,
             topic: .database,
             "The server could not connect to its database.",
             effect: "Workers wait for it, and changes are not stored. At a start, the server gives up.",
             next: "Check that the database runs, and the URL, the login and the firewall."),
         Self(
-            "db_*:*", "driver error*duplicate entry|*duplicate key value violates", "server-error", .warning,
+            "db_*:*", "driver error*duplicate entry|*duplicate key value violates", .serverError, .warning,
             topic: .database,
             "The database has refused a row that it already has.",
             effect: "That write is lost. The usual cause is that several nodes write the same records to one table.",
@@ -172,7 +172,7 @@ extension LogMessage {
         Self(
             "db_*:* core:db_do_* usrloc:db_*_ucontact usrloc:wb_timer",
             "driver error|error while submitting query|inserting contact in|updating database failed|updating contact in db",
-            "server-error", .warning, topic: .database, "A query to the database has failed.",
+            .serverError, .warning, topic: .database, "A query to the database has failed.",
             effect: "The database lacks that change, or the server lacks that answer.",
             next: "The line of the driver has the reason. Look in the log of the database, too."),
     ]

@@ -24,8 +24,8 @@ package struct LogMessage: Sendable {
 
     private let origins: LogOrigins
     private let patterns: [LogPattern]
-    /// The name of the rule that explains the cause; nil for a routine message.
-    package let rule: String?
+    /// The rule that explains the cause; nil for a routine message.
+    package let rule: DiagnosticRule?
     let severity: Finding.Severity
     let topic: Topic?
     /// The topics that can cause this message. Near one of their messages, it is only further evidence.
@@ -41,17 +41,17 @@ package struct LogMessage: Sendable {
     let effect: String
     let nextStep: String
     /// For a reason: the rule and the next step, if the connection is a link between nodes.
-    let onLink: (rule: String, nextStep: String)?
+    let onLink: (rule: DiagnosticRule, nextStep: String)?
 
     /// - Parameters:
     ///   - origins: the places that log the message, as for ``LogOrigins``.
     ///   - texts: patterns as for ``LogPattern``, separated by `|`; empty for all warnings and errors of those places.
     ///     A pattern may begin with a gap only if no phone can put text into a message of those places.
     init(
-        _ origins: String, _ texts: String, _ rule: String?, _ severity: Finding.Severity, topic: Topic? = nil,
+        _ origins: String, _ texts: String, _ rule: DiagnosticRule?, _ severity: Finding.Severity, topic: Topic? = nil,
         after causes: Set<Topic> = [], ends: Set<Topic> = [], part: Part? = nil, threshold: Int = 1,
         _ meaning: String, effect: String = "", next: String = "Nothing is to be done.",
-        onLink: (rule: String, nextStep: String)? = nil
+        onLink: (rule: DiagnosticRule, nextStep: String)? = nil
     ) {
         self.origins = LogOrigins(origins)
         patterns = texts.split(separator: "|").map { LogPattern($0) }

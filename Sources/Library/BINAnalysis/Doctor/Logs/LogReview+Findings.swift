@@ -131,14 +131,15 @@ extension LogReview {
         if let reason, reason.line.number != head.sample.line.number { samples.insert(.init(reason.line), at: 1) }
         samples = Array(samples.prefix(3)) + cause.samples + cause.groups.flatMap(\.consequences).prefix(6)
         var finding = Finding(
-            message.rule ?? "", cause.isRare ? .notice : message.severity, Finding.Place(node: head.node), since: nil,
+            message.rule ?? .unexplainedError, cause.isRare ? .notice : message.severity,
+            Finding.Place(node: head.node), since: nil,
             summary: [head.entry, reason].compactMap { $0?.meaning }.joined(separator: " "), effect: message.effect,
             evidence: samples.map { $0.evidence(in: name, at: time) }, remedy: message.nextStep)
         // A node that the server does not know stays apart, whatever its connections do.
-        if message.topic == .link, message.rule != "half-configured-node", let onLink = reason?.message.onLink {
-            finding.rule = onLink.rule
+        if message.topic == .link, !finding.isOf(.halfConfiguredNode), let onLink = reason?.message.onLink {
+            finding.rule = onLink.rule.name
             finding.remedy = onLink.nextStep
-        } else if message.part == .other, let reason, reason.message.rule == "tls-failure" {
+        } else if message.part == .other, let reason, reason.message.rule?.isSame(as: .tlsFailure) == true {
             finding.remedy = reason.message.nextStep
         }
         if cause.isOver {

@@ -54,18 +54,18 @@ enum UnknownErrors: CaseIterable {
         switch self {
         case .replication:
             Finding(
-                "replication-error", .warning, Finding.Place(), since: nil,
+                .replicationError, .warning, Finding.Place(), since: nil,
                 summary: "The log has \(errors) of replication that the doctor cannot explain, from \(origins).",
                 effect: "A change may be missing on a node.", evidence: evidence, remedy: LogMessage.look)
         case .other:
             Finding(
-                "unexplained-error", worst == .critical ? .warning : .notice, Finding.Place(), since: nil,
+                .unexplainedError, worst == .critical ? .warning : .notice, Finding.Place(), since: nil,
                 summary: "The log has \(errors) that the doctor cannot explain, from \(origins).",
                 effect: "Unknown. The log does not show that the server works.", evidence: evidence,
                 remedy: "Read the lines around them, and look up the function in the bug reports of OpenSIPS.")
         case .sip:
             Finding(
-                "sip-error", .notice, Finding.Place(), since: nil,
+                .sipError, .notice, Finding.Place(), since: nil,
                 summary: "The log has \(errors) about single SIP messages, from \(origins).",
                 effect: "Those requests or replies have failed. The lines say nothing about the cluster.",
                 evidence: evidence, remedy: "None if they are rare. Otherwise look at the SIP of the phone or peer.")

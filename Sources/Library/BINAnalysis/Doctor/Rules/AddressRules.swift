@@ -1,8 +1,8 @@
 // The rules whose findings only an agent makes, about the floating addresses that it keeps and probes.
 
 extension DiagnosticRule {
-    package static let unreachableAddress = DiagnosticRule(
-        "unreachable-address",
+    package static let unreachableAddress: Self = Self(
+        "unreachable-address", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             A floating address has stopped answering the SIP probes of a backup, although its owner passes its own checks.
 
@@ -12,8 +12,9 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let contestedAddress = DiagnosticRule(
-        "contested-address", consequences: ["duplicate-address"],
+    package static let contestedAddress: Self = Self(
+        "contested-address", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
+        consequences: [.duplicateAddress],
         explanation: """
             Something has removed a floating address from its owner, or added it to another host, and the agent has undone that. \
             Three such changes within a minute are a warning.
@@ -24,8 +25,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let unprobedServer = DiagnosticRule(
-        "unprobed-server",
+    package static let unprobedServer: Self = Self(
+        "unprobed-server", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .confidential, traits: [],
         explanation: """
             A server has never answered the SIP probes of its agent, or has no UDP socket for them.
 

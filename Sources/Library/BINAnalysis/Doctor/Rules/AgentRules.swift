@@ -1,8 +1,9 @@
 // The rules whose findings only an agent makes, about its own duties and about the other agents.
 
 extension DiagnosticRule {
-    package static let wrongKey = DiagnosticRule(
-        "wrong-key", consequences: ["silent-agent", "healing-stopped"],
+    package static let wrongKey: Self = Self(
+        "wrong-key", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],
+        consequences: [.silentAgent, .healingStopped],
         explanation: """
             An agent gets packets that none of its keys decrypts, and does not hear the agent of another server.
 
@@ -12,8 +13,9 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let silentAgent = DiagnosticRule(
-        "silent-agent", consequences: ["healing-stopped"],
+    package static let silentAgent: Self = Self(
+        "silent-agent", drain: .explainsOwnHost, takeover: .unaffected, summary: .plain, traits: [.linkEffect],
+        consequences: [.healingStopped],
         explanation: """
             A witness, or the agent of another server, has been silent for half a minute. It was stopped, it \
             fails at each start, or a firewall drops its port.
@@ -24,8 +26,9 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let missingLoopbackNode = DiagnosticRule(
-        "missing-loopback-node", consequences: ["healing-stopped", "failover-stopped"],
+    package static let missingLoopbackNode: Self = Self(
+        "missing-loopback-node", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain,
+        traits: [.ofEachAgent], consequences: [.healingStopped, .failoverStopped],
         explanation: """
             An agent is meant to be a node of its own server, at a loopback address, but that link does not come up. The node \
             has the wrong address family or scheme, another program has its port, or the server has disabled it.
@@ -37,8 +40,9 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let failedCommand = DiagnosticRule(
-        "failed-command", consequences: ["missing-address"],
+    package static let failedCommand: Self = Self(
+        "failed-command", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .plain,
+        traits: [.ofEachAgent], consequences: [.missingAddress],
         explanation: """
             A host cannot add, remove or announce the address of a sharing tag, or the command `started` of the tag has failed there. The agent \
             tries three times, and then leaves the tag to another server for five minutes. If none can take it, the agent keeps the tag, and goes on trying.
@@ -50,8 +54,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let failedCheck = DiagnosticRule(
-        "failed-check",
+    package static let failedCheck: Self = Self(
+        "failed-check", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .confidential, traits: [],
         explanation: """
             A server does not answer the SIP probes of its agent, the interface of a floating address has lost its network, \
             or the command `check` of the failover fails.
@@ -62,8 +66,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let failoverStopped = DiagnosticRule(
-        "failover-stopped",
+    package static let failoverStopped: Self = Self(
+        "failover-stopped", drain: .explainsOwnHost, takeover: .hindersAll, summary: .plain, traits: [.ofEachAgent],
         explanation: """
             An agent is configured to move sharing tags, but cannot. It has no loopback node, its server lacks the tag, or \
             the agents have different settings for the tags. A pause without an end counts, too, after an hour.
@@ -74,8 +78,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let healingStopped = DiagnosticRule(
-        "healing-stopped",
+    package static let healingStopped: Self = Self(
+        "healing-stopped", drain: .explainsPeers, takeover: .unaffected, summary: .plain, traits: [.ofEachAgent],
         explanation: """
             An agent is configured to heal, but does not. It has reached its limit of removals, cannot save its log, lacks \
             the log of another server, or cannot heal this kind of cluster.
@@ -86,8 +90,9 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let mirrorStopped = DiagnosticRule(
-        "mirror-stopped",
+    package static let mirrorStopped: Self = Self(
+        "mirror-stopped", drain: .explainsOwnHost, takeover: .unaffected, summary: .confidential,
+        traits: [.ofEachAgent],
         explanation: """
             An agent cannot open or write its mirror, or keeps the stored contacts because the servers lack most of them.
 
@@ -97,8 +102,9 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let scriptStateStopped = DiagnosticRule(
-        "script-state-stopped",
+    package static let scriptStateStopped: Self = Self(
+        "script-state-stopped", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .confidential,
+        traits: [.ofEachAgent],
         explanation: """
             An agent cannot copy the shared state into the cache of its server, or does not get the writes of the script.
 
@@ -108,8 +114,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let failedDuty = DiagnosticRule(
-        "failed-duty",
+    package static let failedDuty: Self = Self(
+        "failed-duty", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [.ofEachAgent],
         explanation: """
             An agent cannot open one of its ports, its runtime folder, or the capture of the traffic.
 
@@ -119,8 +125,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let storageFailure = DiagnosticRule(
-        "storage-failure",
+    package static let storageFailure: Self = Self(
+        "storage-failure", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
         explanation: """
             An agent cannot write one of its files, or has found one damaged. It renames a damaged file, and begins a new one.
 
@@ -131,8 +137,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    package static let failedNotification = DiagnosticRule(
-        "failed-notification",
+    package static let failedNotification: Self = Self(
+        "failed-notification", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofEachAgent],
         explanation: """
             The command `notify` of an agent has failed, or has not ended in time.
 

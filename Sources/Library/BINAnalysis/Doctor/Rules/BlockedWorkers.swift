@@ -3,8 +3,9 @@ import BINWire
 import ManagementProtocol
 
 extension DiagnosticRule {
-    package static let blockedWorkers = DiagnosticRule(
-        "blocked-workers", needsRestart: true, consequences: ["failed-check"],
+    package static let blockedWorkers: Self = Self(
+        "blocked-workers", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain,
+        traits: [.ofServerItself], needsRestart: true, consequences: [.failedCheck],
         explanation: """
             A server does not keep up with its SIP messages, or has stopped reading them. Either all workers of a socket \
             are busy, or bytes keep waiting in a socket. Its links can stay up meanwhile.
@@ -42,7 +43,7 @@ extension DiagnosticRule {
         ]
         let hasTag = cluster.live.servers[id]?.tags.values.contains(true) == true
         return Finding(
-            "blocked-workers", stall.kind == .busy ? .warning : .critical, Finding.Place(node: id), since: stall.since,
+            .blockedWorkers, stall.kind == .busy ? .warning : .critical, Finding.Place(node: id), since: stall.since,
             summary: summary,
             effect: stall.kind == .busy
                 ? "Further requests must wait." : "Phones cannot register there, and its calls fail or time out.",

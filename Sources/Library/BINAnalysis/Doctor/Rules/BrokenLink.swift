@@ -3,10 +3,11 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let brokenLink = DiagnosticRule(
-        "broken-link", needsAnswers: true,
+    static let brokenLink: Self = Self(
+        "broken-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
+        needsAnswers: true,
         consequences: [
-            "half-configured-node", "stuck-link", "stalled-link", "lost-updates", "not-synced", "missing-link",
+            .halfConfiguredNode, .stuckLink, .stalledLink, .lostUpdates, .notSynced, .missingLink,
         ],
         explanation: """
             Two nodes run, but no packet gets from one to the other in either direction. The network between them is broken, \
@@ -32,7 +33,7 @@ extension DiagnosticRule {
             }
             let peers = Set(pairs.flatMap { [$0.from, $0.to] })
             return Finding(
-                "broken-link", .critical, place, since: attempts.map(\.1.first).min(),
+                .brokenLink, .critical, place, since: attempts.map(\.1.first).min(),
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) is cut off from all other nodes." }
                     ?? "No packet gets through between \(cluster.names(peers)).",
                 effect: ObservedCluster.linkEffect,

@@ -4,8 +4,8 @@ import BINReplica
 import BINWire
 
 extension DiagnosticRule {
-    static let callsCountedTwice = DiagnosticRule(
-        "calls-counted-twice",
+    static let callsCountedTwice: Self = Self(
+        "calls-counted-twice", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             Calls are replicated without a sharing tag, and are in a replicated profile. Each node counts its copy of a \
             call as its own, and adds the counts of the others.
@@ -22,7 +22,7 @@ extension DiagnosticRule {
         let names = doubled.map(\.name).listed(atMost: 3)
         return [
             Finding(
-                "calls-counted-twice", .warning, Finding.Place(capability: CapabilityName.profiles),
+                .callsCountedTwice, .warning, Finding.Place(capability: CapabilityName.profiles),
                 since: first.sign.time,
                 summary:
                     "Calls without a sharing tag count once per node in the "

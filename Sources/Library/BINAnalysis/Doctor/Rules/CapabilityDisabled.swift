@@ -5,9 +5,10 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    static let capabilityDisabled = DiagnosticRule(
-        "capability-disabled", needsAnswers: true,
-        consequences: ["not-synced", "no-seed", "lost-updates", "different-data"],
+    static let capabilityDisabled: Self = Self(
+        "capability-disabled", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
+        traits: [.blocksSyncs, .hasSeveralSources], needsAnswers: true,
+        consequences: [.notSynced, .noSeed, .lostUpdates, .differentData],
         explanation: """
             A capability was disabled on a running node. The node announced that it is no longer synced. Since then, it has \
             neither asked for a sync nor sent data of that kind.
@@ -69,7 +70,7 @@ extension DiagnosticRule {
                 "Run the sync only when the calls that began there meanwhile have ended; their number is unknown. "
             }
         return Finding(
-            "capability-disabled", .critical, Finding.Place(node: node, capability: name), since: since,
+            .capabilityDisabled, .critical, Finding.Place(node: node, capability: name), since: since,
             summary: "\(cluster.name(node).capitalizedFirst) has stopped replicating \(name).",
             effect: "On \(cluster.name(node)), \(SharedData.loss(of: name)). Its own data have no copies.",
             evidence: evidence,

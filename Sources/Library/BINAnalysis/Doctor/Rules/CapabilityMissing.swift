@@ -5,8 +5,9 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    static let capabilityMissing = DiagnosticRule(
-        "capability-missing", needsRestart: true, consequences: ["different-data"],
+    static let capabilityMissing: Self = Self(
+        "capability-missing", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
+        traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
             A node does not replicate data that the others replicate. Every node announces its capabilities when a link comes \
             up. One is missing in the list of this node.
@@ -49,7 +50,7 @@ extension DiagnosticRule {
             guard having.count >= lacking.count else { return [Finding]() }
             return lacking.map { node in
                 Finding(
-                    "capability-missing", data?.isVital == true ? .critical : .warning,
+                    .capabilityMissing, data?.isVital == true ? .critical : .warning,
                     Finding.Place(node: node.id, capability: capability),
                     since: node.capabilities.values.map(\.since).min(),
                     summary:

@@ -1,8 +1,8 @@
 import BINCapture
 
 extension DiagnosticRule {
-    static let clocksDiffer = DiagnosticRule(
-        "clocks-differ",
+    static let clocksDiffer: Self = Self(
+        "clocks-differ", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],
         explanation: """
             The clock of a node is wrong. Nodes send the expiry of phones and calls as a time of day, and nothing corrects \
             differences between clocks. Each REGISTER and call shows the clock of its node.
@@ -21,7 +21,7 @@ extension DiagnosticRule {
         return offsets.filter { abs($0.offset - usual) > 5 }.map { node, offset in
             let difference = offset - usual
             return Finding(
-                "clocks-differ", abs(difference) > 300 ? .critical : abs(difference) > 60 ? .warning : .notice,
+                .clocksDiffer, abs(difference) > 300 ? .critical : abs(difference) > 60 ? .warning : .notice,
                 Finding.Place(node: node),
                 since: cluster.nodes[node]?.firstSign,
                 summary:

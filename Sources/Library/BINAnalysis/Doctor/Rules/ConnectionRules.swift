@@ -5,14 +5,15 @@ import BINWire
 
 extension DiagnosticRule {
     /// The rules whose findings follow from any connection that does not work.
-    static let linkRules: Set<String> = [
-        "node-down", "wrong-url", "one-way-link", "broken-link", "stalled-link", "half-configured-node", "stuck-link",
-        "mute-node", "missing-link", "flapping-node", "no-seed", "not-synced", "sync-overrun", "lost-updates",
-        "different-data",
+    static let linkRules: [DiagnosticRule] = [
+        .nodeDown, .wrongURL, .oneWayLink, .brokenLink, .stalledLink, .halfConfiguredNode, .stuckLink,
+        .muteNode, .missingLink, .flappingNode, .noSeed, .notSynced, .syncOverrun, .lostUpdates,
+        .differentData,
     ]
 
-    static let smallMTU = DiagnosticRule(
-        "small-mtu", consequences: linkRules,
+    static let smallMTU: Self = Self(
+        "small-mtu", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [.blocksSyncs],
+        consequences: linkRules,
         explanation: """
             The way between two nodes loses large packets, and passes small ones. A tunnel or VPN has a lower MTU than the \
             hosts assume, and the ICMP message that would tell them is dropped.
@@ -27,7 +28,7 @@ extension DiagnosticRule {
             // TCP repeats a segment at least every two minutes.
             guard case .oversized(let size) = failure.kind, cluster.end.seconds(since: failure.attempts.last) < 130
             else { return nil }
-            var finding = cluster.finding("small-mtu", path, failure)
+            var finding = cluster.finding(.smallMTU, path, failure)
             finding.summary =
                 "Large packets from \(cluster.name(path.from, at: path.client)) to \(cluster.name(path.to, at: path.server.address)) "
                 + "do not arrive: the MTU of the way is below \(size + 52) bytes."
@@ -37,8 +38,9 @@ extension DiagnosticRule {
         }
     }
 
-    static let droppedConnection = DiagnosticRule(
-        "dropped-connection", consequences: linkRules,
+    static let droppedConnection: Self = Self(
+        "dropped-connection", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [],
+        consequences: linkRules,
         explanation: """
             A host accepts the connections of a node, and closes each at once. The port belongs to a proxy without a server \
             behind it, to another service, or to bins: where the URL says bin:. A server with too many connections does the same.
@@ -50,12 +52,13 @@ extension DiagnosticRule {
     ) { cluster in
         cluster.failingPaths.compactMap { path, failure in
             guard case .dropped = failure.kind else { return nil }
-            return cluster.finding("dropped-connection", path, failure)
+            return cluster.finding(.droppedConnection, path, failure)
         }
     }
 
-    static let twoAddresses = DiagnosticRule(
-        "two-addresses", needsAnswers: true, consequences: linkRules,
+    static let twoAddresses: Self = Self(
+        "two-addresses", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
+        needsAnswers: true, consequences: linkRules,
         explanation: """
             The packets of a node come from another address than the one at which its peer looks for it. A router translates \
             the address (NAT), the host has several, or the URL is wrong.
@@ -86,7 +89,7 @@ extension DiagnosticRule {
             let port = path?.server.port ?? route.from.map(cluster.listeningPort) ?? ObservedCluster.usualPort
             let failure = path.flatMap { $0.state.failure?.evidence(nil, to: cluster.place(of: $0)) }
             return Finding(
-                "two-addresses", .critical, Finding.Place(node: route.from), since: route.pings.first,
+                .twoAddresses, .critical, Finding.Place(node: route.from), since: route.pings.first,
                 summary: "The packets of \(node) come from \(route.source), but \(peer) looks for it at \(listed).",
                 effect: ObservedCluster.linkEffect,
                 evidence: [route.pings.evidence(nil, "PING from \(route.source) without PONG"), failure].compactMap(
@@ -96,8 +99,9 @@ extension DiagnosticRule {
         }
     }
 
-    static let failedConnection = DiagnosticRule(
-        "failed-connection", needsAnswers: true, consequences: ["unanswered-ping"],
+    static let failedConnection: Self = Self(
+        "failed-connection", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
+        needsAnswers: true, consequences: [.unansweredPing],
         explanation: """
             Connections to a node fail, and nothing more is known: they get no answer, are refused, or are answered so late \
             that the node has given up, or the PING behind them has timed out. This needs no BIN packet.
@@ -110,11 +114,12 @@ extension DiagnosticRule {
         cluster.failingPaths.filter { path, _ in
             // The rules node-down and wrong-url judge the attempts of a known node at an unknown address.
             path.server.port != 0 && (path.to != nil || path.from == nil) && !cluster.hasJustStopped(path.to)
-        }.prefix(8).map { cluster.finding("failed-connection", $0, $1).withoutCause }
+        }.prefix(8).map { cluster.finding(.failedConnection, $0, $1).withoutCause }
     }
 
-    static let unansweredPing = DiagnosticRule(
-        "unanswered-ping", needsAnswers: true,
+    static let unansweredPing: Self = Self(
+        "unanswered-ping", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
+        needsAnswers: true,
         explanation: """
             A node sends PINGs, and gets no PONG. No other rule has found the cause.
 
@@ -132,7 +137,7 @@ extension DiagnosticRule {
                     link.map(cluster.hasDetour) == true, cluster.name(route.to, at: route.destination)
                 )
                 return Finding(
-                    "unanswered-ping", hasDetour ? .warning : .critical,
+                    .unansweredPing, hasDetour ? .warning : .critical,
                     Finding.Place(node: link == nil ? route.from : nil, link: link),
                     since: route.pings.first,
                     summary:
@@ -172,7 +177,7 @@ extension ObservedCluster {
         }
     }
 
-    fileprivate func finding(_ rule: String, _ path: ConnectionPath, _ failure: ConnectionFailure) -> Finding {
+    fileprivate func finding(_ rule: DiagnosticRule, _ path: ConnectionPath, _ failure: ConnectionFailure) -> Finding {
         let (place, hasDetour) = (place(of: path), path.link.map(hasDetour) == true)
         // Without a packet of the cluster, only the usual port shows that a node was meant.
         let isNode = !nodes.isEmpty || [0, Self.usualPort].contains(path.server.port)

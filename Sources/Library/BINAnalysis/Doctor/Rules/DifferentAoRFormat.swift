@@ -2,8 +2,9 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let differentAoRFormat = DiagnosticRule(
-        "different-aor-format", needsRestart: true,
+    static let differentAoRFormat: Self = Self(
+        "different-aor-format", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        needsRestart: true,
         explanation: """
             Some nodes store phones as "user", others as "user@domain". The parameter use_domain of usrloc differs.
 
@@ -23,7 +24,7 @@ extension DiagnosticRule {
         let value = wrong == plain ? 1 : 0
         return wrong.sorted().map { id in
             Finding(
-                "different-aor-format", .critical, Finding.Place(node: id, capability: CapabilityName.contacts),
+                .differentAoRFormat, .critical, Finding.Place(node: id, capability: CapabilityName.contacts),
                 since: cluster.nodes[id]?.aors.exampleTime,
                 summary:
                     "\(cluster.name(id).capitalizedFirst) names phones "

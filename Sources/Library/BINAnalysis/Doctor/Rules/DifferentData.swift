@@ -4,8 +4,8 @@ import BINWire
 import ServerFacts
 
 extension DiagnosticRule {
-    package static let differentData = DiagnosticRule(
-        "different-data",
+    package static let differentData: Self = Self(
+        "different-data", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkEffect],
         explanation: """
             A node lacks phones or calls that the others have, or keeps some that are gone elsewhere. A live diagnosis asks \
             each node once for its data and compares them. It leaves out what changed in the meantime.
@@ -105,7 +105,7 @@ extension DiagnosticRule {
                 + "'opensips-bin repair --right NODE' prints a plan for the rest. "
             : "'opensips-bin repair' prints what is safe to fix; see its help. Agents with 'heal: on' prevent such differences. "
         return Finding(
-            "different-data", hasMissing && !isAboutCalls ? .critical : .warning,
+            .differentData, hasMissing && !isAboutCalls ? .critical : .warning,
             Finding.Place(node: node, capability: capability), since: nil,
             summary: "\(cluster.name(node).capitalizedFirst) \(difference).",
             effect: hasMissing

@@ -2,8 +2,9 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let differentPipeLimits = DiagnosticRule(
-        "different-pipe-limits", needsRestart: true,
+    static let differentPipeLimits: Self = Self(
+        "different-pipe-limits", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        needsRestart: true,
         explanation: """
             Nodes have different limits for the same rate-limit pipe. They add up the calls of all nodes, but each compares \
             the sum with its own limit.
@@ -37,7 +38,7 @@ extension DiagnosticRule {
             let first = pipes[0]
             let names = pipes.map { "\($0.pipe) (\($0.own.limit) instead of \($0.usual))" }
             return Finding(
-                "different-pipe-limits", .warning, Finding.Place(node: node, capability: CapabilityName.pipes),
+                .differentPipeLimits, .warning, Finding.Place(node: node, capability: CapabilityName.pipes),
                 since: pipes.map(\.own.since).min(),
                 summary:
                     "\(cluster.name(node).capitalizedFirst) has another limit for "

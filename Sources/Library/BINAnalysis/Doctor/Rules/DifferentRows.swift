@@ -3,8 +3,8 @@ import BINWire
 import ServerFacts
 
 extension DiagnosticRule {
-    static let differentRows = DiagnosticRule(
-        "different-rows",
+    static let differentRows: Self = Self(
+        "different-rows", drain: .explainsPeers, takeover: .hindersAll, summary: .confidential, traits: [.linkEffect],
         explanation: """
             The servers list different gateways, call counts, pipes, cache keys, presence states, B2BUA calls or trunks. A row \
             counts if it has stayed different in three snapshots.
@@ -33,7 +33,7 @@ extension DiagnosticRule {
             let rows = comparison.isFolded ? "" : ": \(comparison.differences.map(\.row).listed(atMost: 3))"
             let total = comparison.agentsCount.map { $0 > evidence.count ? ["\($0) differ in all"] : [] } ?? []
             return Finding(
-                "different-rows", stranded.isEmpty && !comparison.data.isVital ? .warning : .critical,
+                .differentRows, stranded.isEmpty && !comparison.data.isVital ? .warning : .critical,
                 Finding.Place(node: odd, capability: comparison.data.capability), since: nil,
                 summary: "\(cluster.names(nodes).capitalizedFirst) differ in the \(list.name)\(rows).",
                 effect: stranded.isEmpty

@@ -2,8 +2,9 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let differentSettings = DiagnosticRule(
-        "different-settings", needsRestart: true,
+    static let differentSettings: Self = Self(
+        "different-settings", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        needsRestart: true,
         explanation: """
             Nodes differ in a setting that must be equal. Their configuration files show all such settings. Packets show the \
             table and the socket of phones, whether a profile has values, the algorithm of a pipe, and the interval of counters.
@@ -26,7 +27,7 @@ extension DiagnosticRule {
             guard sides.count > 1 else { return nil }
             let values = sides.map { "\($0.key) on \(cluster.names($0.value))" }
             return Finding(
-                "different-settings", subject.isVital ? .critical : .warning,
+                .differentSettings, subject.isVital ? .critical : .warning,
                 Finding.Place(node: sides[0].value[0], capability: subject.capability),
                 since: shown.values.map(\.value.first).max(),
                 summary: "\(subject.phrase) differs: \(values.joined(separator: "; ")).", effect: subject.effect,

@@ -4,10 +4,10 @@ import BINWire
 import ManagementProtocol
 
 extension DiagnosticRule {
-    static let disabledNode = DiagnosticRule(
-        "disabled-node",
+    static let disabledNode: Self = Self(
+        "disabled-node", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],
         consequences:
-            linkRules.union(["failed-connection", "unanswered-ping", "missing-loopback-node"]),
+            linkRules + [.failedConnection, .unansweredPing, .missingLoopbackNode],
         explanation: """
             A server that runs was disabled, with clusterer_set_status or by the column state of the table clusterer. Either \
             another node lists it as disabled, or it has disabled itself and calls all its links Down. With a table, that \
@@ -46,7 +46,7 @@ extension DiagnosticRule {
         let isOwn = node == server
         let hasDetour = !isOwn && cluster.forwarder(between: [node, server]) != nil
         return Finding(
-            "disabled-node", hasDetour ? .warning : .critical,
+            .disabledNode, hasDetour ? .warning : .critical,
             Finding.Place(node: server, link: isOwn ? nil : NodePair(server, node)),
             since: isOwn ? cluster.live.allLinksDown[node]?.since : nil, summary: summary,
             effect: hasDetour ? ObservedCluster.detourEffect : ObservedCluster.linkEffect, evidence: [evidence],

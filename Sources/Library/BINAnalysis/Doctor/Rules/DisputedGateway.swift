@@ -1,8 +1,8 @@
 import BINCapture
 
 extension DiagnosticRule {
-    static let disputedGateway = DiagnosticRule(
-        "disputed-gateway",
+    static let disputedGateway: Self = Self(
+        "disputed-gateway", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             Several nodes probe the same destination of load_balancer, dispatcher or drouting, and get different results. \
             Each replicates its own, and so overrules the other.
@@ -14,7 +14,7 @@ extension DiagnosticRule {
     ) { cluster in
         cluster.gateways.disputes.map { gateway, dispute in
             Finding(
-                "disputed-gateway", .warning, Finding.Place(capability: gateway.capability), since: dispute.turns.first,
+                .disputedGateway, .warning, Finding.Place(capability: gateway.capability), since: dispute.turns.first,
                 summary: "\(cluster.names(dispute.nodes).capitalizedFirst) disagree on the state of \(gateway.name).",
                 effect: "The destination goes in and out of use on all nodes.",
                 evidence: [dispute.turns.evidence(nil, "one node overrules the other")],

@@ -3,8 +3,9 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let duplicateNodeID = DiagnosticRule(
-        "duplicate-node-id",
+    static let duplicateNodeID: Self = Self(
+        "duplicate-node-id", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
+        traits: [.hasSeveralSources],
         explanation: """
             Two servers have the same node id, often because a configuration or a virtual machine was copied. Both send \
             PINGs with that id to the same node. Or a server sends PINGs to itself, because its table has its address \
@@ -19,7 +20,7 @@ extension DiagnosticRule {
         cluster.sharedIDs.map { shared in
             let addresses = shared.claims.map { "\($0.address)" }
             return Finding(
-                "duplicate-node-id", .critical, Finding.Place(node: shared.node),
+                .duplicateNodeID, .critical, Finding.Place(node: shared.node),
                 since: shared.claims.map(\.pings.first).max(),
                 summary: addresses.count > 1
                     ? "The servers at \(addresses.listed) call themselves node \(shared.node)."

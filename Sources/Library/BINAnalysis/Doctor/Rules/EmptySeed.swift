@@ -5,8 +5,9 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    static let emptySeed = DiagnosticRule(
-        "empty-seed", consequences: ["different-data"],
+    static let emptySeed: Self = Self(
+        "empty-seed", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [],
+        consequences: [.differentData],
         explanation: """
             A seed has restarted, and found no donor within seed_fallback_interval, five seconds by default. It then called its \
             empty data complete, and never asked again. Mostly its network or its links came up too late.
@@ -34,7 +35,7 @@ extension DiagnosticRule {
                 : "Do not sync, which would delete the calls that only the seed has. The "
                     + "difference ends with the missing calls. Let its next start wait longer:"
             return Finding(
-                "empty-seed", .critical, Finding.Place(node: id, capability: found.capability), since: start,
+                .emptySeed, .critical, Finding.Place(node: id, capability: found.capability), since: start,
                 summary:
                     "The seed, \(cluster.name(id)), gave up waiting for a donor, and lacks \(found.missing.count.counted(noun)).",
                 effect: "On \(cluster.name(id)), \(SharedData.loss(of: found.capability)).",

@@ -6,8 +6,9 @@ extension DiagnosticRule {
         .serverCrash, .failedStart, .tlsFailure, .replicationError, .serverError, .unexplainedError, .sipError,
     ]
 
-    static let wrongSetting = DiagnosticRule(
-        "wrong-setting", needsRestart: true,
+    static let wrongSetting: Self = Self(
+        "wrong-setting", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        needsRestart: true,
         explanation: """
             A configuration lacks something that a feature in use needs, or two settings contradict each other. Examples are \
             a shared profile without its cluster, a misspelt sharing tag, and counters that expire before they are sent again.
@@ -18,8 +19,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let replicationError = DiagnosticRule(
-        "replication-error",
+    static let replicationError: Self = Self(
+        "replication-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server has an error about replication that belongs to no other rule.
 
@@ -29,8 +30,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let serverCrash = DiagnosticRule(
-        "server-crash",
+    static let serverCrash: Self = Self(
+        "server-crash", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server shows that one of its processes has crashed, or was killed.
 
@@ -40,8 +41,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let failedStart = DiagnosticRule(
-        "failed-start",
+    static let failedStart: Self = Self(
+        "failed-start", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server shows that it has given up its start, for example at a syntax error or a port in use.
 
@@ -51,8 +52,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let tlsFailure = DiagnosticRule(
-        "tls-failure",
+    static let tlsFailure: Self = Self(
+        "tls-failure", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server shows that a TLS connection has failed, or that a certificate cannot be loaded.
 
@@ -63,8 +64,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let serverError = DiagnosticRule(
-        "server-error",
+    static let serverError: Self = Self(
+        "server-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server has a known error that is not one of replication, such as a failed query or a full table of \
             connections.
@@ -75,8 +76,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let unexplainedError = DiagnosticRule(
-        "unexplained-error",
+    static let unexplainedError: Self = Self(
+        "unexplained-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server has errors that the doctor does not know. The finding has their number and one example for \
             each function. It is a warning if a line is CRITICAL.
@@ -87,8 +88,8 @@ extension DiagnosticRule {
             """
     ) { _ in [] }
 
-    static let sipError = DiagnosticRule(
-        "sip-error",
+    static let sipError: Self = Self(
+        "sip-error", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The log of a server has errors about single SIP messages or SIP connections, as phones and scanners cause them.
 

@@ -1,11 +1,12 @@
 import BINCapture
 
 extension DiagnosticRule {
-    static let flappingNode = DiagnosticRule(
-        "flapping-node", needsAnswers: true,
+    static let flappingNode: Self = Self(
+        "flapping-node", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.ofPast],
+        needsAnswers: true,
         consequences: [
-            "node-down", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "lost-updates",
-            "not-synced", "clocks-differ",
+            .nodeDown, .oneWayLink, .brokenLink, .halfConfiguredNode, .stuckLink, .lostUpdates,
+            .notSynced, .clocksDiffer,
         ],
         explanation: """
             A node stops answering for some seconds, again and again, and then continues. Its process did not restart. An \
@@ -44,7 +45,7 @@ extension DiagnosticRule {
         let period = Int(last.upperBound.seconds(since: first.lowerBound).rounded())
         return [
             Finding(
-                "flapping-node", .critical, Finding.Place(node: node), since: first.lowerBound,
+                .flappingNode, .critical, Finding.Place(node: node), since: first.lowerBound,
                 summary:
                     "\(cluster.name(node).capitalizedFirst) stopped answering \(times.count) times in "
                     + "\(period) s, and returned each time.",

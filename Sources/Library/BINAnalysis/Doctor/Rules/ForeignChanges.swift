@@ -3,8 +3,8 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let foreignChanges = DiagnosticRule(
-        "foreign-changes",
+    static let foreignChanges: Self = Self(
+        "foreign-changes", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             A node removes or changes phones that registered elsewhere, although no phone registers there. All nodes obey, so \
             their data stay equal, and are wrong.
@@ -24,7 +24,7 @@ extension DiagnosticRule {
             let returns =
                 seen.returns > 0 ? [Finding.Evidence(cluster.end, nil, "\(seen.returns) of them registered again")] : []
             return Finding(
-                "foreign-changes", seen.returns > 0 ? .critical : .warning,
+                .foreignChanges, seen.returns > 0 ? .critical : .warning,
                 Finding.Place(node: node, capability: CapabilityName.contacts),
                 since: signs.map(\.attempts.first).min(),
                 summary:

@@ -8,8 +8,9 @@ extension DiagnosticRule {
     static let lossOfUnsharedCalls =
         "No other node has the calls on that socket, so let them end before their node restarts."
 
-    static let foreignDialogSocket = DiagnosticRule(
-        "foreign-dialog-socket", needsRestart: true, consequences: ["different-data"],
+    static let foreignDialogSocket: Self = Self(
+        "foreign-dialog-socket", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential,
+        traits: [.blocksSyncs, .hasSeveralSources], needsRestart: true, consequences: [.differentData],
         explanation: """
             Calls are on sockets that the other nodes do not have. A node refuses a replicated call unless both of its \
             sockets are among its own.
@@ -54,7 +55,7 @@ extension DiagnosticRule {
             || cluster.live.differences.contains { $0.capability == CapabilityName.dialogs && $0.end == nil }
         return [
             Finding(
-                "foreign-dialog-socket", isCertain ? .critical : .notice,
+                .foreignDialogSocket, isCertain ? .critical : .notice,
                 Finding.Place(node: node, capability: CapabilityName.dialogs),
                 since: first.time,
                 summary: "Calls of \(cluster.names(senders)) are on sockets that the other nodes do not "

@@ -2,8 +2,8 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let fullPipe = DiagnosticRule(
-        "full-pipe",
+    static let fullPipe: Self = Self(
+        "full-pipe", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
         explanation: """
             A shared rate-limit pipe gets more requests than its limit allows, interval after interval. Packets do not \
             have the interval; it shows in how often the counts change.
@@ -16,7 +16,7 @@ extension DiagnosticRule {
     ) { cluster in
         cluster.pipeLoads.overloads.map { name, overload in
             Finding(
-                "full-pipe", overload.isStarved ? .critical : .notice, Finding.Place(capability: CapabilityName.pipes),
+                .fullPipe, overload.isStarved ? .critical : .notice, Finding.Place(capability: CapabilityName.pipes),
                 since: overload.period.first,
                 summary: "The pipe \(name) was full for \(Int(overload.period.duration)) s.",
                 effect: overload.isStarved

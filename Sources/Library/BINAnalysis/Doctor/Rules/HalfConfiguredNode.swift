@@ -3,9 +3,10 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let halfConfiguredNode = DiagnosticRule(
-        "half-configured-node", needsAnswers: true,
-        consequences: ["stuck-link", "missing-link", "not-synced", "lost-updates", "no-seed", "different-data"],
+    static let halfConfiguredNode: Self = Self(
+        "half-configured-node", drain: .explainsPeers, takeover: .hindersAll, summary: .plain,
+        traits: [.hasSeveralSources], needsAnswers: true,
+        consequences: [.stuckLink, .missingLink, .notSynced, .lostUpdates, .noSeed, .differentData],
         explanation: """
             A node ignores another one, because it does not know it or has disabled it. This happens if each node has a \
             table of its own, and a new node is missing in one of them. From 3.2 on, servers with a database ignore nodes \
@@ -65,7 +66,7 @@ extension DiagnosticRule {
             cluster.live.url(of: link.from)?.description
             ?? cluster.nodes[link.from]?.address.map { _ in cluster.url(of: link.from) }
         return Finding(
-            "half-configured-node", .critical, Finding.Place(node: node, link: place), since: since,
+            .halfConfiguredNode, .critical, Finding.Place(node: node, link: place), since: since,
             summary:
                 "\(cluster.name(node).capitalizedFirst) "
                 + (isForgotten ? "no longer knows" : "does not know")

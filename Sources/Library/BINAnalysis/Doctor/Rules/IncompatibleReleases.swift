@@ -3,8 +3,9 @@ import BINMessages
 import ServerFacts
 
 extension DiagnosticRule {
-    static let incompatibleReleases = DiagnosticRule(
-        "incompatible-releases", consequences: ["sync-overrun", "not-synced", "capability-missing", "different-data"],
+    static let incompatibleReleases: Self = Self(
+        "incompatible-releases", drain: .explainsNothing, takeover: .hindersAll, summary: .plain,
+        traits: [.blocksSyncs], consequences: [.syncOverrun, .notSynced, .capabilityMissing, .differentData],
         explanation: """
             Nodes run releases that do not understand each other. The layout of a message can change between releases, and \
             a receiver drops or misreads packets with another layout. For example, 3.1 to 3.5 refuse the contacts of 3.6 and \
@@ -48,7 +49,7 @@ extension DiagnosticRule {
         }
         let losers = receivers.contains(node) ? [node] : peers
         return Finding(
-            "incompatible-releases", .critical, Finding.Place(node: node, capability: capability),
+            .incompatibleReleases, .critical, Finding.Place(node: node, capability: capability),
             since: misreadings.first?.time,
             summary: "Node \(node) runs \(releases(node)), \(cluster.names(peers)) run\(peers.count == 1 ? "s" : "") "
                 + "\(releases(peer)). They do not understand each other's \(capability).",

@@ -3,8 +3,9 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let lostUpdates = DiagnosticRule(
-        "lost-updates", needsAnswers: true,
+    static let lostUpdates: Self = Self(
+        "lost-updates", drain: .explainsPeers, takeover: .hindersAll, summary: .confidential, traits: [.linkEffect],
+        needsAnswers: true,
         explanation: """
             A node was cut off for a while and never got the changes of that time. Nodes send each change once, and only to \
             nodes that they reach. When a link returns, they do not sync again.
@@ -36,7 +37,7 @@ extension DiagnosticRule {
                 (count(dialogs, isRemoval: true), "call", "ended but still listed"),
             ].filter { $0.0 > 0 }.map { "\($0.0.counted($0.1)) \($0.2)" }
             return Finding(
-                "lost-updates", count(contacts, isRemoval: false) > 0 ? .critical : .warning,
+                .lostUpdates, count(contacts, isRemoval: false) > 0 ? .critical : .warning,
                 Finding.Place(node: node, capability: capability), since: first.time,
                 summary:
                     "\(cluster.name(node).capitalizedFirst) never got \(losses.count.counted("change")) "

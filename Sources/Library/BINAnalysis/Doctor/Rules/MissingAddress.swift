@@ -6,8 +6,8 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    package static let missingAddress = DiagnosticRule(
-        "missing-address",
+    package static let missingAddress: Self = Self(
+        "missing-address", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofServerItself],
         explanation: """
             A sharing tag and its floating address are on different hosts, or no host has the address. OpenSIPS does not \
             connect the two: whatever moves the address, such as keepalived, must also activate the tag.
@@ -41,7 +41,7 @@ extension DiagnosticRule {
         let isLost = cluster.knowsAllHosts && addresses.contains(where: \.holders.isEmpty)
         return [
             Finding(
-                "missing-address", isLost ? .critical : .warning,
+                .missingAddress, isLost ? .critical : .warning,
                 Finding.Place(node: lacking.count == 1 ? lacking.first : nil), since: nil,
                 summary: "For anycast, \(addresses.phrase) must be on each host, but \(cluster.names(lacking)) "
                     + "lack\(lacking.count == 1 ? "s" : "") that.",
@@ -60,7 +60,7 @@ extension DiagnosticRule {
             ? (cluster.knowsAllHosts ? ", and so do all others" : "")
             : ", which is on \(cluster.names(holders))"
         var finding = Finding(
-            "missing-address", .critical, Finding.Place(node: owner, tag: tag(in: name)), since: nil,
+            .missingAddress, .critical, Finding.Place(node: owner, tag: tag(in: name)), since: nil,
             summary: "\(cluster.name(owner).capitalizedFirst) has the sharing tag \(tag(in: name)), but its host lacks "
                 + "\(lacking.phrase)\(whereabouts).",
             effect: "It cannot send pings and probes from there, so it ends live calls, and marks gateways as failed. "
@@ -104,7 +104,7 @@ extension DiagnosticRule {
             let held = addresses.filter { $0.holders.contains(holder) }
             let remedy = cluster.remedy(forOwnerOf: name, holder: holder)
             return Finding(
-                "missing-address", .critical, Finding.Place(node: holder, tag: tag(in: name)), since: nil,
+                .missingAddress, .critical, Finding.Place(node: holder, tag: tag(in: name)), since: nil,
                 summary:
                     "\(cluster.name(holder).capitalizedFirst) has \(held.phrase), but not the sharing tag \(tag(in: name)).",
                 effect: "It gets the traffic, but neither pings phones nor ends the calls that time out.",
@@ -127,15 +127,15 @@ extension DiagnosticRule {
         let isKept = cluster.isKeptByAgents(unheld)
         return [
             Finding(
-                "missing-address", isAnyHeld && !isKept ? .warning : .critical, Finding.Place(), since: nil,
+                .missingAddress, isAnyHeld && !isKept ? .warning : .critical, Finding.Place(), since: nil,
                 summary: "The servers listen at \(unheld.phrase), which no host has.",
                 effect: "Phones and callers that send there reach no server.", evidence: unheld.evidence(in: cluster),
                 remedy: isKept ? keptRemedy : restoration, commands: isKept ? [ObservedCluster.failoverStatus] : [])
         ]
     }
 
-    package static let duplicateAddress = DiagnosticRule(
-        "duplicate-address",
+    package static let duplicateAddress: Self = Self(
+        "duplicate-address", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofServerItself],
         explanation: """
             Two hosts have the same floating address on their network. Mostly keepalived is the master on both, because a \
             firewall drops VRRP between them. A socket that is meant to be on all hosts needs the word anycast.
@@ -153,7 +153,7 @@ extension DiagnosticRule {
         let isKept = cluster.isKeptByAgents(shared)
         return [
             Finding(
-                "duplicate-address", .warning, Finding.Place(), since: nil,
+                .duplicateAddress, .warning, Finding.Place(), since: nil,
                 summary: "The hosts of \(cluster.names(holders)) each have \(shared.phrase).",
                 effect: "Requests reach either host, and transactions fail whenever a router changes its choice.",
                 evidence: shared.evidence(in: cluster),

@@ -3,10 +3,11 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let missingLink = DiagnosticRule(
-        "missing-link",
+    static let missingLink: Self = Self(
+        "missing-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain,
+        traits: [.linkSymptom, .hasSeveralSources],
         consequences: [
-            "not-synced", "lost-updates", "different-data", "no-seed", "failed-connection", "unanswered-ping",
+            .notSynced, .lostUpdates, .differentData, .noSeed, .failedConnection, .unansweredPing,
         ],
         explanation: """
             Two nodes run, but have no link to each other. A member of the cluster sees this in the links that each node \
@@ -40,7 +41,7 @@ extension DiagnosticRule {
         }
         let signs = Array(states.prefix(6)) + (cluster.connectionTrouble(on: links)?.evidence ?? [])
         return Finding(
-            "missing-link", .critical, Finding.Place(node: node), since: signs.map(\.time).min(),
+            .missingLink, .critical, Finding.Place(node: node), since: signs.map(\.time).min(),
             summary: "\(cluster.name(node).capitalizedFirst) reaches no other node.",
             effect: "It misses their changes, and they miss its own. This host cannot tell whether they run.",
             evidence: signs,
@@ -57,7 +58,7 @@ extension DiagnosticRule {
                 return nil
             }
             var finding = Finding(
-                "missing-link", .critical, Finding.Place(link: min(first, first.reversed)), since: since,
+                .missingLink, .critical, Finding.Place(link: min(first, first.reversed)), since: since,
                 summary:
                     "\(cluster.name(id).capitalizedFirst) runs, but has no link to \(cluster.names(links.map(\.from))).",
                 effect: ObservedCluster.linkEffect,
@@ -108,7 +109,7 @@ extension DiagnosticRule {
         return byLink.keys.compactMap { $0 }.sorted().map { pair in
             let hasDetour = cluster.hasDetour(pair)
             return Finding(
-                "missing-link", hasDetour ? .warning : .critical, Finding.Place(link: pair),
+                .missingLink, hasDetour ? .warning : .critical, Finding.Place(link: pair),
                 since: byLink[pair]?.map(\.time).min(),
                 summary: "\(cluster.names([pair.from, pair.to]).capitalizedFirst) run, but have no link to each other.",
                 effect: hasDetour
@@ -129,7 +130,7 @@ extension DiagnosticRule {
                 return nil
             }
             return Finding(
-                "missing-link", .critical, Finding.Place(node: id), since: lost.attempts.first,
+                .missingLink, .critical, Finding.Place(node: id), since: lost.attempts.first,
                 summary: "\(cluster.name(id).capitalizedFirst) accepts connections, but has no link to any other node.",
                 effect:
                     "\(cluster.name(id).capitalizedFirst) and the others do not learn of each other's phones and calls.",
@@ -150,7 +151,7 @@ extension DiagnosticRule {
             let links = (place.link.map { [$0] } ?? pairs).flatMap { [$0, $0.reversed] }
             let nodes = Set(links.map(\.from))
             var finding = Finding(
-                "missing-link", .critical, place, since: links.compactMap { missing[$0]?.since }.min(),
+                .missingLink, .critical, place, since: links.compactMap { missing[$0]?.since }.min(),
                 summary: place.node.map { "\(cluster.name($0).capitalizedFirst) has no link to any other node." }
                     ?? "\(cluster.names(nodes).capitalizedFirst) have no link to each other.",
                 effect: cluster.forwarder(between: nodes).map {

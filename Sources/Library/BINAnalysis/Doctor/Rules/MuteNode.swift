@@ -2,8 +2,9 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let muteNode = DiagnosticRule(
-        "mute-node", needsAnswers: true, consequences: ["missing-link", "lost-updates", "not-synced", "no-seed"],
+    static let muteNode: Self = Self(
+        "mute-node", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
+        needsAnswers: true, consequences: [.missingLink, .lostUpdates, .notSynced, .noSeed],
         explanation: """
             A node takes the packets of other nodes, but sends them nothing. Every node sends data or a PING on each link \
             within its ping_interval. Busy peers send no PINGs themselves, so they go on calling the link up.
@@ -21,7 +22,7 @@ extension DiagnosticRule {
         return Dictionary(grouping: silences, by: \.pair.from).sorted { $0.key < $1.key }.map { node, silences in
             let (name, peers) = (cluster.name(node), Set(silences.map(\.pair.to)))
             return Finding(
-                "mute-node", .critical, Finding.Place(node: node), since: silences.map(\.since).min(),
+                .muteNode, .critical, Finding.Place(node: node), since: silences.map(\.since).min(),
                 summary:
                     "\(name.capitalizedFirst) takes the packets of \(cluster.names(peers)), but sends nothing back.",
                 effect:

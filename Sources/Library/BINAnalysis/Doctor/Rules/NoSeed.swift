@@ -5,8 +5,9 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    static let noSeed = DiagnosticRule(
-        "no-seed", needsAnswers: true, consequences: ["not-synced", "different-data"],
+    static let noSeed: Self = Self(
+        "no-seed", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
+        needsAnswers: true, consequences: [.notSynced, .differentData],
         explanation: """
             No node is a seed, so none has complete data. A node that starts asks a node with complete data for a sync. If \
             all nodes wait, none ever answers. Only a seed calls its own data complete after a few seconds.
@@ -33,7 +34,7 @@ extension DiagnosticRule {
         let remedy = seedRemedy(among: running.map(\.id), in: cluster)
         return [
             Finding(
-                "no-seed", .critical, Finding.Place(capability: first), since: states.map(\.1.since).min(),
+                .noSeed, .critical, Finding.Place(capability: first), since: states.map(\.1.since).min(),
                 summary: "No node has complete data of \(waiting.listed), so every node waits for another one.",
                 effect: "A node that starts gets no data: \(SharedData.loss(of: first)).",
                 evidence: states.map {

@@ -4,13 +4,14 @@ import BINWire
 import ManagementProtocol
 
 extension DiagnosticRule {
-    package static let nodeDown = DiagnosticRule(
-        "node-down", needsAnswers: true,
+    package static let nodeDown: Self = Self(
+        "node-down", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain,
+        traits: [.linkSymptom, .hasSeveralSources], needsAnswers: true,
         consequences: [
-            "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "stalled-link",
-            "not-synced",
-            "lost-updates", "missing-link", "silent-server", "failed-connection", "unanswered-ping", "failed-check",
-            "missing-loopback-node", "healing-stopped", "failover-stopped", "script-state-stopped",
+            .wrongURL, .oneWayLink, .brokenLink, .halfConfiguredNode, .stuckLink, .stalledLink,
+            .notSynced,
+            .lostUpdates, .missingLink, .silentServer, .failedConnection, .unansweredPing, .failedCheck,
+            .missingLoopbackNode, .healingStopped, .failoverStopped, .scriptStateStopped,
         ],
         explanation: """
             Other nodes try to reach a node, but it shows no sign of life. If it refuses connections, it has stopped. Otherwise \
@@ -155,7 +156,7 @@ extension DiagnosticRule {
             guard cluster.end.seconds(since: since) > restartTime else { return nil }
             let name = cluster.name(id)
             return Finding(
-                "node-down", .warning, Finding.Place(node: id), since: since,
+                .nodeDown, .warning, Finding.Place(node: id), since: since,
                 summary: "\(name.capitalizedFirst) does not run, or does not answer this machine.",
                 effect: "If it is down, phones cannot register there, and its calls have lost their server.",
                 evidence: [
@@ -233,7 +234,7 @@ extension DiagnosticRule {
                 )
             }
         var finding = Finding(
-            "node-down", .critical, Finding.Place(node: node), since: since,
+            .nodeDown, .critical, Finding.Place(node: node), since: since,
             summary: "\(name.capitalizedFirst) \(state).",
             effect: "Phones cannot register there, and its calls have lost their server. The other nodes keep copies.",
             evidence: evidence, remedy: remedy + " Look at its state:", commands: ["systemctl status opensips"],

@@ -5,8 +5,9 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    static let notSynced = DiagnosticRule(
-        "not-synced", needsAnswers: true, consequences: ["different-data"],
+    static let notSynced: Self = Self(
+        "not-synced", drain: .explainsPeers, takeover: .hindersNamedServer, summary: .plain, traits: [.linkEffect],
+        needsAnswers: true, consequences: [.differentData],
         explanation: """
             A node has announced for a long time that its data are not complete, although another node could send them. Its \
             sync was never requested, never answered, or failed.
@@ -30,7 +31,7 @@ extension DiagnosticRule {
             }
             return CapabilityRank.sorted(waiting.keys).prefix(1).map { name in
                 var finding = Finding(
-                    "not-synced", name == CapabilityName.contacts ? .critical : .warning,
+                    .notSynced, name == CapabilityName.contacts ? .critical : .warning,
                     Finding.Place(node: id, capability: name), since: waiting[name]?.since,
                     summary:
                         "\(cluster.name(id).capitalizedFirst) still waits for the data of "

@@ -2,12 +2,13 @@ import BINCapture
 import BINWire
 
 extension DiagnosticRule {
-    static let oneWayLink = DiagnosticRule(
-        "one-way-link", needsAnswers: true,
+    static let oneWayLink: Self = Self(
+        "one-way-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
+        needsAnswers: true,
         consequences: [
-            "half-configured-node", "stuck-link", "stalled-link", "broken-link", "lost-updates", "not-synced",
-            "no-seed",
-            "sync-overrun", "missing-link",
+            .halfConfiguredNode, .stuckLink, .stalledLink, .brokenLink, .lostUpdates, .notSynced,
+            .noSeed,
+            .syncOverrun, .missingLink,
         ],
         explanation: """
             Packets from one node to another do not arrive, although the opposite direction works. The usual cause is a \
@@ -55,7 +56,7 @@ extension DiagnosticRule {
             evidence.append(Finding.Evidence(last, pair.reversed, "the opposite direction works"))
         }
         return Finding(
-            "one-way-link", cluster.hasDetour(pair) ? .warning : .critical, Finding.Place(link: pair), since: since,
+            .oneWayLink, cluster.hasDetour(pair) ? .warning : .critical, Finding.Place(link: pair), since: since,
             summary: "Packets from \(cluster.name(pair.from)) to \(cluster.name(pair.to)) do not arrive.",
             effect: cluster.hasDetour(pair)
                 ? ObservedCluster.detourEffect

@@ -3,9 +3,10 @@ import BINWire
 import ManagementProtocol
 
 extension DiagnosticRule {
-    static let outOfMemory = DiagnosticRule(
-        "out-of-memory", needsRestart: true,
-        consequences: ["different-data", "different-rows", "not-synced", "empty-seed"],
+    static let outOfMemory: Self = Self(
+        "out-of-memory", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .plain,
+        traits: [.ofServerItself, .blocksSyncs], needsRestart: true,
+        consequences: [.differentData, .differentRows, .notSynced, .emptySeed],
         explanation: """
             The shared memory of a server is used up, or nearly so. Its links stay up, and its capabilities stay synced.
 
@@ -18,7 +19,7 @@ extension DiagnosticRule {
             guard let memory = server.latest.memory, memory.isScarce else { return nil }
             let isFull = memory.free < max(memory.total / 200, 64 << 10)
             return Finding(
-                "out-of-memory", isFull ? .critical : .warning, Finding.Place(node: id), since: nil,
+                .outOfMemory, isFull ? .critical : .warning, Finding.Place(node: id), since: nil,
                 summary: "The shared memory of \(cluster.name(id)) is \(isFull ? "" : "nearly ")used up.",
                 effect: (isFull ? "It drops" : "It will soon drop")
                     + " the phones and calls that it is sent, and fails requests.",

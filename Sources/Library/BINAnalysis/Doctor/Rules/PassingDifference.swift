@@ -4,8 +4,8 @@ import BINWire
 import ServerFacts
 
 extension DiagnosticRule {
-    package static let passingDifference = DiagnosticRule(
-        "passing-difference",
+    package static let passingDifference: Self = Self(
+        "passing-difference", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
         explanation: """
             The servers differ in a way that the agents leave on purpose, and that ends by itself. A phone or call has ended on \
             another server while that had the sharing tag, and the present owner keeps it until it expires. Or the probes of a \
@@ -28,7 +28,7 @@ extension DiagnosticRule {
         let isAboutCalls = difference.capability == CapabilityName.dialogs
         let records = difference.surplus.count.counted(isAboutCalls ? "call" : "phone")
         return Finding(
-            "passing-difference", .notice, Finding.Place(node: difference.node, capability: difference.capability),
+            .passingDifference, .notice, Finding.Place(node: difference.node, capability: difference.capability),
             since: nil,
             summary: "\(cluster.name(difference.node).capitalizedFirst) keeps \(records) that another node has "
                 + "\(isAboutCalls ? "ended" : "removed"), until \(WallClock.local.text(end)) at the latest.",
@@ -44,7 +44,7 @@ extension DiagnosticRule {
         let nodes = cluster.names(comparison.nodesWithFailedProbes)
         let gateways = comparison.differences.map(\.row).listed(atMost: 3)
         return Finding(
-            "passing-difference", .notice, Finding.Place(capability: comparison.data.capability), since: nil,
+            .passingDifference, .notice, Finding.Place(capability: comparison.data.capability), since: nil,
             summary:
                 "Some \(comparison.list.name) are out of use only on \(nodes), until they answer the probes there: \(gateways).",
             effect: "Calls through \(nodes) avoid these gateways.",

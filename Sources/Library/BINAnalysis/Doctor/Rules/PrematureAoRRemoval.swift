@@ -3,8 +3,9 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let prematureAoRRemoval = DiagnosticRule(
-        "premature-aor-removal", consequences: ["different-data"],
+    static let prematureAoRRemoval: Self = Self(
+        "premature-aor-removal", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        consequences: [.differentData],
         explanation: """
             A phone is called in the instant in which it registers, and disappears on all nodes. Its node sends the name of \
             the phone and its contact in two packets. If another node looks the phone up in between, it finds a name without \
@@ -20,7 +21,7 @@ extension DiagnosticRule {
         let count = Set(cluster.prematureRemovals.map(\.aor)).count
         return [
             Finding(
-                "premature-aor-removal", .critical, Finding.Place(capability: CapabilityName.contacts),
+                .prematureAoRRemoval, .critical, Finding.Place(capability: CapabilityName.contacts),
                 since: first.registered,
                 summary:
                     "\(count.counted("phone")) disappeared right after registration, because another "

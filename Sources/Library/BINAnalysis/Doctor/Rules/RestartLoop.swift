@@ -1,8 +1,9 @@
 import BINCapture
 
 extension DiagnosticRule {
-    static let restartLoop = DiagnosticRule(
-        "restart-loop", consequences: ["flapping-node", "lost-updates"],
+    static let restartLoop: Self = Self(
+        "restart-loop", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain, traits: [.ofPast],
+        consequences: [.flappingNode, .lostUpdates],
         explanation: """
             A server restarted three times within ten minutes. It probably crashes, and its service manager starts it again. \
             Each start shows in the numbers of its topology updates, which begin at 0, or in its uptime. Agents do not count \
@@ -30,7 +31,7 @@ extension DiagnosticRule {
                 case let recent = starts.filter({ $0 >= first }), let last = recent.last
             else { return nil }
             return Finding(
-                "restart-loop", .critical, Finding.Place(node: id), since: first,
+                .restartLoop, .critical, Finding.Place(node: id), since: first,
                 summary:
                     "\(cluster.name(id).capitalizedFirst) starts again and again: \(recent.count) times in "
                     + "\(Int(last.seconds(since: first).rounded())) s.",

@@ -1,10 +1,10 @@
 package import BINCapture
 
 extension DiagnosticRule {
-    static let silentServer = DiagnosticRule(
-        "silent-server",
+    static let silentServer: Self = Self(
+        "silent-server", drain: .explainsOwnHost, takeover: .hindersNamedServer, summary: .plain, traits: [],
         consequences: [
-            "failed-check", "missing-loopback-node", "healing-stopped", "failover-stopped", "script-state-stopped",
+            .failedCheck, .missingLoopbackNode, .healingStopped, .failoverStopped, .scriptStateStopped,
         ],
         explanation: """
             The management interface of a named server does not answer, or refuses the request. The server may have \
@@ -18,7 +18,7 @@ extension DiagnosticRule {
         cluster.live.silences.sorted { $0.key < $1.key }.map { id, evidence in
             let isBlind = cluster.live.servers.isEmpty
             return Finding(
-                "silent-server", isBlind ? .critical : .warning, Finding.Place(node: id), since: evidence.time,
+                .silentServer, isBlind ? .critical : .warning, Finding.Place(node: id), since: evidence.time,
                 summary: "Node \(id) cannot be asked\(isBlind ? ", so the state of the cluster is unknown" : "").",
                 effect:
                     "If the server has stopped or hangs, phones cannot register there, and its calls have lost their server.",
@@ -32,7 +32,7 @@ extension Finding {
     /// Creates the finding of a service that has never reached its server, and so does not know its node id.
     package init(noServerSince time: CaptureTime, _ reason: String) {
         self.init(
-            DiagnosticRule.silentServer.name, .critical, Place(), since: time,
+            .silentServer, .critical, Place(), since: time,
             summary: "The server of this machine cannot be asked, so the state of the cluster is unknown.",
             effect: "If the server has stopped or hangs, phones cannot register here.",
             evidence: [Evidence(time, nil, reason)],

@@ -2,9 +2,10 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    package static let stalledLink = DiagnosticRule(
-        "stalled-link", needsAnswers: true,
-        consequences: ["half-configured-node", "stuck-link", "lost-updates", "not-synced", "different-data"],
+    package static let stalledLink: Self = Self(
+        "stalled-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.linkSymptom],
+        needsAnswers: true,
+        consequences: [.halfConfiguredNode, .stuckLink, .lostUpdates, .notSynced, .differentData],
         explanation: """
             Two nodes call their link up, but no data get through. A server that has data to send leaves out its PINGs, so \
             it does not notice. The cause is a firewall, a broken network, or a server that hangs.
@@ -22,7 +23,7 @@ extension DiagnosticRule {
         let byLink = Dictionary(grouping: signs + stalls) { $0.link.map { min($0, $0.reversed) } }
         return byLink.keys.compactMap { $0 }.sorted().map { pair in
             Finding(
-                "stalled-link", .critical, Finding.Place(link: pair), since: byLink[pair]?.map(\.time).min(),
+                .stalledLink, .critical, Finding.Place(link: pair), since: byLink[pair]?.map(\.time).min(),
                 summary:
                     "The link between \(cluster.names([pair.from, pair.to])) counts as up, but data do not get through.",
                 effect: "The nodes miss each other's new phones and calls, and keep ended ones.",

@@ -3,8 +3,9 @@ import BINMessages
 import ManagementProtocol
 
 extension DiagnosticRule {
-    package static let stuckLink = DiagnosticRule(
-        "stuck-link", needsAnswers: true, consequences: ["not-synced", "lost-updates", "no-seed", "different-data"],
+    package static let stuckLink: Self = Self(
+        "stuck-link", drain: .explainsPeers, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
+        needsAnswers: true, consequences: [.notSynced, .lostUpdates, .noSeed, .differentData],
         explanation: """
             A node does not take a link into use, although the other node answers. It happens if the PONG arrives before \
             the server has noted its PING, mostly after a restart. The management interface shows the link as "Probe".
@@ -88,7 +89,7 @@ extension DiagnosticRule {
         _ cluster: ObservedCluster
     ) -> Finding {
         Finding(
-            "stuck-link", .critical, Finding.Place(node: pair.from, link: pair), since: since,
+            .stuckLink, .critical, Finding.Place(node: pair.from, link: pair), since: since,
             summary:
                 "\(cluster.name(pair.from).capitalizedFirst) does not use its link to "
                 + "\(cluster.name(pair.to)), although that node answers.",

@@ -3,8 +3,9 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    static let syncDropsCalls = DiagnosticRule(
-        "sync-drops-calls", consequences: ["different-data"],
+    static let syncDropsCalls: Self = Self(
+        "sync-drops-calls", drain: .explainsNothing, takeover: .hindersAll, summary: .confidential, traits: [],
+        consequences: [.differentData],
         explanation: """
             A running server synced its calls, and the sync lacked some of them. It then deletes those that \
             have no sharing tag. A server with a backup tag asks for such a sync whenever any node comes up.
@@ -25,7 +26,7 @@ extension DiagnosticRule {
             else { return nil }
             let link = NodePair(sync.donor, sync.requester)
             return Finding(
-                "sync-drops-calls", .critical, Finding.Place(node: sync.requester, capability: sync.capability),
+                .syncDropsCalls, .critical, Finding.Place(node: sync.requester, capability: sync.capability),
                 since: end,
                 summary:
                     "\(cluster.name(sync.requester).capitalizedFirst) dropped \(count.counted("call")) that the sync "

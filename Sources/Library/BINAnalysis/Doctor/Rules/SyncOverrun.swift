@@ -2,8 +2,9 @@ import BINCapture
 import ServerFacts
 
 extension DiagnosticRule {
-    static let syncOverrun = DiagnosticRule(
-        "sync-overrun", needsAnswers: true, needsRestart: true, consequences: ["not-synced", "lost-updates"],
+    static let syncOverrun: Self = Self(
+        "sync-overrun", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [], needsAnswers: true,
+        needsRestart: true, consequences: [.notSynced, .lostUpdates],
         explanation: """
             A sync has more packets than the new node can queue. From 4.0 on, a server closes the connection when a few \
             hundred packets wait for its workers. The rest of the sync is lost, and the node stays without complete data.
@@ -37,7 +38,7 @@ extension DiagnosticRule {
                 Finding.Evidence(
                     cluster.end, nil, "\(cluster.name(sync.requester)) never announced \(sync.capability) as synced"))
             return Finding(
-                "sync-overrun", .critical, Finding.Place(node: sync.requester, link: link, capability: sync.capability),
+                .syncOverrun, .critical, Finding.Place(node: sync.requester, link: link, capability: sync.capability),
                 since: sync.requestedAt ?? first,
                 summary:
                     "The sync of \(sync.capability) from node \(sync.donor) to node \(sync.requester) "

@@ -3,8 +3,9 @@ import BINMessages
 import BINWire
 
 extension DiagnosticRule {
-    package static let tagActiveNowhere = DiagnosticRule(
-        "tag-active-nowhere", consequences: ["missing-address"],
+    package static let tagActiveNowhere: Self = Self(
+        "tag-active-nowhere", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [.ofEachAgent],
+        consequences: [.missingAddress],
         explanation: """
             A sharing tag is active on no node. Either no node ever activated it, or two nodes took it at once: each told the \
             other, and each then gave it up.
@@ -40,7 +41,7 @@ extension DiagnosticRule {
             else { return nil }
             let sign = uncounted.map { "no node counts a call in the profile \($0)" } ?? "no node has announced the tag"
             return Finding(
-                "tag-active-nowhere", .critical, Finding.Place(tag: tag(in: name)), since: open,
+                .tagActiveNowhere, .critical, Finding.Place(tag: tag(in: name)), since: open,
                 summary: "Calls have the sharing tag \(tag(in: name)), which is active on no node.",
                 effect: "No node counts these calls in profiles, or sends a BYE when they time out.",
                 evidence: [Finding.Evidence(open, nil, "call with the tag"), Finding.Evidence(cluster.end, nil, sign)],
@@ -73,7 +74,7 @@ extension DiagnosticRule {
                 // Nodes that do not own the tag would be idle anyway.
                 let isDormant = !twins.contains(where: \.value)
                 return Finding(
-                    "tag-active-nowhere", isDormant ? .warning : .critical, Finding.Place(tag: tag), since: nil,
+                    .tagActiveNowhere, isDormant ? .warning : .critical, Finding.Place(tag: tag), since: nil,
                     summary: "The sharing tag \(name) is active on no node, and probably means \(twin).",
                     effect: isDormant ? "After a failover, no node does some of the work of the tag." : idleDuties,
                     evidence: evidence(states, of: name, in: cluster),
@@ -86,7 +87,7 @@ extension DiagnosticRule {
             }
             let remedy = cluster.remedy(forOwnerOf: name, holder: cluster.addressHolder)
             return Finding(
-                "tag-active-nowhere", .critical, Finding.Place(tag: tag), since: nil,
+                .tagActiveNowhere, .critical, Finding.Place(tag: tag), since: nil,
                 summary: "The sharing tag \(tag) is active on no node.", effect: idleDuties,
                 evidence: evidence(states, of: tag, in: cluster), remedy: (hint ?? "") + remedy.text,
                 commands: remedy.commands, calls: remedy.calls)
@@ -110,7 +111,7 @@ extension DiagnosticRule {
             let owners = Set([crossed.link.from, crossed.link.to])
             let tag = tag(in: name)
             return Finding(
-                "tag-active-nowhere", .critical, Finding.Place(tag: tag), since: crossed.time,
+                .tagActiveNowhere, .critical, Finding.Place(tag: tag), since: crossed.time,
                 summary:
                     "The sharing tag \(tag) is active on no node: \(cluster.names(owners)) took it at "
                     + "once, and both gave it up.",

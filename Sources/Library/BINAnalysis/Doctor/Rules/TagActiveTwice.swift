@@ -2,8 +2,9 @@ import BINCapture
 import BINMessages
 
 extension DiagnosticRule {
-    static let tagActiveTwice = DiagnosticRule(
-        "tag-active-twice", consequences: ["missing-address"],
+    static let tagActiveTwice: Self = Self(
+        "tag-active-twice", drain: .explainsNothing, takeover: .unaffected, summary: .plain, traits: [],
+        consequences: [.missingAddress],
         explanation: """
             A sharing tag is active on two nodes. The message by which one node took it did not reach the other. The \
             management interfaces of both call the tag active.
@@ -55,7 +56,7 @@ extension DiagnosticRule {
             " A server may leave out the announcement. If both nodes keep the tag, take it from them with "
             + "'opensips-bin tag activate', stop that command, and run this again:"
         var finding = Finding(
-            "tag-active-twice", .critical, Finding.Place(tag: tag(in: name)), since: since,
+            .tagActiveTwice, .critical, Finding.Place(tag: tag(in: name)), since: since,
             summary: "The sharing tag \(tag(in: name)) is active on \(cluster.names(owners)).",
             effect: "These nodes do the work of the tag twice, such as pinging phones.", evidence: evidence,
             remedy: remedy.calls.isEmpty ? remedy.text : remedy.text.dropLast() + "." + fallback,

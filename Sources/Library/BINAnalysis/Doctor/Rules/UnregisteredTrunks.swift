@@ -4,8 +4,8 @@ import ManagementProtocol
 import ServerFacts
 
 extension DiagnosticRule {
-    static let unregisteredTrunks = DiagnosticRule(
-        "unregistered-trunks",
+    static let unregisteredTrunks: Self = Self(
+        "unregistered-trunks", drain: .explainsNothing, takeover: .unaffected, summary: .confidential, traits: [],
         explanation: """
             A server has a sharing tag, but has not registered trunks of uac_registrant that have this tag.
 
@@ -27,7 +27,7 @@ extension DiagnosticRule {
                     server.latest.settings?.ignoresTagsOfTrunks == false
                     && faults.ranges(of: " (").count == faults.ranges(of: " (not tried)").count
                 return Finding(
-                    "unregistered-trunks", isWaiting ? .notice : .critical, Finding.Place(node: id, tag: tag),
+                    .unregisteredTrunks, isWaiting ? .notice : .critical, Finding.Place(node: id, tag: tag),
                     since: nil,
                     summary:
                         "\(cluster.name(id).capitalizedFirst) has the tag \(tag), but has not registered its trunks.",

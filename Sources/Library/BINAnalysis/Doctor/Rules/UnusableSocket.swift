@@ -4,8 +4,9 @@ import BINReplica
 import BINWire
 
 extension DiagnosticRule {
-    static let unusableSocket = DiagnosticRule(
-        "unusable-socket", needsRestart: true, consequences: ["foreign-dialog-socket"],
+    static let unusableSocket: Self = Self(
+        "unusable-socket", drain: .explainsNothing, takeover: .hindersNamedServer, summary: .confidential,
+        traits: [.blocksSyncs], needsRestart: true, consequences: [.foreignDialogSocket],
         explanation: """
             Phones or calls use a SIP socket that a backup has neither by its address nor by its tag. Agents compare the \
             socket of each record with the sockets of each server. Without agents, the doctor finds the phones behind NAT that \
@@ -32,7 +33,7 @@ extension DiagnosticRule {
         // The owner of all tags has nothing to take over at present.
         let isOwner = cluster.live.servers[id].map { !$0.tags.isEmpty && !$0.tags.values.contains(false) } == true
         return Finding(
-            "unusable-socket", hasCalls && !isOwner ? .critical : .warning,
+            .unusableSocket, hasCalls && !isOwner ? .critical : .warning,
             Finding.Place(node: id, capability: hasCalls ? CapabilityName.dialogs : CapabilityName.contacts),
             since: nil,
             summary: "\(cluster.name(id).capitalizedFirst) lacks the socket\(names.count == 1 ? "" : "s") "
@@ -50,7 +51,7 @@ extension DiagnosticRule {
         guard let phones = cluster.live.socketlessPhones[id] else { return nil }
         let takesOver = cluster.takesPhonesOver(id)
         return Finding(
-            "unusable-socket", takesOver ? .warning : .notice,
+            .unusableSocket, takesOver ? .warning : .notice,
             Finding.Place(node: id, capability: CapabilityName.contacts), since: nil,
             summary: "\(cluster.name(id).capitalizedFirst) stores \(phones.count.counted("phone")) behind NAT "
                 + "without a socket, because it lacks \(phones.sockets.sorted().listed(atMost: 3)).",

@@ -1,12 +1,13 @@
 import BINCapture
 
 extension DiagnosticRule {
-    static let wrongClusterID = DiagnosticRule(
-        "wrong-cluster-id", needsAnswers: true, needsRestart: true,
+    static let wrongClusterID: Self = Self(
+        "wrong-cluster-id", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [],
+        needsAnswers: true, needsRestart: true,
         consequences: [
-            "node-down", "wrong-url", "one-way-link", "broken-link", "half-configured-node", "stuck-link", "no-seed",
-            "not-synced",
-            "capability-missing", "lost-updates",
+            .nodeDown, .wrongURL, .oneWayLink, .brokenLink, .halfConfiguredNode, .stuckLink, .noSeed,
+            .notSynced,
+            .capabilityMissing, .lostUpdates,
         ],
         explanation: """
             A node names another cluster in its packets than the nodes that it wants to reach. They do not know that cluster \
@@ -38,7 +39,7 @@ extension DiagnosticRule {
         }
         return stray.sorted { $0.key < $1.key }.map { node, found in
             Finding(
-                "wrong-cluster-id", .critical, Finding.Place(node: node),
+                .wrongClusterID, .critical, Finding.Place(node: node),
                 since: cluster.nodes[node]?.firstSign ?? found.pings.first,
                 summary:
                     "\(cluster.name(node).capitalizedFirst) is configured for cluster \(found.own), the "

@@ -2,11 +2,12 @@ import BINCapture
 import BINWire
 
 extension DiagnosticRule {
-    static let wrongURL = DiagnosticRule(
-        "wrong-url", needsAnswers: true, needsRestart: true,
+    static let wrongURL: Self = Self(
+        "wrong-url", drain: .explainsNothing, takeover: .hindersAll, summary: .plain, traits: [.hasSeveralSources],
+        needsAnswers: true, needsRestart: true,
         consequences: [
-            "one-way-link", "broken-link", "half-configured-node", "stuck-link", "not-synced", "no-seed",
-            "lost-updates", "missing-link", "different-data",
+            .oneWayLink, .brokenLink, .halfConfiguredNode, .stuckLink, .notSynced, .noSeed,
+            .lostUpdates, .missingLink, .differentData,
         ],
         explanation: """
             A node has a wrong address or port for another node. It tries to connect where nothing listens, although the \
@@ -86,7 +87,7 @@ extension DiagnosticRule {
             evidence.append(Finding.Evidence(sign, nil, "\(cluster.name(pair.to)) runs"))
         }
         return Finding(
-            "wrong-url", cluster.hasDetour(pair) ? .warning : .critical, Finding.Place(node: pair.from, link: pair),
+            .wrongURL, cluster.hasDetour(pair) ? .warning : .critical, Finding.Place(node: pair.from, link: pair),
             since: evidence.first?.time,
             summary:
                 "\(cluster.name(pair.from).capitalizedFirst) looks for \(cluster.name(pair.to)) at "

@@ -9,7 +9,7 @@ extension ObservedCluster {
         else { return nil }
         let isOwner = server.tags.contains { DiagnosticRule.tag(in: $0) == tag && $1 }
         return Finding(
-            "unusable-socket", isOwner ? .critical : .warning, Finding.Place(node: node, tag: tag), since: nil,
+            .unusableSocket, isOwner ? .critical : .warning, Finding.Place(node: node, tag: tag), since: nil,
             summary: "\(name(node).capitalizedFirst) has no SIP socket at \(address), the address of the tag \(tag).",
             effect: "While it has that tag, phones reach no server.",
             evidence: [Finding.Evidence(server.time, nil, "node \(other) listens there, and node \(node) does not")],

@@ -40,22 +40,11 @@ extension ObservedCluster {
 }
 
 extension Finding {
-    /// The rules whose findings leave a backup able to take over. A takeover may even be their remedy.
-    private static let harmlessToTakeovers: Set<String> = [
-        "missing-address", "duplicate-address", "tag-active-nowhere", "tag-active-twice", "unregistered-trunks",
-        "full-pipe", "contested-address",
-        "healing-stopped", "mirror-stopped", "silent-agent", "failed-duty", "storage-failure", "failed-notification",
-    ]
-
-    /// The rules whose findings concern only the server that they name.
-    private static let ofOneServer: Set<String> = [
-        "blocked-workers", "out-of-memory", "failed-command", "failed-check", "unusable-socket", "node-down",
-        "silent-server", "unprobed-server", "restart-loop", "script-state-stopped", "not-synced",
-        "missing-loopback-node",
-    ]
-
-    /// Any other fault counts, because the node that a difference names need not be the one that is wrong.
     fileprivate func hindersTakeover(by node: Int32) -> Bool {
-        !Self.harmlessToTakeovers.contains(rule) && (!Self.ofOneServer.contains(rule) || place.node ?? node == node)
+        switch knownRule?.takeover {
+        case .unaffected?: false
+        case .hindersNamedServer?: place.node ?? node == node
+        case .hindersAll?, nil: true
+        }
     }
 }

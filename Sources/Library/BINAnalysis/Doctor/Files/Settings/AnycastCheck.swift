@@ -15,7 +15,7 @@ struct AnycastCheck: SettingsCheck {
             -> Finding
         {
             finding(
-                "wrong-setting", isVital ? .critical : .warning, shown, capability: SharedData.transactions,
+                .wrongSetting, isVital ? .critical : .warning, shown, capability: SharedData.transactions,
                 summary: summary,
                 effect:
                     "A message that reaches another node than its transaction is lost, so calls fail or do not end.",

@@ -43,7 +43,7 @@ struct CallSocketCheck: SettingsCheck {
                 : sender.number("core.mhomed", default: 0) ?? 0 != 0 && foreign.contains { $0.ip?.isLoopback == false }
                     ? "With mhomed, calls leave through it." : nil
         var result = finding(
-            "foreign-dialog-socket", isTotal ? .critical : sign == nil ? .notice : .warning,
+            .foreignDialogSocket, isTotal ? .critical : sign == nil ? .notice : .warning,
             [sender, receiver].map { ($0, sockets($0).map(\.line).listed(atMost: 8)) },
             capability: CapabilityName.dialogs,
             summary: "\(name(receiver)) has no socket like \(foreign.map(\.line).listed(atMost: 3)) of \(name(sender))"

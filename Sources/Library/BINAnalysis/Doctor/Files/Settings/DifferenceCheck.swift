@@ -56,7 +56,7 @@ struct DifferenceCheck: SettingsCheck {
                 && wrong.files.contains { $0.knownSockets.contains(where: \.isAnycast) }
             if data.capability == SharedData.transactions, !isAnycast { return nil }
             return finding(
-                "capability-missing", data.isVital || isAnycast ? .critical : .warning,
+                .capabilityMissing, data.isVital || isAnycast ? .critical : .warning,
                 sides.flatMap { side in
                     side.files.map { ($0, side.value == "0" ? "no \(parameter)" : "\(parameter) \(side.value)") }
                 },
@@ -90,7 +90,7 @@ struct DifferenceCheck: SettingsCheck {
             }
             let isOpen = sides.count == 2 && sides.contains { $0.value == SharedSetting.byRelease }
             return finding(
-                "different-settings", isOpen ? .notice : setting.isVital ? .critical : .warning,
+                .differentSettings, isOpen ? .notice : setting.isVital ? .critical : .warning,
                 shown.flatMap { side in side.files.map { ($0, side.text) } },
                 capability: SharedData.all.first { $0.module == setting.module }?.capability,
                 summary:
@@ -115,7 +115,7 @@ struct DifferenceCheck: SettingsCheck {
                 slowest.number >= shortest.number * 1000
             else { return nil }
             return finding(
-                "wrong-setting", .warning,
+                .wrongSetting, .warning,
                 [(slowest.file, "\(interval) \(slowest.number)"), (shortest.file, "\(expiry) \(shortest.number)")],
                 capability: module == "dialog" ? CapabilityName.profiles : CapabilityName.pipes,
                 summary:

@@ -31,7 +31,7 @@ struct NodeListCheck: SettingsCheck {
             $0.key < $1.key
         }.map { id, files in
             finding(
-                "duplicate-node-id", .critical, files.map { ($0, "my_node_id \(id)") },
+                .duplicateNodeID, .critical, files.map { ($0, "my_node_id \(id)") },
                 summary: "The files \(names(files)) have the same node id, \(id).",
                 effect:
                     "One of these servers has no links. Its phones and calls are unknown to the others, and theirs to it.",
@@ -70,7 +70,7 @@ struct NodeListCheck: SettingsCheck {
         }
         return faults.prefix(1).map { file, fault in
             finding(
-                "wrong-setting", .critical, [(file, fault)], summary: "\(name(file)) \(fault).",
+                .wrongSetting, .critical, [(file, fault)], summary: "\(name(file)) \(fault).",
                 effect: "The server does not start, or has no links.",
                 remedy:
                     "Give each node a socket of the same transport, at an address that the others reach, and load its module."
@@ -87,7 +87,7 @@ struct NodeListCheck: SettingsCheck {
                     let severity = misses(url, peers[0])
                 else { return nil }
                 var result = finding(
-                    "wrong-url", severity,
+                    .wrongURL, severity,
                     [(file, "node \(node) at \(url)"), (peers[0], "listens at \(binSockets(of: peers[0]))")],
                     summary: "\(name(file)) looks for node \(node) at \(url), where that node does not listen.",
                     effect: (severity == .notice
@@ -139,7 +139,7 @@ struct NodeListCheck: SettingsCheck {
         guard let file = apart ?? alone, Set(known.map(\.node)).count == known.count else { return [] }
         return [
             finding(
-                apart == nil ? "half-configured-node" : "wrong-cluster-id", .critical,
+                apart == nil ? .halfConfiguredNode : .wrongClusterID, .critical,
                 ([file] + known.filter { $0 != file }).map {
                     (
                         $0,
@@ -159,7 +159,7 @@ struct NodeListCheck: SettingsCheck {
             !files.contains(where: { $0.knownEntries(ServerSettings.ownEntries).contains(where: \.isSeed) })
         else { return [] }
         var result = finding(
-            "no-seed", .warning, files.map { ($0, "my_node_info without flags=seed") },
+            .noSeed, .warning, files.map { ($0, "my_node_info without flags=seed") },
             summary: "No node has the flag seed.",
             effect: "After a start of all nodes, each waits for another one, and no later start gets any data.",
             remedy: "Add flags=seed to my_node_info of one node.")

@@ -47,7 +47,7 @@ extension SettingsCheck {
 
     /// - Parameter shown: the files with the text that each one has. The finding is about the first.
     func finding(
-        _ rule: String, _ severity: Finding.Severity, _ shown: [(file: ServerSettings, text: String)],
+        _ rule: DiagnosticRule, _ severity: Finding.Severity, _ shown: [(file: ServerSettings, text: String)],
         capability: String? = nil,
         summary: String, effect: String, remedy: String, commands: [String] = []
     ) -> Finding {
@@ -74,7 +74,7 @@ extension SettingsCheck {
         return found.flatMap(\.faults).filter { seen.insert($0).inserted }.map { fault in
             let owners = found.filter { $0.faults.contains(fault) }.map(\.file)
             var result = finding(
-                "wrong-setting", fault.severity, owners.map { ($0, fault.text) }, capability: fault.capability,
+                .wrongSetting, fault.severity, owners.map { ($0, fault.text) }, capability: fault.capability,
                 summary: "On \(names(owners)), \(fault.text).", effect: fault.effect, remedy: fault.remedy,
                 commands: fault.commands)
             if owners.count == files.count, files.count > 1 { result.place.node = nil }

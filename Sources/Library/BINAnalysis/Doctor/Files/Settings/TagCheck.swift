@@ -16,7 +16,7 @@ struct TagCheck: SettingsCheck {
         declared.compactMap { tag -> Finding? in
             guard case let owners = files.filter({ $0.knownTags[tag] == true }), owners.count > 1 else { return nil }
             return finding(
-                "wrong-setting", .warning, owners.reversed().map { ($0, "sharing_tag \(tag)=active") },
+                .wrongSetting, .warning, owners.reversed().map { ($0, "sharing_tag \(tag)=active") },
                 summary: "\(self.names(owners)) each start as the owner of the sharing tag \(tag).",
                 effect:
                     "Each restart takes the tag away from a running node. If they start together, both may give it up.",
@@ -70,7 +70,7 @@ struct TagCheck: SettingsCheck {
             let isForeign = clusters?.isEmpty == false && clusters?.contains(where: tag.hasSuffix) == false
             guard isMisspelt || isForeign else { continue }
             return finding(
-                "wrong-setting", .warning, [(file, "sharing_tag \(tag)")],
+                .wrongSetting, .warning, [(file, "sharing_tag \(tag)")],
                 summary: "\(name(file)) declares the sharing tag \(tag), but "
                     + (isForeign ? "is not in that cluster." : "the others declare \(near ?? "")."),
                 effect: "If that is a mistake, the node cannot take the work of the tag over.",
