@@ -174,7 +174,8 @@ package struct Healer: Sendable {
         case .contact: TwinRules.judge(&entry, after: known, &ledger, &evidence)
         case .gateway: watches.gateways.judge(&entry, as: id)
         case .cache: watches.cache.note(entry, ledger, isDisturbed: evidence.disturbance != nil)
-        case .dialog: if known == nil, awaitsDialogs { agenda.queue.urgent.append(id) }
+        // The sync may already have dropped a call whose packet has waited.
+        case .dialog: if known == nil, awaitsDialogs, !evidence.clock.isPaused { agenda.queue.urgent.append(id) }
         }
         if entry.isOnTrial { agenda.snapshots.request([.contact], for: .conflict, at: evidence.now) }
         RepairTriggers.merge(entry, &ledger, evidence, &agenda)

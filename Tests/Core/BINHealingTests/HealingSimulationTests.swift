@@ -70,6 +70,10 @@ import Testing
             (194, .plain),
             // The owner has a contact for two more seconds.
             (287, .plain),
+            // The packet of a call waits for a suspended agent, and a sync drops the call meanwhile.
+            (19526, .plain),
+            // The log has a later registration, which the owner has missed.
+            (19969, .plain),
             // Two phones have one URI, and the agents do not know the matching mode.
             (1063, .mixedReleases),
         ] as [(UInt64, HealingScenario.Shape)])

@@ -22,7 +22,11 @@ struct ContactPolicy: RecordPolicy {
                 packet = packets.packet(removingContact: gone.version, upTo: sequence, by: match)
             }
             let successor = successor(of: gone, beside: entry, ledger, evidence)
-            return packet.map { Write(record: gone.version, removes: true, packets: [$0], successor: successor) }
+            return packet.map {
+                Write(
+                    record: gone.version, removes: true, packets: [$0], successor: successor,
+                    bringsSuccessor: entry.state == .live)
+            }
         }
         var all: [Write?] = []
         // The end of a contact of `mid_registrar` could overtake a following insert. So one write changes one copy.
