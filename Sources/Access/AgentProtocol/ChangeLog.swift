@@ -1,4 +1,5 @@
 import BINMessages
+import BINReplica
 import BINWire
 
 /// A part of a ``ChangeLog`` (AG-17). Times are milliseconds on a clock of the log's agent that is never set.
@@ -29,16 +30,12 @@ package struct ChangePage: Equatable, Sendable {
 
 /// The latest changes that one server has sent, for the agents of its peers. It does no I/O and reads no clock.
 package struct ChangeLog: Sendable {
-    private var changes: [ChangePage.Change] = []
-    private var first: Int64 = 0
-    private var bytes = 0
+    /// Changes are forgotten after five seconds. A reader that is further behind has a gap anyway.
+    private var log = BoundedLog<[UInt8]>(byteLimit: 8 << 20, lifetime: 5000)
     private var run: Int32
 
     /// The longest packet that fits into a message, and the size from which a page is full.
     private static let packetLimit = 48_000
-    private static let byteLimit = 8 << 20
-    /// The age at which changes are forgotten, in milliseconds. A reader that is further behind has a gap anyway.
-    private static let memory: Int64 = 5000
 
     /// - Parameter run: a random number, which tells this log from that of an earlier process.
     package init(run: Int32) { self.run = run }
@@ -46,43 +43,25 @@ package struct ChangeLog: Sendable {
     /// - Parameter now: the time on a clock that is never set.
     package mutating func append(_ packet: [UInt8], at now: Duration) {
         guard packet.count <= Self.packetLimit else { return interrupt() }
-        let time = now.milliseconds
-        // Forgets half at a time, because each removal moves the rest.
-        if bytes > Self.byteLimit || time - (changes.first?.time ?? time) > 2 * Self.memory {
-            let count =
-                bytes > Self.byteLimit ? changes.count / 2 : changes.prefix { time - $0.time > Self.memory }.count
-            bytes -= changes[..<count].reduce(0) { $0 + $1.packet.count + 64 }
-            changes.removeFirst(count)
-            first += Int64(count)
-        }
-        changes.append(.init(time: time, packet: packet))
-        bytes += packet.count + 64
+        log.append(packet, size: packet.count, at: now.milliseconds)
     }
 
     /// Counts a change without keeping it, and forgets the earlier ones. A reader then finds a gap.
-    package mutating func skip() {
-        first += Int64(changes.count) + 1
-        changes = []
-        bytes = 0
-    }
+    package mutating func skip() { log.skip() }
 
     /// Notes that the log lacks changes.
     package mutating func interrupt() { run &+= 1 }
 
     /// Returns the changes from a position on. For nil, or a position that the log lacks, the page begins at its end.
     package func page(from next: Int64?, at now: Duration) -> ChangePage {
-        let end = first + Int64(changes.count)
         var page = ChangePage()
-        var size = 0
         page.run = run
         page.now = now.milliseconds
-        page.first = next.flatMap { (first...end).contains($0) ? $0 : nil } ?? end
-        for change in changes[Int(page.first - first)...].prefix(ChangePage.changeLimit) {
-            size += change.packet.count
-            guard size <= Self.packetLimit else { break }
-            page.changes.append(change)
+        page.first = next.flatMap { log.reaches($0) ? $0 : nil } ?? log.end
+        page.changes = log.page(from: page.first, limit: ChangePage.changeLimit, room: Self.packetLimit).map {
+            .init(time: $0.time, packet: $0.item)
         }
-        page.hasMore = page.first + Int64(page.changes.count) < end
+        page.hasMore = page.first + Int64(page.changes.count) < log.end
         return page
     }
 }
