@@ -19,6 +19,21 @@ package func forEachTask<Element: Hashable & Sendable>(
     }
 }
 
+/// Asks a peer for its news again and again, until the task is cancelled.
+/// - Parameters:
+///   - pause: returns the shortest time between the starts of two requests.
+///   - alarm: rings when `pause` may return a shorter time.
+///   - request: returns whether to ask again at once, because further news wait.
+package func followPeer(
+    pausing pause: () -> Duration, wokenBy alarm: Alarm = Alarm(), _ request: () async -> Bool
+) async {
+    while !Task.isCancelled {
+        let start = TimePoint.now
+        if await request() { continue }
+        while !Task.isCancelled, case let end = start + pause(), .now < end { try? await alarm.wait(until: end) }
+    }
+}
+
 /// Makes a request whose answer may wait for news. Gives it up, and returns nil, as soon as an answer is needed at once.
 /// - Parameter request: gets whether the answer may wait.
 package func interrupting<Answer: Sendable>(

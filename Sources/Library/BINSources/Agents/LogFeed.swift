@@ -171,14 +171,13 @@ package final class LogFeed: Sendable {
 
     /// Reads the log of a peer until the task is cancelled.
     private func read(_ node: Int32) async {
-        while !Task.isCancelled {
+        await followPeer(pausing: { Polling.log }) {
             let (ask, own, next) = state.act { ($0.ask, $0.own, $0.merge.next(of: node)) }
-            let start = TimePoint.now
             let askedAt = members.uptime
             let answer = await interrupting(by: hasWaitingChanges) { mayWait in
                 await ask(.askChanges(reader: own, next: next, wait: mayWait ? Self.longestWait : 0), node)
             }
-            guard let answer, !Task.isCancelled else { continue }
+            guard let answer, !Task.isCancelled else { return true }
             switch answer {
             case .success(.changes(let page)):
                 let hasChanges = state.act { state in
@@ -186,11 +185,11 @@ package final class LogFeed: Sendable {
                     return state.merge.hasWaitingChanges
                 }
                 if hasChanges { alarm.ring() }
-                if page.hasMore, !page.changes.isEmpty { continue }
+                if page.hasMore, !page.changes.isEmpty { return true }
             case .success: state.act { $0.merge.noteFailure(.fault(.malformed), of: node) }
             case .failure(let failure): state.act { $0.merge.noteFailure(failure, of: node) }
             }
-            try? await Task.wait(until: start + Polling.log)
+            return false
         }
     }
 

@@ -44,10 +44,8 @@ struct PeerChanges: Sendable {
 
     private func follow(_ source: Source) async {
         var reading = Reading()
-        while !Task.isCancelled {
-            let start = TimePoint.now
-            if await readPage(of: source, &reading) { continue }
-            try? await Task.wait(until: start + (reading.hasFailed ? .milliseconds(500) : Polling.signals))
+        await followPeer(pausing: { reading.hasFailed ? .milliseconds(500) : Polling.signals }) {
+            await readPage(of: source, &reading)
         }
     }
 

@@ -29,10 +29,7 @@ struct PeerSignals: Sendable {
     private func follow(_ node: Int32) async {
         var place: SignalLog.Place?
         defer { answering.act { _ = $0.remove(node) } }
-        while !Task.isCancelled {
-            let start = TimePoint.now
-            if await !readPage(of: node, after: &place) { try? await Task.wait(until: start + Polling.signals) }
-        }
+        await followPeer(pausing: { Polling.signals }) { await readPage(of: node, after: &place) }
     }
 
     /// Returns whether further signals wait.

@@ -176,8 +176,7 @@ final class PeerAgents: Sendable {
     /// Asks an agent for each new report, until the task is cancelled (AG-8).
     private func followReports(of peer: AgentLink.Peer, over link: AgentLink) async {
         var latest: HostReport?
-        while !Task.isCancelled {
-            let start = TimePoint.now
+        await followPeer(pausing: { Polling.report }) {
             let request = AgentMessage.Content.askReport(
                 known: latest?.serial, wait: latest?.serial == nil ? 0 : AgentMessage.longestWait)
             do throws(PeerFailure) {
@@ -192,7 +191,7 @@ final class PeerAgents: Sendable {
                 latest = nil
                 if !Task.isCancelled { table.act { $0.noteFailure(error, of: peer) } }
             }
-            try? await Task.wait(until: start + Polling.report)
+            return false
         }
     }
 

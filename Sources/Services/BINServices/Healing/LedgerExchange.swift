@@ -56,12 +56,8 @@ struct PageReader: Sendable {
             var latest: LedgerPage?
             let alarm = Alarm()
             run.awaitedSources.subscribers.add(alarm)
-            while !Task.isCancelled {
-                let start = TimePoint.now
-                guard (try? await readPage(of: node, after: &latest)) != true else { continue }
-                while !Task.isCancelled, case let end = start + pause(for: node), .now < end {
-                    try? await alarm.wait(until: end)
-                }
+            await followPeer(pausing: { pause(for: node) }, wokenBy: alarm) {
+                (try? await readPage(of: node, after: &latest)) == true
             }
         }
     }
